@@ -50,10 +50,6 @@ export function expandInstance(
     ? { cpus: machineDefaults.cpus, memory: `${machineDefaults.memoryBytes}` }
     : undefined;
   const instance: ExpandedInstance = {
-    ...(isMachine ? { isMachine } : {}),
-    ...(isMachine && mix(layers.map((layer) => layer.migration)).stateful === true
-      ? { movesLive: true }
-      : {}),
     resources: mix<InstanceResources>([usual, ...layers.map((layer) => layer.resources)]),
     boot: mix(layers.map((layer) => layer.boot)),
     cloudInit: mix(layers.map((layer) => layer.cloudInit)),
@@ -61,6 +57,10 @@ export function expandInstance(
     security: mix(layers.map((layer) => layer.security)),
     config: mix(layers.map((layer) => layer.config)),
     devices: new Map([...devices].filter(([, device]) => device.type !== 'none')),
+    ...(isMachine ? { isMachine } : {}),
+    ...(isMachine && mix(layers.map((layer) => layer.migration)).stateful === true
+      ? { movesLive: true }
+      : {}),
   };
   return { kind: 'expanded', instance };
 }

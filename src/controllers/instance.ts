@@ -7,6 +7,7 @@ import { clusterName } from '../api/names.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { deletion, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
+import { reservationsOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, held, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { move, retryMove, withMove, type MoveDeps } from '../reconcilers/instance/move.ts';
 import { takeOver, type TakeOverDeps } from '../reconcilers/instance/rename.ts';
@@ -68,7 +69,9 @@ export function createInstanceController(world: World, tools: ControllerTools): 
         }),
         onRelief(instances, instances, clock, {
           when: ({ before, after }) =>
-            before !== undefined && before.metadata.generation !== after?.metadata.generation,
+            before !== undefined &&
+            before.metadata.generation !== after?.metadata.generation &&
+            reservationsOf(world.references.devicesOf(before)).length > 0,
           waits: waitsForAddress,
         }),
         onRoom(world, clock),

@@ -40,7 +40,7 @@ function isDate(text: string): boolean {
   if (!date.test(text)) return false;
   const parsed = new Date(`${text}T00:00:00Z`);
   // Date accepts February 30 and moves it into March.
-  return !Number.isNaN(parsed.getTime()) && parsed.toISOString().startsWith(text);
+  return parsed.getUTCDate() === Number(text.slice(-2));
 }
 
 function isDateTime(text: string): boolean {

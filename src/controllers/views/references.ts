@@ -61,7 +61,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
     return some.kind === 'expanded' ? some.instance : { devices: new Map(), resources: {} };
   }
 
-  const listReferences = (instance: Instance): readonly string[] => {
+  const findReferences = (instance: Instance): readonly string[] => {
     const { namespace = defaultNamespace } = instance.metadata;
     const { image, placement: { clusterGroup, placementGroup } = {} } = instance.spec;
     const devices = devicesOf(instance);
@@ -75,6 +75,18 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
       ...listDeviceReferences(devices, namespace),
       ...reservationsOf(devices).map(nameReservation),
     ];
+  };
+
+  // Seven controllers ask about both sides of each change, one after the other.
+  let listed = new WeakMap<Instance, readonly string[]>();
+  // Subscribed before the referrers, which ask anew when a profile changes.
+  const stopForgetting = profiles.subscribe(() => {
+    listed = new WeakMap();
+  });
+  const listReferences = (instance: Instance): readonly string[] => {
+    const references = listed.get(instance) ?? findReferences(instance);
+    listed.set(instance, references);
+    return references;
   };
 
   const referrers = createReferrers({ instances, profiles }, listReferences);
@@ -107,6 +119,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
     devicesOf,
     expand: expandPresent,
     close: () => {
+      stopForgetting();
       referrers.close();
     },
   };
