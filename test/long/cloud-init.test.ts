@@ -31,9 +31,8 @@ describe('long: Debian’s cloud-init in an instance', function () {
 
   before(async () => {
     host = await createTestHost('cloud');
-    // debootstrap does not find what provides a virtual package, here for python3-cryptography.
     copyFileSync(
-      await provideDebianImage(['cloud-init', 'python3-cffi-backend', 'udev']),
+      await provideDebianImage(['cloud-init', 'udev']),
       join(host.dataDir, 'import', 'default', 'debian.tar'),
     );
     agent = await host.startAgent();

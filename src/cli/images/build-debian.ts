@@ -39,6 +39,24 @@ const templates = [
   { name: 'machine-id', when: ['create', 'copy'], text: '' },
 ];
 
+/**
+ * Gets the new system's folder, then the packages. With apt, because debootstrap resolves neither virtual packages nor alternatives.
+ * No service is started, and names are resolved as on this host.
+ */
+const installing = `
+echo "I: Installing $*"
+cd "$0"
+mount -t proc proc proc
+cp --remove-destination /etc/resolv.conf /etc/hosts etc/
+printf '#!/bin/sh\\nexit 101\\n' > usr/sbin/policy-rc.d
+chmod +x usr/sbin/policy-rc.d
+unset TMPDIR
+export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
+chroot . apt-get update --error-on=any
+chroot . apt-get install --yes --no-install-recommends -o Dpkg::Options::=--force-unsafe-io -- "$@"
+rm usr/sbin/policy-rc.d etc/hosts
+`;
+
 /** Runs inside the new system. The units that it masks need what only the host's root may do. */
 const finishing = `
 cat > /etc/systemd/network/80-instance.network <<END
@@ -83,7 +101,7 @@ export async function buildDebianImage(
   const work = await mkdtemp(`${path.resolve(file)}.building-`);
   try {
     const rootfs = path.join(work, 'rootfs');
-    const include = `--include=${[...basePackages, ...packages].join()}`;
+    const include = `--include=${basePackages.join()}`;
     await run(
       'debootstrap',
       '--variant=minbase',
@@ -92,6 +110,7 @@ export async function buildDebianImage(
       rootfs,
       ...(mirror === undefined ? [] : [mirror]),
     );
+    if (packages.length > 0) await run('sh', '-ec', installing, rootfs, ...packages);
     await run('chroot', rootfs, 'sh', '-ec', finishing);
     await writeMetadata(work, image);
     tell('Packing the image');
