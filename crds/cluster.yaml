@@ -333,7 +333,7 @@ spec:
                       addresses:
                         description: >-
                           Addresses of the members at which their proxies may listen, or to which they may connect, each as
-                          the proxy writes it, such as "tcp:0.0.0.0:8080".
+                          the proxy writes it, such as "tcp:0.0.0.0:8080". A range of ports allows each part of it.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set

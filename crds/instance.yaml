@@ -788,6 +788,8 @@ spec:
                             message: every disk but the root disk, whose path is "/", needs a source or a volume; the root disk has neither
                           - rule: "has(self.source) && self.source == 'tmpfs:' ? has(self.size) : !has(self.size) || self.path == '/'"
                             message: a tmpfs needs a size, the root disk can have one, and other disks have none
+                          - rule: "self.?propagation.orValue('private') == 'private' || self.?source.orValue('').startsWith('/') && !self.?readOnly.orValue(false) && !self.?shifted.orValue(false)"
+                            message: rslave needs a folder of the member that is neither readOnly nor shifted, because later mounts would be neither
                           - rule: self.path == '/' || !(has(self.readLimit) || has(self.writeLimit))
                             message: only the root disk has limits for reading and writing
                         properties:
@@ -834,6 +836,12 @@ spec:
                           readOnly:
                             description: 'Whether nothing can be written there. Default false. LXD: readonly.'
                             type: boolean
+                          propagation:
+                            description: >-
+                              With rslave, what the member mounts below its folder later appears inside too. Nothing ever passes
+                              the other way. Default private. LXD: propagation.
+                            type: string
+                            enum: [private, rslave]
                           recursive:
                             description: >-
                               Whether what is mounted below the member's folder is shown too. Default false. LXD: recursive.
@@ -863,21 +871,29 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!self.?proxyProtocol.orValue(false) || self.listen.startsWith('tcp:') && !self.connect.startsWith('udp:')"
                             message: proxyProtocol needs a proxy that listens on tcp and connects to tcp or unix
+                          - rule: "!self.?nat.orValue(false) || self.?bind.orValue('host') == 'host' && !self.?proxyProtocol.orValue(false)"
+                            message: nat needs a proxy that listens on the member, without proxyProtocol
                           - rule: "!has(self.mode) || self.listen.startsWith('unix:/')"
                             message: only a proxy that listens at a path has a mode
                         properties:
                           listen:
                             description: >-
                               Where it listens: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, an IPv6
-                              address in brackets. LXD: listen.
+                              address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
                             type: string
                             maxLength: 100
-                            pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}|unix:[/@][^\s]+)$
+                            pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           connect:
                             description: 'Where each connection goes, written in the same way. LXD: connect.'
                             type: string
                             maxLength: 100
-                            pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}|unix:[/@][^\s]+)$
+                            pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
+                          nat:
+                            description: >-
+                              Whether the kernel forwards what comes from other machines, so that the instance sees the client's
+                              address. It has to connect to the ipv4Address or ipv6Address of one of the instance's cards. Default
+                              false. LXD: nat.
+                            type: boolean
                           proxyProtocol:
                             description: >-
                               Whether each connection begins with a line that names the client (PROXY protocol, version 1).
@@ -1060,6 +1076,46 @@ spec:
                             format: int32
                             minimum: 1
                             maximum: 10000
+                          hostName:
+                            description: >-
+                              An alternative name for the member's end of a container's card. It begins with "veth-", so that it
+                              cannot stand for an interface of the member. LXD: host_name.
+                            type: string
+                            pattern: ^veth-[a-z0-9-]{1,10}$
+                          priority:
+                            description: >-
+                              The priority that its packets have in the queues of its member. The grants of the Network have to
+                              allow it. LXD: limits.priority.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 65535
+                          ipv4Routes:
+                            description: >-
+                              IPv4 subnets that its member routes to it, and from which it may send. The grants of the Network have
+                              to allow them. LXD: ipv4.routes.
+                            type: array
+                            maxItems: 16
+                            x-kubernetes-list-type: set
+                            items:
+                              description: A subnet such as 192.0.2.0/28.
+                              type: string
+                              maxLength: 43
+                              format: cidr
+                              pattern: ^[0-9.]+/[1-9][0-9]{0,2}$
+                          ipv6Routes:
+                            description: >-
+                              IPv6 subnets that its member routes to it, and from which it may send. The grants of the Network have
+                              to allow them. LXD: ipv6.routes.
+                            type: array
+                            maxItems: 16
+                            x-kubernetes-list-type: set
+                            items:
+                              description: A subnet such as 2001:db8:1::/64.
+                              type: string
+                              maxLength: 43
+                              format: cidr
+                              pattern: ^[0-9a-f:]+/[1-9][0-9]{0,2}$
                           ingressLimit:
                             description: >-
                               How fast it may receive, in bits a second, such as 100Mbit. More is dropped. Default: no limit.

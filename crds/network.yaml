@@ -207,6 +207,44 @@ spec:
                       type: string
                       enum: [managed, dynamic, none]
                       x-muster-served: [managed, none]
+                grants:
+                  description: >-
+                    What network cards may ask for beyond addresses of their own. What is taken back ends at once. LXD:
+                    restricted.networks.subnets of a project.
+                  type: array
+                  maxItems: 500
+                  items:
+                    description: What the cards of some instances may have.
+                    type: object
+                    required: [instances]
+                    properties:
+                      instances:
+                        description: Which ones, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
+                        type: array
+                        minItems: 1
+                        maxItems: 500
+                        x-kubernetes-list-type: set
+                        items:
+                          description: NAMESPACE/NAME, NAMESPACE/* or *.
+                          type: string
+                          maxLength: 127
+                          pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
+                      routes:
+                        description: Subnets that may be routed to them, whole or in parts.
+                        type: array
+                        maxItems: 100
+                        x-kubernetes-list-type: set
+                        items:
+                          description: An IPv4 or IPv6 subnet.
+                          type: string
+                          maxLength: 43
+                          format: cidr
+                      maxPriority:
+                        description: The highest priority that they may give their packets. Default 0.
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 65535
                 unfilteredInstances:
                   description: >-
                     Instances that may send with any MAC and IP address on this network and act as its router or DHCP

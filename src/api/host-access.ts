@@ -1,6 +1,7 @@
 import type { Cluster } from './generated/cluster.ts';
 import type { InstanceDevice, InstanceDeviceProxy, InstanceDeviceUsb } from './generated/instance.ts';
 import type { ExpandedInstance } from './expand-instance.ts';
+import { coversAddress } from './proxy-address.ts';
 import type { ObjectName } from './resource.ts';
 
 /** What the cluster lets one instance have of its member, from all entries that are about it. */
@@ -16,14 +17,8 @@ export interface HostAccess {
 }
 
 /** Only who may change the Cluster can say so: a tenant may write its own instances and profiles, and not this list. */
-export function findHostAccess(
-  cluster: Cluster | undefined,
-  { namespace = 'default', name }: ObjectName,
-): HostAccess {
-  const names = [`${namespace}/${name}`, `${namespace}/*`, '*'];
-  const own = (cluster?.spec?.hostAccess ?? []).filter(({ instances }) =>
-    instances.some((entry) => names.includes(entry)),
-  );
+export function findHostAccess(cluster: Cluster | undefined, instance: ObjectName): HostAccess {
+  const own = (cluster?.spec?.hostAccess ?? []).filter(({ instances }) => namesInstance(instances, instance));
   return {
     paths: own.flatMap(({ paths = [] }) => paths),
     nodes: own.flatMap(({ nodes = [] }) => nodes),
@@ -34,6 +29,13 @@ export function findHostAccess(
     nesting: own.some(({ nesting }) => nesting === true),
     privileged: own.some(({ privileged }) => privileged === true),
   };
+}
+
+export function namesInstance(
+  entries: readonly string[],
+  { namespace = 'default', name }: ObjectName,
+): boolean {
+  return [`${namespace}/${name}`, `${namespace}/*`, '*'].some((entry) => entries.includes(entry));
 }
 
 /** The folder that is granted and has this path in it; undefined when none has. */
@@ -91,7 +93,9 @@ export function findDenied(
       ...(unixDevice === undefined || access.nodes.includes(unixDevice.source)
         ? []
         : [`the node ${unixDevice.source}`]),
-      ...(address === undefined || access.addresses.includes(address) ? [] : [`the address ${address}`]),
+      ...(address === undefined || access.addresses.some((granted) => coversAddress(granted, address))
+        ? []
+        : [`the address ${address}`]),
     ];
   });
   // The TPM of a virtual machine is nothing of the member's.

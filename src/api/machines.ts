@@ -25,6 +25,9 @@ export function findUnservedForMachine({ devices, resources, security }: Asked):
     ...[...devices]
       .filter(([, device]) => !isServed(device))
       .map(([name, { type }]) => `the ${type} device "${name}"`),
+    ...[...devices]
+      .filter(([, { nic }]) => nic?.hostName !== undefined)
+      .map(([name]) => `the hostName of "${name}"`),
     ...((resources.cpus ?? 0) > mostCpus ? [`more than ${mostCpus} CPUs`] : []),
     ...(countOf('nic') > mostMachineNics ? [`more than ${mostMachineNics} network cards`] : []),
     ...(countOf('tpm') > 1 ? ['more than one TPM'] : []),

@@ -200,7 +200,7 @@ export interface ClusterHostAcces {
    */
   tpm?: boolean | undefined;
   /**
-   * Addresses of the members at which their proxies may listen, or to which they may connect, each as the proxy writes it, such as "tcp:0.0.0.0:8080".
+   * Addresses of the members at which their proxies may listen, or to which they may connect, each as the proxy writes it, such as "tcp:0.0.0.0:8080". A range of ports allows each part of it.
    *
    * @maxItems 100
    */

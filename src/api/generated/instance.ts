@@ -585,6 +585,10 @@ export interface InstanceDeviceDisk {
    */
   readOnly?: boolean | undefined;
   /**
+   * With rslave, what the member mounts below its folder later appears inside too. Nothing ever passes the other way. Default private. LXD: propagation.
+   */
+  propagation?: ('private' | 'rslave') | undefined;
+  /**
    * Whether what is mounted below the member's folder is shown too. Default false. LXD: recursive.
    */
   recursive?: boolean | undefined;
@@ -606,13 +610,17 @@ export interface InstanceDeviceDisk {
  */
 export interface InstanceDeviceProxy {
   /**
-   * Where it listens: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, an IPv6 address in brackets. LXD: listen.
+   * Where it listens: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, an IPv6 address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
    */
   listen: string;
   /**
    * Where each connection goes, written in the same way. LXD: connect.
    */
   connect: string;
+  /**
+   * Whether the kernel forwards what comes from other machines, so that the instance sees the client's address. It has to connect to the ipv4Address or ipv6Address of one of the instance's cards. Default false. LXD: nat.
+   */
+  nat?: boolean | undefined;
   /**
    * Whether each connection begins with a line that names the client (PROXY protocol, version 1). Default false. LXD: proxy_protocol.
    */
@@ -758,6 +766,26 @@ export interface InstanceDeviceNic {
    * How many packets may wait to be sent. Default 1000. LXD: queue.tx.length.
    */
   queueLength?: number | undefined;
+  /**
+   * An alternative name for the member's end of a container's card. It begins with "veth-", so that it cannot stand for an interface of the member. LXD: host_name.
+   */
+  hostName?: string | undefined;
+  /**
+   * The priority that its packets have in the queues of its member. The grants of the Network have to allow it. LXD: limits.priority.
+   */
+  priority?: number | undefined;
+  /**
+   * IPv4 subnets that its member routes to it, and from which it may send. The grants of the Network have to allow them. LXD: ipv4.routes.
+   *
+   * @maxItems 16
+   */
+  ipv4Routes?: string[] | undefined;
+  /**
+   * IPv6 subnets that its member routes to it, and from which it may send. The grants of the Network have to allow them. LXD: ipv6.routes.
+   *
+   * @maxItems 16
+   */
+  ipv6Routes?: string[] | undefined;
   /**
    * How fast it may receive, in bits a second, such as 100Mbit. More is dropped. Default: no limit. LXD: limits.ingress.
    */

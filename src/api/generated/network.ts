@@ -28,6 +28,12 @@ export interface NetworkSpec {
   ipv6?: NetworkIpv6 | undefined;
   dns?: NetworkDns | undefined;
   /**
+   * What network cards may ask for beyond addresses of their own. What is taken back ends at once. LXD: restricted.networks.subnets of a project.
+   *
+   * @maxItems 500
+   */
+  grants?: NetworkGrant[] | undefined;
+  /**
    * Instances that may send with any MAC and IP address on this network and act as its router or DHCP server, such as gateways, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all. Every other one sends only with the addresses that are its own: its MAC address, the IP address that it was lent or that is reserved for it, and the IPv6 address that follows from its MAC address. Default none. LXD: security.mac_filtering, security.ipv4_filtering, security.ipv6_filtering, which are always on here.
    *
    * @maxItems 1000
@@ -125,6 +131,28 @@ export interface NetworkDns {
    * managed: a name for each instance, by its own name and namespace. dynamic: the name that the instance tells, which could be another's. none: no names. Default managed. LXD: dns.mode.
    */
   mode?: ('managed' | 'dynamic' | 'none') | undefined;
+}
+/**
+ * What the cards of some instances may have.
+ */
+export interface NetworkGrant {
+  /**
+   * Which ones, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
+   *
+   * @minItems 1
+   * @maxItems 500
+   */
+  instances: string[];
+  /**
+   * Subnets that may be routed to them, whole or in parts.
+   *
+   * @maxItems 100
+   */
+  routes?: string[] | undefined;
+  /**
+   * The highest priority that they may give their packets. Default 0.
+   */
+  maxPriority?: number | undefined;
 }
 /**
  * One member's part.

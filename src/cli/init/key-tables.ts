@@ -37,7 +37,7 @@ export const flag = (...path: string[]): KeyRule => ({
   read: (value) => flags.get(value.toLowerCase()),
   expects: 'true or false',
 });
-const list = (...path: string[]): KeyRule => ({
+export const list = (...path: string[]): KeyRule => ({
   path,
   read: (value) => value.split(',').map((part) => part.trim()),
   expects: 'a list',

@@ -1,5 +1,5 @@
 import { UsageError } from '../usage-error.ts';
-import { flag, integer } from './key-tables.ts';
+import { flag, integer, list } from './key-tables.ts';
 
 type Values = Readonly<Record<string, string>>;
 
@@ -16,6 +16,7 @@ const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
       'limits.write': 'writeLimit',
       path: 'path',
       pool: 'pool',
+      propagation: 'propagation',
       readonly: 'readOnly',
       recursive: 'recursive',
       required: 'required',
@@ -29,11 +30,15 @@ const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
   [
     'nic',
     {
+      host_name: 'hostName',
       hwaddr: 'hwaddr',
       'limits.egress': 'egressLimit',
       'limits.ingress': 'ingressLimit',
+      'limits.priority': 'priority',
       'ipv4.address': 'ipv4Address',
       'ipv6.address': 'ipv6Address',
+      'ipv4.routes': 'ipv4Routes',
+      'ipv6.routes': 'ipv6Routes',
       mtu: 'mtu',
       name: 'name',
       network: 'network',
@@ -44,16 +49,25 @@ const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
   ['none', {}],
   [
     'proxy',
-    { bind: 'bind', connect: 'connect', listen: 'listen', mode: 'mode', proxy_protocol: 'proxyProtocol' },
+    {
+      bind: 'bind',
+      connect: 'connect',
+      listen: 'listen',
+      mode: 'mode',
+      nat: 'nat',
+      proxy_protocol: 'proxyProtocol',
+    },
   ],
   ['tpm', { path: 'path', pathrm: 'resourceManagerPath' }],
   ['unix-block', unixFields],
   ['unix-char', unixFields],
   ['usb', { ...hardwareFields, required: 'required', serial: 'serial' }],
 ]);
-const numbers: ReadonlySet<string> = new Set(['gid', 'mtu', 'queueLength', 'uid']);
+const numbers: ReadonlySet<string> = new Set(['gid', 'mtu', 'priority', 'queueLength', 'uid']);
+const lists: ReadonlySet<string> = new Set(['ipv4Routes', 'ipv6Routes']);
 const flags: ReadonlySet<string> = new Set([
   'isolated',
+  'nat',
   'proxyProtocol',
   'readOnly',
   'recursive',
@@ -76,6 +90,7 @@ export function translateDevice(device: Values, where: string): object {
   if (type === 'none') return { type };
   const translated = Object.entries(fields).map(([field, value]) => {
     const target = known[field] ?? field;
+    if (lists.has(target)) return [target, list().read(value)];
     if (!flags.has(target) && !numbers.has(target)) return [target, value];
     const { read, expects } = flags.has(target) ? flag() : integer();
     const typed = read(value);

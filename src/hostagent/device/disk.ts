@@ -6,7 +6,7 @@ import type { DeviceDriver, DirectorySpec, ResolvedDisk } from './driver.ts';
 /** A disk that is no volume of a pool. Undefined where the member's folder is not granted. */
 export function resolveDisk(
   id: string,
-  { path, source = '', size = '0', readOnly, recursive, required, shifted }: InstanceDeviceDisk,
+  { path, source = '', size = '0', propagation, readOnly, recursive, required, shifted }: InstanceDeviceDisk,
   access: HostAccess,
 ): ResolvedDisk | undefined {
   if (source === 'tmpfs:')
@@ -20,6 +20,7 @@ export function resolveDisk(
     ...(readOnly === true ? { isReadOnly: true } : {}),
     ...(shifted === true ? { isShifted: true } : {}),
     ...(recursive === true ? { isRecursive: true } : {}),
+    ...(propagation === 'rslave' ? { followsMounts: true } : {}),
     ...(required === false ? { isOptional: true } : {}),
   };
   return { type: 'disk', spec };

@@ -31,6 +31,10 @@ export interface NicSpec {
   /** From other ports of the bridge that are so. */
   readonly isIsolated?: boolean;
   readonly queueLength?: number;
+  /** A second name of the host's end. */
+  readonly altName?: string;
+  /** The network sets them. They are here so that a change attaches the card again, which tells of one that cannot be had. */
+  readonly routes?: readonly string[];
 }
 
 /** A folder of this host. */
@@ -48,6 +52,8 @@ export interface DirectorySpec {
   readonly isShifted?: boolean;
   /** With what is mounted below it. */
   readonly isRecursive?: boolean;
+  /** With what the host mounts below it later. */
+  readonly followsMounts?: boolean;
   /** Left out where the host lacks it. */
   readonly isOptional?: boolean;
 }
@@ -84,6 +90,8 @@ export interface ProxySpec {
   readonly namesClient?: boolean;
   /** Of the socket that it listens at, in octal digits. */
   readonly mode?: string;
+  /** For nft; in force for as long as it listens. */
+  readonly natRules?: string;
 }
 
 export interface TpmSpec {
@@ -133,7 +141,10 @@ export interface TpmAttachment extends Omit<TpmSpec, 'type'> {
   readonly kind: 'tpm';
 }
 
-export interface DirectoryAttachment extends Pick<DirectorySpec, 'isOptional' | 'isRecursive'> {
+export interface DirectoryAttachment extends Pick<
+  DirectorySpec,
+  'followsMounts' | 'isOptional' | 'isRecursive'
+> {
   readonly kind: 'directory';
   /** Below it no link is followed on the way to `source`. */
   readonly base: string;
@@ -161,7 +172,7 @@ export interface NodeAttachment extends Pick<NodeSpec, 'gid' | 'mode' | 'uid'> {
   readonly minor: number;
 }
 
-export interface NicAttachment extends Pick<NicSpec, 'isIsolated' | 'queueLength'> {
+export interface NicAttachment extends Pick<NicSpec, 'altName' | 'isIsolated' | 'queueLength'> {
   readonly kind: 'nic';
   readonly hostName: string;
   readonly name: string;

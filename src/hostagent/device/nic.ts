@@ -6,14 +6,20 @@ import { defaultNamespace } from '../../api/names.ts';
 import { deviceId, nicHwaddr } from '../instance/names.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import { networkInterfaceName } from '../network/names.ts';
-import type { NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
+import type { DeviceTrouble, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
+import { judgeNicWishes } from './nic-grants.ts';
 
 export function resolveNic(
   instance: Instance,
   device: string,
   nic: InstanceDeviceNic,
   network: Network,
-): ResolvedNic {
+): DeviceTrouble | ResolvedNic {
+  const { denied } = judgeNicWishes(instance.metadata, nic, network);
+  if (denied.length > 0) {
+    const message = `network ${nic.network} does not allow it ${denied.join(', ')}; who may change the Network can, in its spec.grants`;
+    return { reason: 'NotAllowed', message };
+  }
   const { bridge } = networkSettings(network);
   const host = buildNetworkHost(instance, device, nic, network);
   const spec: NicSpec = {
@@ -25,11 +31,13 @@ export function resolveNic(
     mtu: nic.mtu ?? bridge.mtu,
     ...(nic.isolated === true ? { isIsolated: true } : {}),
     ...(nic.queueLength === undefined ? {} : { queueLength: nic.queueLength }),
+    ...(nic.hostName === undefined ? {} : { altName: nic.hostName }),
+    ...(host.routes === undefined ? {} : { routes: host.routes }),
   };
   return { type: 'nic', network, spec, host };
 }
 
-export function attachmentOf({ type: _type, id: hostName, ...nic }: NicSpec): NicAttachment {
+export function attachmentOf({ type: _type, id: hostName, routes: _routes, ...nic }: NicSpec): NicAttachment {
   return { kind: 'nic', hostName, ...nic };
 }
 
@@ -37,9 +45,10 @@ export function attachmentOf({ type: _type, id: hostName, ...nic }: NicSpec): Ni
 export function buildNetworkHost(
   { metadata: { name, namespace = defaultNamespace, uid = '' } }: Instance,
   device: string,
-  { hwaddr, ipv4Address, ipv6Address, ingressLimit, egressLimit }: InstanceDeviceNic,
+  nic: InstanceDeviceNic,
   network: Network,
 ): NetworkHost {
+  const { hwaddr, ipv4Address, ipv6Address, ingressLimit, egressLimit } = nic;
   return {
     id: deviceId(uid, device),
     hwaddr: hwaddr ?? nicHwaddr(uid, device),
@@ -48,12 +57,6 @@ export function buildNetworkHost(
     ...(ipv6Address === undefined ? {} : { ipv6Address }),
     ...(ingressLimit === undefined ? {} : { ingressRate: parseRate(ingressLimit) }),
     ...(egressLimit === undefined ? {} : { egressRate: parseRate(egressLimit) }),
-    isUnfiltered: isUnfiltered(network, namespace, name),
+    ...judgeNicWishes({ namespace, name }, nic, network).granted,
   };
-}
-
-/** Only who may change the Network can say so: a tenant may write its own instances, and not this list. */
-function isUnfiltered({ spec }: Network, namespace: string, name: string): boolean {
-  const { unfilteredInstances = [] } = spec;
-  return [`${namespace}/${name}`, `${namespace}/*`, '*'].some((entry) => unfilteredInstances.includes(entry));
 }

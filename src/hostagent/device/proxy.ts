@@ -1,15 +1,40 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
-import type { DeviceDriver, ResolvedProxy } from './driver.ts';
+import { parseProxyAddress } from '../../api/proxy-address.ts';
+import type { DeviceDriver, DeviceTrouble, ResolvedProxy } from './driver.ts';
+import { buildNatRules, type Card } from './proxy-nat.ts';
+
+/** `PORTS_MAX` in `native/proxy.c`. */
+const mostPorts = 256;
+const highestPort = 65_535;
 
 export function resolveProxy(
   id: string,
-  { bind, connect, listen, mode, proxyProtocol }: InstanceDeviceProxy,
-): ResolvedProxy {
+  { bind, connect, listen, mode, nat, proxyProtocol }: InstanceDeviceProxy,
+  cards: readonly Card[],
+): DeviceTrouble | ResolvedProxy {
+  const refuse = (problem: string): DeviceTrouble => ({
+    reason: 'InvalidProxy',
+    message: `the proxy from ${listen} to ${connect}: ${problem}`,
+  });
+  const count = countPorts(listen);
+  if (count < 1 || count > mostPorts)
+    return refuse(`it has to listen at 1 to ${mostPorts} ports, none above ${highestPort}`);
+  if (![1, count].includes(countPorts(connect)))
+    return refuse(`it has to connect to one port or as many as it listens at, none above ${highestPort}`);
+  const translation = nat === true ? buildNatRules(id, { listen, connect }, cards) : undefined;
+  if (translation !== undefined && 'problem' in translation) return refuse(translation.problem);
   const options = {
+    ...translation,
     ...(mode === undefined ? {} : { mode }),
     ...(proxyProtocol === true ? { namesClient: true } : {}),
   };
   return { type: 'proxy', spec: { type: 'proxy', id, side: bind ?? 'host', listen, connect, ...options } };
+}
+
+/** A Unix socket counts as one; a range that cannot be, as less. */
+function countPorts(address: string): number {
+  const { firstPort = 0, lastPort = 0 } = parseProxyAddress(address) ?? {};
+  return lastPort > highestPort ? 0 : lastPort - firstPort + 1;
 }
 
 /** What it needs of the host it takes when the instance runs, and gives back with it. */

@@ -10,7 +10,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../api/quantity.ts';
-import type { ResolvedDevice } from '../device/driver.ts';
+import type { DeviceTrouble, ResolvedDevice } from '../device/driver.ts';
 import { resolveDisk } from '../device/disk.ts';
 import { resolveVolume } from '../device/volume.ts';
 import { resolveNic } from '../device/nic.ts';
@@ -149,12 +149,18 @@ function resolveDevices(
 ): { readonly devices: readonly ResolvedDevice[]; readonly missing: readonly MissingDevice[] } {
   const resolved: ResolvedDevice[] = [];
   const missing: MissingDevice[] = [];
+  const cards = [...devices.values()].flatMap(({ nic }) =>
+    nic === undefined ? [] : [{ nic, network: world.getNetwork(nic.network) }],
+  );
   for (const [name, device] of devices) {
     if (followsHost(device)) continue;
     const id = deviceId(instance.metadata.uid ?? '', name);
-    const found = resolveDevice(instance, name, device, world);
+    const found =
+      device.proxy === undefined
+        ? resolveDevice(instance, name, device, world)
+        : resolveProxy(id, device.proxy, cards);
     if (found === undefined) continue;
-    if ('reason' in found) missing.push({ id, blocked: found });
+    if ('reason' in found) missing.push({ id, blocked: blocked(found.reason, found.message) });
     else resolved.push(found);
   }
   return { devices: resolved.toSorted((a, b) => (targetOf(a) < targetOf(b) ? -1 : 1)), missing };
@@ -167,15 +173,14 @@ function targetOf({ spec }: ResolvedDevice): string {
 function resolveDevice(
   instance: Instance,
   name: string,
-  { type, disk, nic, proxy, tpm, unixDevice }: InstanceDevice,
+  { type, disk, nic, tpm, unixDevice }: InstanceDevice,
   world: InstanceWorld,
-): Blocked | ResolvedDevice | undefined {
+): DeviceTrouble | ResolvedDevice | undefined {
   const id = deviceId(instance.metadata.uid ?? '', name);
   if (type === 'tpm') return resolveTpm(id, name, tpm);
   if (disk?.volume !== undefined) return resolveVolume(id, disk, world.getVolume(disk.volume));
   if (disk?.source !== undefined) return resolveDisk(id, disk, world.hostAccess);
   if (unixDevice !== undefined) return resolveNode(id, type, unixDevice);
-  if (proxy !== undefined) return resolveProxy(id, proxy);
   if (nic === undefined) return undefined;
   const network = world.getNetwork(nic.network);
   if (network === undefined || !isCreatedOn(network, world.memberName)) {

@@ -79,6 +79,10 @@ export interface NetworkHost {
   /** Bytes a second that it may receive, and send. */
   readonly ingressRate?: number;
   readonly egressRate?: number;
+  /** Of its packets, in the queues of the host. */
+  readonly priority?: number;
+  /** Subnets that the host sends to it, and that it may send from. */
+  readonly routes?: readonly string[];
   /** Whether it may use addresses that are not its own, and answer as a gateway does. */
   readonly isUnfiltered: boolean;
 }
@@ -96,7 +100,7 @@ export type NetworkStep =
   /** Makes it, or makes it as wanted again. */
   | { readonly action: 'putPiece'; readonly piece: Piece; readonly network: NetworkSpec }
   | { readonly action: 'removePiece'; readonly id: string }
-  /** Refused as `InUse` when it wants an address that another has. */
+  /** Refused as `InUse` when it wants an address or a route that another has. */
   | { readonly action: 'putHost'; readonly host: NetworkHost; readonly network: NetworkSpec }
   /** Sees to it that these interfaces, as far as they are there, can send only what is theirs. */
   | { readonly action: 'guardPorts'; readonly ids: readonly string[] }

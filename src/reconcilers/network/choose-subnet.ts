@@ -35,22 +35,6 @@ export function contains(subnet: string, address: string): boolean {
   return range !== undefined && host !== undefined && range.first <= host.first && host.last <= range.last;
 }
 
-/** Whether two subnets of either family have addresses in common. */
-export function overlaps(a: string, b: string): boolean {
-  const [first, second] = [prefixOf(a), prefixOf(b)];
-  return (
-    first !== undefined && second !== undefined && (first.startsWith(second) || second.startsWith(first))
-  );
-}
-
-/** The bits that all addresses of the subnet begin with. */
-function prefixOf(cidr: string): string | undefined {
-  if (!ipaddr.isValidCIDR(cidr)) return undefined;
-  const [address, length] = ipaddr.parseCIDR(cidr);
-  const bits = address.toByteArray().map((byte) => byte.toString(2).padStart(8, '0'));
-  return `${address.kind()} ${bits.join('').slice(0, length)}`;
-}
-
 interface Ipv4Range {
   readonly first: number;
   readonly last: number;

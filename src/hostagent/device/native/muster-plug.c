@@ -10,7 +10,7 @@
  *   muster-plug tpm, untpm                             see tpm.c
  *
  * FLAGS is a word of letters: r read-only, i files belong inside to the same ids as on disk, b with the mounts below it,
- * o nothing happens where PATH is missing; "-" for none.
+ * s with those that the host makes there later, o nothing happens where PATH is missing; "-" for none.
  *
  * Why not by a mount that liblxc makes: that is possible at a start only. Why in C: it takes system calls that no tool of
  * Debian 12 has, and a process that is in two namespaces one after the other.
@@ -124,11 +124,10 @@ static int clone_tree(int directory, const char *path, unsigned depth, const cha
 	return must(syscall(SYS_open_tree, directory, path, flags), "taking", what);
 }
 
-static void set_attributes(int tree, uint64_t attributes, int users, const char *what)
+static void set_attributes(int tree, uint64_t attributes, uint64_t propagation, int users, const char *what)
 {
-	struct mount_attr attr = { .attr_set = attributes, .userns_fd = users < 0 ? 0 : users };
-	if (attributes != 0)
-		must(syscall(SYS_mount_setattr, tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof attr), "preparing", what);
+	struct mount_attr attr = { .attr_set = attributes, .propagation = propagation, .userns_fd = users < 0 ? 0 : users };
+	must(syscall(SYS_mount_setattr, tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof attr), "preparing", what);
 }
 
 static int open_below(const char *base, const char *path, bool is_optional)
@@ -253,7 +252,9 @@ static void plug_directory(struct container container, char **args)
 		attributes |= MOUNT_ATTR_RDONLY;
 	unsigned depth = strchr(flags, 'b') != NULL ? AT_RECURSIVE : 0;
 	int tree = clone_tree(open_below(args[1], path, strchr(flags, 'o') != NULL), "", depth, path);
-	set_attributes(tree, attributes, is_mapped ? container.users : -1, path);
+	/* Left alone, the copy of a shared mount is its peer: mounts would pass both ways. */
+	uint64_t propagation = strchr(flags, 's') != NULL ? MS_SLAVE : MS_PRIVATE;
+	set_attributes(tree, attributes, propagation, is_mapped ? container.users : -1, path);
 	if (container.users >= 0)
 		tree = clone_tree(lock_attributes(tree, container, path), "", depth, path);
 	enter(container);
@@ -321,9 +322,9 @@ int main(int argc, char **argv)
 		plug_tpm(find_container(argv[2]), argv[2], argv + 3);
 		return EXIT_SUCCESS;
 	}
-	if ((argc == 7 || argc == 9) && strcmp(argv[1], "proxy") == 0)
+	if ((argc == 7 || argc == 9 || argc == 10) && strcmp(argv[1], "proxy") == 0)
 		run_proxy(find_container(argv[2]), argv[2], argv + 3);
-	if ((argc == 9 || argc == 11) && strcmp(argv[1], "nic") == 0) {
+	if ((argc == 9 || argc == 11 || argc == 12) && strcmp(argv[1], "nic") == 0) {
 		plug_nic(argv[2], argv + 3);
 		return EXIT_SUCCESS;
 	}

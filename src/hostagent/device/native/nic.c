@@ -1,5 +1,5 @@
 /*
- *   muster-plug nic PID HOST-END BRIDGE NAME HWADDR MTU RULES [FLAGS QUEUE-LENGTH]
+ *   muster-plug nic PID HOST-END BRIDGE NAME HWADDR MTU RULES [FLAGS QUEUE-LENGTH [ALTERNATIVE-NAME]]
  *
  * A pair of interfaces: one end on the bridge, the other one in the container. An MTU of 0 is the kernel's own. RULES is a file for
  * nft: what the container may send is settled before anybody hears it, and without rules it is not attached. FLAGS is i for
@@ -77,6 +77,20 @@ static void make_pair(const char *host_end, int network, const char *name, const
 	must(send_request(request), "making interface", name);
 }
 
+static void add_name(const char *host_end, const char *name)
+{
+	struct nlmsghdr *request = begin_request(RTM_NEWLINKPROP, host_end, 0);
+	struct nlattr *list = mnl_attr_nest_start(request, IFLA_PROP_LIST);
+	mnl_attr_put_strz(request, IFLA_ALT_IFNAME, name);
+	mnl_attr_nest_end(request, list);
+	if (send_request(request) >= 0)
+		return;
+	int cause = errno;
+	send_request(begin_request(RTM_DELLINK, host_end, 0));
+	errno = cause;
+	fail(cause == EEXIST ? "another interface of this member is called" : "naming interface", name);
+}
+
 static void load_rules(char *file)
 {
 	pid_t pid;
@@ -124,6 +138,8 @@ void plug_nic(const char *pid, char **args)
 	if (send_request(begin_request(RTM_DELLINK, host_end, 0)) < 0 && errno != ENODEV)
 		fail("removing interface", host_end);
 	make_pair(host_end, network, name, args[3], strtoul(args[4], NULL, 10));
+	if (args[6] != NULL && args[8] != NULL)
+		add_name(host_end, args[8]);
 	load_rules(args[5]);
 	unsigned queue_length = args[6] == NULL ? 0 : strtoul(args[7], NULL, 10);
 	if (args[6] != NULL && strchr(args[6], 'i') != NULL)

@@ -1,11 +1,12 @@
 /*
  * Passes connections on between the host and a container, for as long as the container runs:
  *
- *   muster-plug proxy   PID host|instance LISTEN CONNECT LOCK [FLAGS MODE]   where it listens; the other side is where it connects to
+ *   muster-plug proxy   PID host|instance LISTEN CONNECT LOCK [FLAGS MODE [RULES]]   where it listens; it connects on the other side
  *   muster-plug unproxy LOCK
  *
  * An address is tcp:HOST:PORT, udp:HOST:PORT (an IPv6 one in brackets), unix:PATH or unix:@NAME. Between udp and a stream, each
  * sender has a connection of its own, and what is read at once is one datagram. FLAGS is p for the PROXY protocol, or "-".
+ * PORT may be FIRST-LAST. RULES are for nftables, and are loaded once all ports are ours.
  *
  * Whoever plugs it learns whether it listens; after that it is a daemon that holds LOCK, which has its process id in it. Another one
  * for the same lock takes its place.
@@ -13,6 +14,7 @@
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -34,6 +36,7 @@
 
 #include "container.h"
 
+#define PORTS_MAX 256
 #define PAIRS_MAX 512
 #define PEERS_MAX 256
 #define BUFFER_BYTES 16384
@@ -41,10 +44,12 @@
 
 struct address {
 	int type;
+	unsigned port_count;
 	socklen_t length;
 	union {
 		struct sockaddr any;
 		struct sockaddr_storage storage;
+		struct sockaddr_in internet;
 		struct sockaddr_un local;
 	} at;
 };
@@ -53,7 +58,7 @@ struct address {
 
 static struct address parse_address(char *text)
 {
-	struct address address = { .type = SOCK_STREAM };
+	struct address address = { .type = SOCK_STREAM, .port_count = 1 };
 	if (strncmp(text, "unix:", 5) == 0) {
 		if (strlen(text + 5) >= sizeof address.at.local.sun_path) {
 			errno = ENAMETOOLONG;
@@ -81,7 +86,11 @@ static struct address parse_address(char *text)
 	struct addrinfo hints = { .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV }, *found = NULL;
 	if (length < sizeof host)
 		memcpy(host, start, length);
-	if (getaddrinfo(host, port + 1, &hints, &found) != 0) {
+	char first[6] = "";
+	unsigned last;
+	if (sscanf(port + 1, "%5[0-9]-%u", first, &last) == 2)
+		address.port_count = last - atoi(first) + 1;
+	if (address.port_count < 1 || address.port_count > PORTS_MAX || getaddrinfo(host, first, &hints, &found) != 0) {
 		errno = EINVAL;
 		fail("reading the address", text);
 	}
@@ -89,6 +98,14 @@ static struct address parse_address(char *text)
 	address.length = found->ai_addrlen;
 	freeaddrinfo(found);
 	return address;
+}
+
+/* A single address stands for every port of a range. Both versions of IP have the port in the same place. */
+static struct address pick_port(struct address range, unsigned index)
+{
+	if (range.port_count > 1)
+		range.at.internet.sin_port = htons(ntohs(range.at.internet.sin_port) + index);
+	return range;
 }
 
 static int open_socket(const struct address *address)
@@ -99,7 +116,9 @@ static int open_socket(const struct address *address)
 static int start_listening(const struct address *address, const char *text)
 {
 	int on = 1, listener = must(open_socket(address), "listening at", text);
-	setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+	/* With udp it would let us take the datagrams of whoever has the port already. */
+	if (address->type == SOCK_STREAM)
+		setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
 	/* One of ours that ended has left it behind; anything else that is there stays. */
 	struct stat known;
 	if (address->at.any.sa_family == AF_UNIX && lstat(address->at.local.sun_path, &known) == 0 &&
@@ -165,6 +184,24 @@ static int listen_inside(struct container container, int network, const struct a
 	return listener;
 }
 
+/*
+ * By the library of nft, because the rules last as long as the socket that they came through, which stays open. It is loaded only
+ * here: every start of a container runs this program.
+ */
+static void hold_rules(const char *rules)
+{
+	void *library = dlopen("libnftables.so.1", RTLD_NOW);
+	if (library == NULL) {
+		fprintf(stderr, "translating addresses: %s\n", dlerror());
+		exit(EXIT_FAILURE);
+	}
+	void *(*open_context)(uint32_t) = dlsym(library, "nft_ctx_new");
+	int (*run)(void *, const char *) = dlsym(library, "nft_run_cmd_from_buffer");
+	/* It has said why. */
+	if (run(open_context(0), rules) != 0)
+		exit(EXIT_FAILURE);
+}
+
 /* The lock tells who holds it, also when its process id has changed hands: then nobody does. */
 int take_lock(const char *path)
 {
@@ -202,7 +239,7 @@ struct pair {
 };
 
 struct peer {
-	int socket;
+	int socket, listener;
 	time_t last_s;
 	socklen_t length;
 	struct sockaddr_storage address;
@@ -210,6 +247,7 @@ struct peer {
 
 static struct pair *pairs[PAIRS_MAX];
 static struct peer peers[PEERS_MAX];
+static int listeners[PORTS_MAX];
 static int queue;
 static bool names_client, connects_to_udp;
 
@@ -337,11 +375,13 @@ static void accept_one(int listener, const struct address *target)
 
 /* --- Datagrams ------------------------------------------------------------------------------------- */
 
-static struct peer *find_peer(const struct sockaddr_storage *address, socklen_t length, const struct address *target)
+static struct peer *find_peer(int listener, const struct sockaddr_storage *address, socklen_t length,
+			      const struct address *target)
 {
 	struct peer *oldest = &peers[0];
 	for (struct peer *peer = peers; peer < peers + PEERS_MAX; peer++) {
-		if (peer->socket != 0 && peer->length == length && memcmp(&peer->address, address, length) == 0)
+		if (peer->socket != 0 && peer->listener == listener && peer->length == length &&
+		    memcmp(&peer->address, address, length) == 0)
 			return peer;
 		if (peer->last_s < oldest->last_s)
 			oldest = peer;
@@ -354,7 +394,7 @@ static struct peer *find_peer(const struct sockaddr_storage *address, socklen_t 
 	}
 	if (oldest->socket != 0)
 		close(oldest->socket);
-	*oldest = (struct peer){ .socket = server, .length = length, .address = *address };
+	*oldest = (struct peer){ .socket = server, .listener = listener, .length = length, .address = *address };
 	watch(EPOLL_CTL_ADD, server, EPOLLIN, TAG(PEER, oldest - peers));
 	return oldest;
 }
@@ -371,7 +411,7 @@ static void pass_datagram(int listener, const struct address *target)
 	struct sockaddr_storage address = { 0 };
 	socklen_t length = sizeof address;
 	ssize_t size = recvfrom(listener, bytes, sizeof bytes, 0, (struct sockaddr *)&address, &length);
-	struct peer *peer = size < 0 ? NULL : find_peer(&address, length, target);
+	struct peer *peer = size < 0 ? NULL : find_peer(listener, &address, length, target);
 	if (peer == NULL)
 		return;
 	peer->last_s = time(NULL);
@@ -381,14 +421,14 @@ static void pass_datagram(int listener, const struct address *target)
 		forget_peer(peer);
 }
 
-static void answer_datagram(int listener, struct peer *peer)
+static void answer_datagram(struct peer *peer)
 {
 	static char bytes[65536];
 	ssize_t size = recv(peer->socket, bytes, connects_to_udp ? sizeof bytes : BUFFER_BYTES, 0);
 	if (!connects_to_udp && (size == 0 || (size < 0 && errno != EAGAIN)))
 		forget_peer(peer);
 	else if (size >= 0)
-		sendto(listener, bytes, size, MSG_NOSIGNAL, (struct sockaddr *)&peer->address, peer->length);
+		sendto(peer->listener, bytes, size, MSG_NOSIGNAL, (struct sockaddr *)&peer->address, peer->length);
 }
 
 static void forget_idle_peers(void)
@@ -402,25 +442,26 @@ static void forget_idle_peers(void)
 
 /* --- Until the container ends ---------------------------------------------------------------------- */
 
-static void serve(int listener, int type, int process, const struct address *target)
+static void serve(unsigned port_count, int type, int process, const struct address *target)
 {
 	struct epoll_event events[64];
 	queue = epoll_create1(EPOLL_CLOEXEC);
-	watch(EPOLL_CTL_ADD, listener, EPOLLIN, TAG(LISTENER, 0));
+	for (unsigned index = 0; index < port_count; index++)
+		watch(EPOLL_CTL_ADD, listeners[index], EPOLLIN, TAG(LISTENER, index));
 	watch(EPOLL_CTL_ADD, process, EPOLLIN, TAG(CONTAINER, 0));
 	for (;;) {
 		int count = epoll_wait(queue, events, 64, type == SOCK_DGRAM ? PEER_IDLE_S * 1000 : -1);
-		bool has_client = false;
+		unsigned called[64], called_count = 0;
 		for (int at = 0; at < count; at++) {
 			unsigned index = events[at].data.u64 >> 3, kind = events[at].data.u64 & 7;
 			switch (kind) {
 			case LISTENER:
-				has_client = true;
+				called[called_count++] = index;
 				break;
 			case CONTAINER:
 				return;
 			case PEER:
-				answer_datagram(listener, &peers[index]);
+				answer_datagram(&peers[index]);
 				break;
 			default:
 				/* Both sockets of a pair may be told of at once, and the first may have ended it. */
@@ -429,13 +470,15 @@ static void serve(int listener, int type, int process, const struct address *tar
 			}
 		}
 		/* After all others: what is told of a pair that has ended must not be taken for a new one's. */
-		if (type == SOCK_STREAM && has_client)
-			accept_one(listener, target);
-		if (type == SOCK_DGRAM) {
-			if (has_client)
-				pass_datagram(listener, target);
-			forget_idle_peers();
+		for (unsigned at = 0; at < called_count; at++) {
+			struct address one = pick_port(*target, called[at]);
+			if (type == SOCK_STREAM)
+				accept_one(listeners[called[at]], &one);
+			else
+				pass_datagram(listeners[called[at]], &one);
 		}
+		if (type == SOCK_DGRAM)
+			forget_idle_peers();
 	}
 }
 
@@ -454,8 +497,12 @@ void run_proxy(struct container container, const char *pid, char **args)
 	move_beside(pid);
 	/* Opened while it is the host's: what is called so inside may be anything. */
 	int nothing = must(open("/dev/null", O_RDWR | O_CLOEXEC), "opening", "/dev/null");
-	int listener = is_host ? start_listening(&place, args[1]) :
-				 listen_inside(container, network, &place, args[1]);
+	for (unsigned index = 0; index < place.port_count; index++) {
+		struct address one = pick_port(place, index);
+		listeners[index] = is_host ? start_listening(&one, args[1]) : listen_inside(container, network, &one, args[1]);
+	}
+	if (args[4] != NULL && args[6] != NULL)
+		hold_rules(args[6]);
 	if (is_host)
 		enter_with_network(container, network);
 	/* Whoever has asked waits for this process alone, and with it goes its lock. */
@@ -470,6 +517,6 @@ void run_proxy(struct container container, const char *pid, char **args)
 	setsid();
 	for (int standard = 0; standard < 3; standard++)
 		dup2(nothing, standard);
-	serve(listener, place.type, process, &target);
+	serve(place.port_count, place.type, process, &target);
 	_exit(EXIT_SUCCESS);
 }

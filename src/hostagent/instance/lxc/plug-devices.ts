@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { findReleaseRoot } from '../../../base/release-root.ts';
-import type { Attachment, Attachments, ProxyAttachment } from '../../device/driver.ts';
+import type { Attachment, Attachments, NicAttachment, ProxyAttachment } from '../../device/driver.ts';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { buildLeaseCheck, leaseFolderOf } from '../../lease/lease-folder.ts';
@@ -25,24 +25,28 @@ export function plugCommand(
   { ports, own, volume }: PlugPlaces,
 ): Command {
   switch (attachment.kind) {
-    case 'nic': {
-      const { hostName, bridge, name, hwaddr, mtu = 0, isIsolated, queueLength } = attachment;
-      const args = ['nic', pid, hostName, bridge, name, hwaddr, `${mtu}`, join(ports, hostName)];
-      if (isIsolated === true || queueLength !== undefined)
-        args.push(formatFlags({ i: isIsolated }), `${queueLength ?? 0}`);
-      return { program: plugProgram, args };
-    }
+    case 'nic':
+      return { program: plugProgram, args: ['nic', pid, ...listNicWords(attachment, ports)] };
     case 'directory': {
-      const { base, source, target, isOptional, isReadOnly, isRecursive, isShifted } = attachment;
-      const flags = formatFlags({ r: isReadOnly, i: isShifted, b: isRecursive, o: isOptional });
+      const { base, source, target, followsMounts, isOptional, isReadOnly, isRecursive, isShifted } =
+        attachment;
+      const flags = formatFlags({
+        r: isReadOnly,
+        i: isShifted,
+        b: isRecursive,
+        o: isOptional,
+        s: followsMounts,
+      });
       return { program: plugProgram, args: ['directory', pid, flags, base, source, target] };
     }
     case 'proxy': {
-      const { side, listen, connect, namesClient, mode = '755' } = attachment;
+      const { side, listen, connect, namesClient, natRules, mode = '755' } = attachment;
       const lock = lockOf(attachment, own);
       return {
         program: plugProgram,
-        args: ['proxy', pid, side, listen, connect, lock, formatFlags({ p: namesClient }), mode],
+        args: ['proxy', pid, side, listen, connect, lock, formatFlags({ p: namesClient }), mode].concat(
+          natRules ?? [],
+        ),
       };
     }
     case 'tpm': {
@@ -60,6 +64,14 @@ export function plugCommand(
       return { program: plugProgram, args: ['node', pid, isBlock ? 'b' : 'c', ...numbers, target] };
     }
   }
+}
+
+function listNicWords(nic: NicAttachment, ports: string): readonly string[] {
+  const { hostName, bridge, name, hwaddr, mtu = 0, isIsolated, queueLength, altName } = nic;
+  const words = [hostName, bridge, name, hwaddr, `${mtu}`, join(ports, hostName)];
+  if (isIsolated === true || queueLength !== undefined || altName !== undefined)
+    words.push(formatFlags({ i: isIsolated }), `${queueLength ?? 0}`);
+  return altName === undefined ? words : [...words, altName];
 }
 
 function formatFlags(flags: Readonly<Record<string, boolean | undefined>>): string {

@@ -19,6 +19,7 @@ import { firewallTable } from './firewall.ts';
 import { enableForwarding } from './forwarding.ts';
 import { describeLink, findLink, putLink } from './link.ts';
 import { createPortGuard, type PortGuard } from './port-guard.ts';
+import { PortRoutes } from './port-routes.ts';
 import { buildOpenPort, buildPortRules, type PortAddresses } from './port-rules.ts';
 import { digestOf, isForwarded, pieceIds, renderBridge } from './render-bridge.ts';
 
@@ -35,6 +36,7 @@ export interface BridgeDriverDeps {
 export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const { commands, clock } = deps;
   const ports = createPortGuard(commands, deps.portsDirectory);
+  const routing = new PortRoutes(commands, deps.portsDirectory);
   const books = new Map<string, () => Promise<AddressBook>>();
   const services = new Map<string, DnsmasqProcess>();
   const toolsOf = ({ name }: Pick<NetworkRef, 'name'>): BridgeTools => {
@@ -46,7 +48,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
       books.set(name, open);
       return open();
     };
-    return { commands, directory, dnsmasq, ports, openBook, closeBook: () => books.delete(name) };
+    return { commands, directory, dnsmasq, ports, routing, openBook, closeBook: () => books.delete(name) };
   };
   return {
     type: 'bridge',
@@ -61,6 +63,7 @@ interface BridgeTools {
   readonly directory: string;
   readonly dnsmasq: DnsmasqProcess;
   readonly ports: PortGuard;
+  readonly routing: PortRoutes;
   /** One for each network: who asks at the same time must see what the other got. */
   readonly openBook: () => Promise<AddressBook>;
   readonly closeBook: () => void;
@@ -169,7 +172,7 @@ async function removePiece(
 }
 
 async function putHost(
-  { dnsmasq, openBook, ports }: BridgeTools,
+  { dnsmasq, openBook, ports, routing }: BridgeTools,
   spec: NetworkSpec,
   host: NetworkHost,
   signal: AbortSignal,
@@ -179,7 +182,10 @@ async function putHost(
   const book = await openBook();
   const leases = book.get(id) === undefined ? await dnsmasq.readLeases() : new Map<string, string>();
   const seat = book.take(spec, host, leases);
-  const rules = isUnfiltered ? buildOpenPort(id, host) : buildPortRules(id, addressesOf(spec, seat), host);
+  const { routes, refusal } = await routing.put({ id, network: spec, seat }, host.routes ?? [], signal);
+  const rules = isUnfiltered
+    ? buildOpenPort(id, host)
+    : buildPortRules(id, { ...addressesOf(spec, seat), routes }, host);
   await ports.put(id, rules);
   const domain = `${name?.namespace ?? ''}.${spec.dns.domain}`;
   await dnsmasq.putHost(
@@ -189,6 +195,7 @@ async function putHost(
     },
     signal,
   );
+  if (refusal !== undefined) throw refusal;
 }
 
 function addressesOf(
@@ -204,11 +211,12 @@ function addressesOf(
 }
 
 async function removeHost(
-  { dnsmasq, openBook, ports }: BridgeTools,
+  { dnsmasq, openBook, ports, routing }: BridgeTools,
   network: NetworkRef,
   id: string,
   signal: AbortSignal,
 ): Promise<void> {
+  await routing.remove(id, signal);
   if (!(await ports.remove(id, signal))) return;
   await dnsmasq.removeHost(id, network.interface, signal);
   (await openBook()).release(id);
@@ -216,7 +224,10 @@ async function removeHost(
 
 async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: AbortSignal): Promise<void> {
   const { pieces, hostIds } = await observe(tools, network, signal);
-  for (const id of hostIds) await tools.ports.remove(id, signal);
+  for (const id of hostIds) {
+    await tools.routing.remove(id, signal);
+    await tools.ports.remove(id, signal);
+  }
   tools.closeBook();
   for (const id of [...pieces.keys()].toReversed()) await removePiece(tools, network, id, signal);
   await rm(tools.directory, { recursive: true, force: true });

@@ -9,6 +9,8 @@ export interface PortAddresses {
   /** `any` where the network has no subnet of ours, and so nobody here knows whose addresses are whose. */
   readonly ipv4: readonly string[] | 'any';
   readonly ipv6: readonly string[] | 'any';
+  /** It may send from these subnets, but not claim their addresses on the link. */
+  readonly routes?: readonly string[];
 }
 
 const tablePrefix = 'muster.';
@@ -17,11 +19,11 @@ export function portTable(id: string): string {
   return `${tablePrefix}${id}`;
 }
 
-export type PortRates = Pick<NetworkHost, 'egressRate' | 'ingressRate'>;
+export type PortRates = Pick<NetworkHost, 'egressRate' | 'ingressRate' | 'priority'>;
 
 /** For an instance that may send what it likes: no rules but for how much, also where there were some. */
 export function buildOpenPort(id: string, rates: PortRates = {}): RenderedText {
-  if (rates.egressRate === undefined && rates.ingressRate === undefined)
+  if ((rates.egressRate ?? rates.ingressRate ?? rates.priority) === undefined)
     return { text: removePortRules(id), digest: '' };
   return sign((digest) => render(id, [], 'accept', rates, digest));
 }
@@ -45,7 +47,7 @@ function sign(build: (digest: string) => string): RenderedText {
 }
 
 function addressLines(addresses: PortAddresses): readonly string[] {
-  const { hwaddr } = addresses;
+  const { hwaddr, routes = [] } = addresses;
   return [
     `ether saddr != ${hwaddr} drop`,
     'ether type != { arp, ip, ip6 } drop',
@@ -53,8 +55,14 @@ function addressLines(addresses: PortAddresses): readonly string[] {
     'udp dport { 68, 546 } drop',
     'icmpv6 type { nd-router-advert, nd-redirect } drop',
     ...ipv4Lines(addresses),
+    ...routes.flatMap(routeLines),
     ...ipv6Lines(addresses),
   ];
+}
+
+function routeLines(subnet: string): readonly string[] {
+  if (!subnet.includes(':')) return [`ip saddr ${subnet} accept`];
+  return [`ip6 saddr ${subnet} icmpv6 type nd-neighbor-advert drop`, `ip6 saddr ${subnet} accept`];
 }
 
 // What comes at once may be more, or TCP never gets near the rate.
@@ -71,10 +79,11 @@ function render(
   id: string,
   lines: readonly string[],
   otherwise: 'accept' | 'drop',
-  { egressRate, ingressRate }: PortRates,
+  { egressRate, ingressRate, priority }: PortRates,
   digest: string,
 ): string {
   const indent = (all: readonly string[]): string => all.map((line) => `    ${line}\n`).join('');
+  const marking = priority === undefined ? [] : [`meta priority set "0:${priority.toString(16)}"`];
   const toInstance =
     ingressRate === undefined
       ? ''
@@ -87,7 +96,7 @@ ${indent(limitLines(ingressRate))}  }
   }
   chain input {
     type filter hook ingress device "${id}" priority filter; policy ${otherwise};
-${indent([...limitLines(egressRate), ...lines])}  }
+${indent([...limitLines(egressRate), ...marking, ...lines])}  }
 ${toInstance}}
 `;
 }

@@ -1,0 +1,22 @@
+/** An end of a proxy that is no Unix socket: `tcp:0.0.0.0:8000-8010`. */
+export interface ProxyAddress {
+  readonly protocol: string;
+  /** Without brackets. */
+  readonly host: string;
+  readonly firstPort: number;
+  readonly lastPort: number;
+}
+
+export function parseProxyAddress(text: string): ProxyAddress | undefined {
+  const [, protocol, host, first, last = first] =
+    /^(tcp|udp):\[?([\da-f.:]+)\]?:(\d+)(?:-(\d+))?$/.exec(text) ?? [];
+  if (protocol === undefined || host === undefined) return undefined;
+  return { protocol, host, firstPort: Number(first), lastPort: Number(last) };
+}
+
+export function coversAddress(granted: string, asked: string): boolean {
+  const [outer, inner] = [granted, asked].map(parseProxyAddress);
+  if (outer === undefined || inner === undefined) return granted === asked;
+  const hasPorts = outer.firstPort <= inner.firstPort && inner.lastPort <= outer.lastPort;
+  return outer.protocol === inner.protocol && outer.host === inner.host && hasPorts;
+}

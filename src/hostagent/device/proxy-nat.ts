@@ -1,0 +1,60 @@
+import type { InstanceDeviceNic, InstanceDeviceProxy } from '../../api/generated/instance.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { parseProxyAddress, type ProxyAddress } from '../../api/proxy-address.ts';
+import { networkInterfaceName } from '../network/names.ts';
+import { containsSubnet } from '../../base/subnets.ts';
+
+export interface Card {
+  readonly nic: InstanceDeviceNic;
+  readonly network: Network | undefined;
+}
+
+/** `cards` are those of the proxy's instance: the kernel would send the packets anywhere. */
+export function buildNatRules(
+  id: string,
+  { listen, connect }: Pick<InstanceDeviceProxy, 'connect' | 'listen'>,
+  cards: readonly Card[],
+): { readonly natRules: string } | { readonly problem: string } {
+  const [from, to] = [listen, connect].map(parseProxyAddress);
+  if (from === undefined || from.protocol !== to?.protocol || familyOf(from) !== familyOf(to))
+    return { problem: 'nat needs tcp at both ends or udp at both, and one version of IP' };
+  if (['127.0.0.0/8', '::1'].some((loopback) => containsSubnet(loopback, from.host)))
+    return { problem: 'nat is for clients on other machines, so it cannot listen on loopback' };
+  const card = cards.find((one) => reserves(one, to.host));
+  if (card === undefined)
+    return { problem: 'nat has to connect to the ipv4Address or ipv6Address of one of its network cards' };
+  return { natRules: render(id, from, to, networkInterfaceName(card.nic.network)) };
+}
+
+function reserves({ nic, network }: Card, address: string): boolean {
+  const field = address.includes(':') ? 'ipv6Address' : 'ipv4Address';
+  const subnet = network?.status?.[field] ?? '';
+  const [gateway = ''] = subnet.split('/');
+  return (
+    containsSubnet(nic[field] ?? '', address) &&
+    containsSubnet(subnet, address) &&
+    !containsSubnet(gateway, address)
+  );
+}
+
+/** One line. The kernel removes a table that has an owner when that process ends, however it does. */
+function render(id: string, from: ProxyAddress, to: ProxyAddress, bridge: string): string {
+  const family = familyOf(from);
+  const pairs = Array.from(
+    { length: from.lastPort - from.firstPort + 1 },
+    (_, index) => `${from.firstPort + index} : ${to.host} . ${Math.min(to.firstPort + index, to.lastPort)}`,
+  );
+  const rule = [
+    // Answers to a neighbour would not come back through the host: the proxy's process serves those.
+    `iifname != "${bridge}"`,
+    // What only passes through this host is somebody else's.
+    'fib daddr type local',
+    ...(['0.0.0.0', '::'].includes(from.host) ? [] : [`${family} daddr ${from.host}`]),
+    `dnat ${family} addr . port to ${from.protocol} dport map { ${pairs.join(', ')} }`,
+  ].join(' ');
+  return `table ${family} muster.${id} { flags owner; chain prerouting { type nat hook prerouting priority dstnat; ${rule}; }; }`;
+}
+
+function familyOf({ host }: ProxyAddress): 'ip' | 'ip6' {
+  return host.includes(':') ? 'ip6' : 'ip';
+}

@@ -1,0 +1,128 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { CommandRunner } from '../../exec/command.ts';
+import { HostError } from '../../exec/host-error.ts';
+import { listDirectory } from '../../exec/list-directory.ts';
+import { readText } from '../../exec/read-text.ts';
+import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
+import type { NetworkSpec } from '../driver.ts';
+import { overlaps } from '../../../base/subnets.ts';
+import { linkLocalAddress, type Seat } from './address-book.ts';
+
+interface RoutedPort {
+  readonly id: string;
+  readonly network: NetworkSpec;
+  readonly seat: Seat;
+}
+
+interface Routed {
+  readonly routes: readonly string[];
+  /** Why it has not got all that it wanted. */
+  readonly refusal?: HostError | undefined;
+}
+
+/** Marks our routes in the kernel; iproute2 knows no routing daemon by this number. */
+const protocol = '177';
+const suffix = '.routes';
+
+/** The subnets that this host routes to instances. Who came first keeps one, also over a reboot: each port has a file of its own. */
+export class PortRoutes {
+  readonly #commands: CommandRunner;
+  readonly #directory: string;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(commands: CommandRunner, directory: string) {
+    this.#commands = commands;
+    this.#directory = directory;
+  }
+
+  async put(port: RoutedPort, wanted: readonly string[], signal: AbortSignal): Promise<Routed> {
+    if (wanted.length > 0) return this.#inTurn(() => this.#route(port, wanted, signal));
+    await this.remove(port.id, signal);
+    return { routes: [] };
+  }
+
+  async remove(id: string, signal: AbortSignal): Promise<void> {
+    if ((await this.#read(id + suffix)).length > 0) await this.#inTurn(() => this.#hold(id, [], signal));
+  }
+
+  async #route(
+    { id, network, seat }: RoutedPort,
+    wanted: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Routed> {
+    const taken = await this.#listTaken(id, signal);
+    const gateways = new Map<string, string>();
+    let refusal: HostError | undefined;
+    for (const subnet of wanted) {
+      const gateway = findGateway(network, seat, subnet);
+      const other = taken.find((one) => overlaps(one, subnet));
+      if (other !== undefined)
+        refusal = new HostError('InUse', `routing ${subnet}: this member has a route to ${other} already`);
+      else if (gateway === undefined)
+        refusal = new HostError(
+          'NoSpace',
+          `routing ${subnet}: its network gives the card no address to route it to`,
+        );
+      else gateways.set(subnet, gateway);
+    }
+    const routes = [...gateways.keys()];
+    await this.#hold(id, routes, signal);
+    for (const [subnet, gateway] of gateways)
+      await this.#ip(
+        ['route', 'replace', subnet, 'via', gateway, 'dev', network.interface, 'proto', protocol],
+        signal,
+      );
+    return { routes, refusal };
+  }
+
+  /** Written down before they are set and forgotten after they are gone, so that none stays behind. */
+  async #hold(id: string, subnets: readonly string[], signal: AbortSignal): Promise<void> {
+    const held = await this.#read(id + suffix);
+    if (held.join() === subnets.join()) return;
+    for (const stale of held.filter((subnet) => !subnets.includes(subnet))) {
+      const family = stale.includes(':') ? '-6' : '-4';
+      await this.#ip([family, 'route', 'flush', 'table', 'all', 'exact', stale, 'proto', protocol], signal);
+    }
+    const path = join(this.#directory, id + suffix);
+    await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+    await (subnets.length === 0 ? rm(path) : writeFileAtomic(path, subnets.join('\n'), 0o600));
+  }
+
+  /** By other ports, and by the host itself. Its default route is no subnet, and overlaps nothing. */
+  async #listTaken(id: string, signal: AbortSignal): Promise<readonly string[]> {
+    const files = (await listDirectory(this.#directory)).filter(
+      (file) => file.endsWith(suffix) && file !== id + suffix,
+    );
+    const ofPorts = await Promise.all(files.map((file) => this.#read(file)));
+    const text = await this.#ip(['-json', '-Numeric', 'route', 'show', 'table', 'all'], signal);
+    const known = JSON.parse(text) as readonly { readonly dst?: string; readonly protocol?: string }[]; // iproute2's own form
+    return [
+      ...ofPorts.flat(),
+      ...known.filter((route) => route.protocol !== protocol).map(({ dst = '' }) => dst),
+    ];
+  }
+
+  async #read(file: string): Promise<readonly string[]> {
+    return (await readText(join(this.#directory, file))).match(/\S+/g) ?? [];
+  }
+
+  #ip(args: readonly string[], signal: AbortSignal): Promise<string> {
+    return this.#commands.run({ program: 'ip', args }, signal);
+  }
+
+  /** Two who ask at the same time must not both find a subnet free. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(work);
+    this.#last = result.catch(() => undefined);
+    return result;
+  }
+}
+
+function findGateway(
+  { ipv4, ipv6 }: NetworkSpec,
+  { hwaddr, ipv4Address }: Seat,
+  subnet: string,
+): string | undefined {
+  return subnet.includes(':') ? ipv6 && linkLocalAddress(hwaddr) : ipv4 && ipv4Address;
+}

@@ -1,0 +1,202 @@
+import assert from 'node:assert/strict';
+import { isTrue } from '../../../src/api/conditions.ts';
+import { clusters, instances, networks } from '../../../src/api/generated/resources.ts';
+import { openTenants, type Running, type Tenants } from '../../support/host/tenants.ts';
+import { eventually } from '../../support/host/test-host.ts';
+
+const address = '10.91.172.10';
+const farAddress = '10.91.173.10';
+const card = (nic: object) => ({ type: 'nic', nic: { network: 'muster0', ...nic } });
+const proxy = (listen: string, connect: string, nat = false) => ({
+  type: 'proxy',
+  proxy: { listen, connect, nat },
+});
+
+/** Routes, ranges of ports and nat, and that nobody gets another's packets by them. */
+describe('host: what is forwarded to an instance', function () {
+  this.timeout(90_000);
+  let tenants: Tenants;
+  let web: Running;
+  /** On another network. */
+  let far: Running;
+
+  const patch = (namespace: string, name: string, spec: object) =>
+    tenants.agent.ask({ verb: 'patch', resource: instances, name: { namespace, name }, patch: { spec } });
+  const untilSays = (namespace: string, name: string, wanted: RegExp) =>
+    tenants.until(namespace, name, ({ status }) => wanted.test(JSON.stringify(status?.conditions)));
+  const plug = async (door: object | null): Promise<void> => {
+    await patch('blue', 'web', { devices: { door } });
+    await tenants.until(
+      'blue',
+      'web',
+      ({ metadata, status }) =>
+        isTrue(status, 'Ready') &&
+        !isTrue(status, 'Reconciling') &&
+        status?.observedGeneration === metadata.generation,
+    );
+  };
+  const untilHost = (line: string, isRight: (said: string) => boolean) =>
+    eventually(() => tenants.host.run('sh', '-c', line), isRight);
+  /** Answers the port that was reached, and whom it saw. */
+  const fetch = (from: Running, place: string): string =>
+    tenants.within(from, 'sh', '-c', `timeout 5 wget -qO- http://${place}/cgi-bin/who 2>&1; true`).trim();
+  const untilFetches = (from: Running, place: string, wanted: string) =>
+    eventually(
+      () => fetch(from, place),
+      (said) => said === wanted,
+    );
+
+  before(async () => {
+    const grants = [
+      { instances: ['*'], routes: ['192.0.2.0/24', '2001:db8::/32', '10.0.0.0/8'] },
+      { instances: ['blue/web'], maxPriority: 20 },
+    ];
+    const status = { ipv4Address: '10.91.172.1/24', ipv6Address: 'fd42:172::1/64' };
+    tenants = await openTenants('forward', ['blue', 'red'], {
+      spec: { type: 'bridge', ipv6: { address: status.ipv6Address }, grants },
+      status,
+    });
+    await tenants.create(networks, 'muster1', {
+      spec: { type: 'bridge', ipv4: { nat: false } },
+      status: { ipv4Address: '10.91.173.1/24' },
+    });
+    const addresses = ['tcp:0.0.0.0:8000-8999', 'udp:0.0.0.0:53', 'udp:0.0.0.0:5000-5001', 'tcp:[::]:8000'];
+    await tenants.create(clusters, 'cluster', { spec: { hostAccess: [{ instances: ['*'], addresses }] } });
+    const eth0 = card({
+      ipv4Address: address,
+      ipv6Address: 'fd42:172::10',
+      ipv4Routes: ['192.0.2.0/28'],
+      ipv6Routes: ['2001:db8:1::/64'],
+      hostName: 'veth-web',
+      priority: 17,
+    });
+    [web, far] = await Promise.all([
+      tenants.startInstance('blue', 'web', { devices: { eth0 } }),
+      tenants.startInstance('red', 'far', {
+        devices: { eth0: card({ network: 'muster1', ipv4Address: farAddress }) },
+      }),
+    ]);
+    await tenants.until(
+      'blue',
+      'web',
+      (seen) => seen.status?.addresses?.some((one) => one.address === address) === true,
+    );
+    const serve = `for port in 80 81; do
+      mkdir -p /www$port/cgi-bin; cd /www$port
+      printf '#!/bin/sh\\necho; echo %s $REMOTE_ADDR\\n' $port >cgi-bin/who; chmod +x cgi-bin/who
+      httpd -p 0.0.0.0:$port
+    done`;
+    tenants.within(web, 'sh', '-c', serve);
+  });
+
+  after(() => {
+    tenants.host.dispose();
+  });
+
+  it('routes subnets to a card, which may send from those and no others', async () => {
+    for (const own of ['192.0.2.5/32', '192.0.2.99/32', '2001:db8:1::5/128'])
+      tenants.within(web, 'ip', 'addr', 'add', own, 'dev', 'lo');
+    await untilFetches(far, '192.0.2.5', `80 ${farAddress}`);
+    await untilHost('busybox ping -c1 -W1 2001:db8:1::5; true', (said) =>
+      said.includes('1 packets received'),
+    );
+    tenants.host.run('ip', 'route', 'add', '192.0.2.99', 'via', address);
+    assert.throws(() => tenants.host.run('busybox', 'ping', '-c1', '-W1', '192.0.2.99'));
+  });
+
+  it('gives the host’s end its name, and packets their priority', () => {
+    assert.match(tenants.host.run('ip', 'link', 'show', 'veth-web'), /master muster0/);
+    tenants.host.run(
+      'nft',
+      'table ip probe { chain in { type filter hook input priority 0; meta priority "0:11" counter; }; }',
+    );
+    tenants.within(web, 'ping', '-c1', '-W20', '10.91.172.1');
+    assert.match(tenants.host.run('nft', 'list table ip probe'), /packets [1-9]/);
+  });
+
+  for (const [what, nic, refusal] of [
+    ['a route that is not granted', { ipv4Routes: ['192.0.2.0/23'] }, /not allow it the route 192.0.2.0\/23/],
+    ['a part of another’s route', { ipv4Routes: ['192.0.2.4/30'] }, /has a route to 192.0.2.0\/28 already/],
+    [
+      'a part of the host’s subnets',
+      { ipv4Routes: ['10.91.173.128/26'] },
+      /has a route to 10.91.173.0\/24 already/,
+    ],
+    ['a priority that is not granted', { priority: 1 }, /not allow it the priority 1/],
+    ['another’s name', { hostName: 'veth-web' }, /another interface of this member is called veth-web/],
+  ] as const) {
+    it(`refuses ${what}`, async () => {
+      await patch('red', 'far', { devices: { eth1: card(nic) } });
+      await untilSays('red', 'far', refusal);
+      assert.match(
+        tenants.host.run('ip', 'route', 'show', 'proto', '177'),
+        /^192.0.2.0\/28 via 10.91.172.10 .*\n$/,
+      );
+      await patch('red', 'far', { devices: { eth1: null } });
+    });
+  }
+
+  it('passes a range of ports on to as many, or to one', async () => {
+    await plug(proxy('tcp:0.0.0.0:8000-8001', 'tcp:127.0.0.1:80-81'));
+    await untilFetches(far, '10.91.173.1:8000', '80 127.0.0.1');
+    await untilFetches(far, '10.91.173.1:8001', '81 127.0.0.1');
+    await plug(proxy('tcp:0.0.0.0:8000-8255', 'tcp:127.0.0.1:80'));
+    await untilFetches(far, '10.91.173.1:8255', '80 127.0.0.1');
+  });
+
+  it('keeps the client’s address with nat, and takes nothing that only passes through', async () => {
+    await plug(proxy('tcp:0.0.0.0:8000-8001', `tcp:${address}:80-81`, true));
+    await untilFetches(far, '10.91.173.1:8001', `81 ${farAddress}`);
+    await untilFetches(web, '10.91.172.1:8000', `80 ${address}`);
+    assert.match(fetch(far, '192.0.2.5:8001'), /refused/);
+  });
+
+  for (const [what, door, refusal] of [
+    [
+      'ports beyond the grant',
+      proxy('tcp:0.0.0.0:8999-9000', 'tcp:127.0.0.1:80'),
+      /not allow red\/far the address/,
+    ],
+    ['ranges of two sizes', proxy('tcp:0.0.0.0:8500-8502', 'tcp:127.0.0.1:80-81'), /one port or as many/],
+    [
+      'nat to another’s address',
+      proxy('tcp:0.0.0.0:8500', `tcp:${address}:80`, true),
+      /one of its network cards/,
+    ],
+    [
+      'a port that another has by nat',
+      proxy('tcp:0.0.0.0:8001', 'tcp:127.0.0.1:80'),
+      /8001: Address already in use/,
+    ],
+    ['a udp port of the host', proxy('udp:0.0.0.0:53', 'udp:127.0.0.1:53'), /53: Address already in use/],
+  ] as const) {
+    it(`refuses ${what}`, async () => {
+      await patch('red', 'far', { devices: { door } });
+      await untilSays('red', 'far', refusal);
+      await patch('red', 'far', { devices: { door: null } });
+    });
+  }
+
+  it('has rules for udp and IPv6 as well', async () => {
+    await plug(proxy('udp:0.0.0.0:5000-5001', `udp:${address}:53`, true));
+    await untilHost('nft list ruleset', (said) => said.includes(`5001 : ${address} . 53`));
+    await plug(proxy('tcp:[::]:8000', 'tcp:[fd42:172::10]:80', true));
+    await untilHost('nft list ruleset', (said) => said.includes('8000 : fd42:172::10 . 80'));
+  });
+
+  it('ends a route with its grant, or when it is not asked for any more, and nat with the instance', async () => {
+    const spec = { grants: [{ instances: ['*'], routes: ['192.0.2.0/24'] }] };
+    await tenants.agent.ask({
+      verb: 'patch',
+      resource: networks,
+      name: { name: 'muster0' },
+      patch: { spec },
+    });
+    const look = 'ip route show table all proto 177; nft list ruleset';
+    await untilHost(look, (said) => !said.includes('2001:db8:1::') && said.includes('192.0.2.0/28 via'));
+    await patch('blue', 'web', { running: false });
+    await untilHost(look, (said) => !said.includes('dnat'));
+    await patch('blue', 'web', { devices: null });
+    await untilHost(look, (said) => !said.includes('192.0.2.0/28 via'));
+  });
+});
