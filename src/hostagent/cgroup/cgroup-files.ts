@@ -3,7 +3,7 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isRecord } from '../../base/is-record.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { HostError, hostErrorFrom } from '../exec/host-error.ts';
+import { HostError, hostErrorFrom, systemCodeOf } from '../exec/host-error.ts';
 
 export interface CgroupSetting {
   readonly version: 'v1' | 'v2';
@@ -39,8 +39,19 @@ async function enter(directories: Directories, { file, value }: CgroupSetting): 
   try {
     await writeFile(path, value);
   } catch (error) {
+    if (systemCodeOf(error) === 'EBUSY' && file.startsWith('memory.')) throw explainBusyMemory(Number(value));
     throw hostErrorFrom(error, `setting ${file} to ${value}`);
   }
+}
+
+/** Only cgroup v1 refuses; v2 ends processes until the rest fits. */
+function explainBusyMemory(limitBytes: number): HostError {
+  const problem = 'more than that is in use, so the limit stays as it was';
+  const remedy = 'free some memory inside, restart the instance, or choose a higher limit';
+  return new HostError(
+    'Busy',
+    `limiting memory to ${Math.round(limitBytes / 1024 ** 2)}MiB: ${problem}; ${remedy}`,
+  );
 }
 
 /** The kernel answers from memory, quicker than a thread could be asked; and each look at a container comes here. */

@@ -7,7 +7,7 @@ import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance, InstanceDevice } from '../../../src/api/generated/instance.ts';
 import { clusters, instances } from '../../../src/api/generated/resources.ts';
 import { deviceId } from '../../../src/hostagent/instance/names.ts';
-import { readCgroupFile } from '../../support/host/cgroup-file.ts';
+import { findCgroupFile, readCgroupFile } from '../../support/host/cgroup-file.ts';
 import { eventually } from '../../support/host/test-host.ts';
 import { openTenants, type Running, type Tenants } from '../../support/host/tenants.ts';
 import { mountSmallDisk } from '../../support/small-disk.ts';
@@ -224,6 +224,29 @@ describe('host: devices', function () {
     await unmount();
   });
 
+  it('what the host mounts later appears inside only where that is asked for, and nothing passes back', async () => {
+    const media = join(share, 'media');
+    const unmount = await mountSmallDisk(media, 1);
+    try {
+      chmodSync(media, 0o777);
+      mkdirSync(join(media, 'own'));
+      tenants.host.run('mount', '--make-shared', media);
+      const devices = {
+        deaf: disk('/deaf', media),
+        follows: disk('/follows', media, { propagation: 'rslave' }),
+      };
+      await patch('web', { devices });
+      await untilSays(['ls', '-d', '/deaf/own', '/follows/own'], '/deaf/own\n/follows/own');
+      await mountSmallDisk(join(media, 'late'), 1);
+      assert.deepEqual(tries('cat', '/proc/mounts').match(/\S+\/late/g), ['/follows/late']);
+      tenants.within(web, 'mount', '-t', 'tmpfs', 'tmpfs', '/follows/own');
+      assert(!readFileSync('/proc/self/mounts', 'utf8').includes(join(media, 'own')));
+    } finally {
+      await patch('web', { devices: { deaf: null, follows: null } });
+      await unmount();
+    }
+  });
+
   it('proxies join streams and datagrams either way, and name the client', async () => {
     const first = proxy('tcp:127.0.0.1:8082', 'unix:@one');
     // In and out of the instance, one after the other, to where it is sent back.
@@ -271,6 +294,25 @@ describe('host: devices', function () {
     tenants.within(one, 'ping', '-c1', '-W20', web.address);
     assert.throws(() => tenants.within(one, 'ping', '-c1', '-W1', other.address));
     assert.equal(tenants.within(one, 'cat', '/sys/class/net/eth0/tx_queue_len'), '77\n');
+  });
+
+  it('a limit below what a tmpfs holds says so where the kernel refuses it, and holds after a restart', async () => {
+    const devices = { ballast: disk('/ballast', 'tmpfs:', { size: '64Mi' }) };
+    const full = await tenants.startInstance('blue', 'full', {
+      devices,
+      resources: { memory: '128Mi', swap: '0' },
+    });
+    const files = ['memory.limit_in_bytes', 'memory.max'] as const;
+    const isRefusing = findCgroupFile(full.pid, ...files).endsWith(files[0]);
+    tenants.within(full, 'dd', 'if=/dev/zero', 'of=/ballast/a', 'bs=1M', 'count=48');
+    await patch('full', { resources: { memory: '32Mi' } });
+    if (isRefusing)
+      assert.match(await untilRefused('Failed', 'full'), /memory to 32MiB: more than that is in use/);
+    await patch('full', { running: false });
+    await tenants.until('blue', 'full', ({ status }) => status?.state === 'Stopped');
+    await patch('full', { running: true });
+    const { status } = await tenants.until('blue', 'full', (seen) => seen.status?.state === 'Running');
+    assert.equal(Number(readCgroupFile(status?.pid ?? 0, ...files)), 32 * 1024 ** 2);
   });
 
   it('the root disk is held to a rate', async () => {
