@@ -49,8 +49,7 @@ describe('long: Debian’s cloud-init in an instance', function () {
   it('is ready when user, vendor and network data are carried out, and not before', async () => {
     await launch('good', {
       userData: '#!/bin/sh\nuntil [ -e /root/go ]; do sleep 0.2; done\nhostname >/root/user\n',
-      // The image has no locale generated, and cloud-init fails over its default one.
-      vendorData: '#cloud-config\nlocale: false\nruncmd: ["echo done >/root/vendor"]\n',
+      vendorData: '#cloud-config\nruncmd: ["echo done >/root/vendor"]\n',
       networkConfig:
         'version: 1\nconfig: [{type: physical, name: eth0, mtu: 1400, subnets: [{type: dhcp}]}]\n',
     });

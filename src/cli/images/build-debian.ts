@@ -76,6 +76,8 @@ systemctl mask systemd-journald-audit.socket systemd-modules-load.service dev-hu
   sys-kernel-config.mount sys-kernel-debug.mount sys-kernel-tracing.mount
 ln -sf ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
 : > /etc/machine-id
+# Without one, cloud-init fails to generate en_US.
+echo LANG=C.UTF-8 > /etc/default/locale
 rm -f /etc/hostname /etc/.resolv.conf.systemd-resolved.bak /var/lib/dbus/machine-id /etc/ssh/ssh_host_*
 find /var/cache/apt /var/lib/apt/lists /var/log -type f -delete
 if [ -x /usr/sbin/sshd ]; then
