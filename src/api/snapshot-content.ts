@@ -1,2 +1,5 @@
 /** Of the answer of `snapshots/NAME/content`: how many bytes of it are the metadata, before the root file system. */
 export const metadataBytesHeader = 'muster-metadata-bytes';
+
+/** On an Image that is the disk of an export: it has been through its templates for `create`, if it ever ran. */
+export const exportedAnnotation = 'muster.dev/exported';

@@ -9,13 +9,14 @@ import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Host } from '../hostagent/host.ts';
 import { openSnapshotContent } from '../hostagent/snapshot/open-content.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { forwardRequest, type Surroundings } from './forward-request.ts';
 
 export interface SnapshotContentDeps {
   readonly memberName: string;
   readonly clock: Clock;
   /** Absent as long as the host agent has not begun. */
-  readonly find: () => (Surroundings & { readonly host: Host }) | undefined;
+  readonly find: () => (Surroundings & { readonly host: Host; readonly clusterApi: ClusterApi }) | undefined;
 }
 
 /** Sends the disk of a snapshot, packed as it goes, whichever member is asked. */
@@ -40,9 +41,11 @@ export function createSnapshotContent({ memberName, clock, find }: SnapshotConte
         await forwardRequest(asked, member, { ...found, memberName, clock, what: 'snapshot' });
         return;
       }
-      const source = await openSnapshotContent(found.host, snapshot).catch((error: unknown) => {
-        throw apiError('Conflict', describeError(error));
-      });
+      const source = await openSnapshotContent(found.host, found.clusterApi, snapshot, signal).catch(
+        (error: unknown) => {
+          throw apiError('Conflict', describeError(error));
+        },
+      );
       response.statusCode = 200;
       response.setHeader('content-type', 'application/octet-stream');
       response.setHeader(metadataBytesHeader, `${source.metadataBytes ?? 0}`);

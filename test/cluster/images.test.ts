@@ -100,6 +100,17 @@ describe('cluster: the life of an image', function () {
     assert.deepEqual(await readFiles('other'), ['create web', 'copy other', 'glad', 'one']);
   });
 
+  it('keeps the templates in an export, and the files as they were', async () => {
+    const file = path.join(cluster().directory, 'web.tar');
+    await muster(`export web ${file}`);
+    await muster(`import ${file} back --target n2 --storage local`);
+    assert.match(await muster('list back location=n2'), /back/);
+    await muster('config set back user.mood=relieved');
+    await muster('start back');
+    assert.deepEqual(await readFiles('back'), ['create web', 'mine', 'relieved', 'one']);
+    await muster('delete --force back');
+  });
+
   it('follows its remote by itself, on every member, and removes the old version', async () => {
     await waitForCopies([server.digest]);
     await writeFile(inTree('rootfs/etc/version'), 'two');

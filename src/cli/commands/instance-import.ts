@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { images, instances, snapshots } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
+import { exportedAnnotation } from '../../api/snapshot-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { openArchive, type ArchiveReader } from '../export/archive.ts';
 import {
@@ -16,6 +17,7 @@ import {
   type ExportIndex,
 } from '../export/export-index.ts';
 import { sendImage, type SentImage } from '../images/send-image.ts';
+import { choosePlace, type PlaceFlags } from '../instances/choose-place.ts';
 import { judgeProgress } from '../instances/progress.ts';
 import { nameSnapshot, waitForSnapshot } from '../instances/snapshot-access.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
@@ -26,6 +28,7 @@ export async function importInstance(
   connection: ClusterConnection,
   file: string,
   given: string | undefined,
+  flags: PlaceFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   await using archive = await openExport(file);
@@ -36,13 +39,20 @@ export async function importInstance(
   if ((await clusterApi.get(instances, { name, namespace }, signal)) !== undefined) {
     throw new UsageError(`instance "${name}" exists already; say another name behind the file`);
   }
+  const { apiVersion, kind } = instances;
+  const head = { apiVersion, kind, metadata: { name, namespace } };
+  const where = await choosePlace(connection, { ...head, spec: instance.spec }, flags);
   const created = await withImage(
     connection,
-    { archive, entry: diskEntry, disk: index.disk, type: instance.spec.type },
+    {
+      archive,
+      entry: diskEntry,
+      disk: index.disk,
+      type: instance.spec.type,
+      member: where.placement?.member,
+    },
     async (image) => {
-      const { apiVersion, kind } = instances;
-      const spec = specForImport(instance.spec, image);
-      const wanted = { apiVersion, kind, metadata: { name, namespace }, spec };
+      const wanted = { ...head, spec: { ...specForImport(instance.spec, image), ...where } };
       const made = await clusterApi.create(instances, wanted, signal);
       return waitForInstance(connection, made, { judge: judgeProgress, done: 'is made' });
     },
@@ -101,7 +111,7 @@ interface Tree extends Pick<SentImage, 'type'> {
   readonly member?: string | undefined;
 }
 
-/** Nobody needs the image later; what is made from it keeps it as long as it has to. */
+/** What is made from the image keeps it as long as it has to. */
 export async function withImage<T>(
   connection: ClusterConnection,
   { archive, entry, disk, member, type }: Tree,
@@ -110,10 +120,16 @@ export async function withImage<T>(
   const { clusterApi, namespace, signal } = connection;
   const name = `import-${randomBytes(4).toString('hex')}`;
   const open = (): Readable => Readable.from(archive.read(entry), { objectMode: false });
-  await sendImage(connection, name, { ...disk, open, file: name, member, type });
+  const annotations = { [exportedAnnotation]: 'true' };
+  await sendImage(connection, name, { ...disk, annotations, open, file: name, member, type });
   try {
     return await use(name);
   } finally {
-    await clusterApi.delete(images, { name, namespace }, {}, signal);
+    const image = await clusterApi.get(images, { name, namespace }, signal);
+    if (entry === diskEntry && image?.status?.templates !== undefined) {
+      // Copies and moves need its templates on other members, so it stays in service until nothing refers to it.
+      const spec = { expiresAt: image.metadata.creationTimestamp };
+      await clusterApi.mergePatch(images, { name, namespace }, { spec }, {}, signal);
+    } else await clusterApi.delete(images, { name, namespace }, {}, signal);
   }
 }

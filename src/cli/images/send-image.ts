@@ -9,6 +9,7 @@ import type { Image } from '../../api/generated/image.ts';
 
 export interface SentImage extends Pick<Image['spec'], 'type'> {
   readonly digest: string;
+  readonly annotations?: Readonly<Record<string, string>>;
   /** Of an image that is two files, the size of the first one. */
   readonly metadataBytes?: number | undefined;
   readonly open: () => Readable;
@@ -22,14 +23,14 @@ export interface SentImage extends Pick<Image['spec'], 'type'> {
 export async function sendImage(
   connection: ClusterConnection,
   name: string,
-  { digest, metadataBytes, open, file, member, type }: SentImage,
+  { annotations, digest, metadataBytes, open, file, member, type }: SentImage,
 ): Promise<void> {
   const { clusterApi, endpoint, namespace, signal } = connection;
   const { apiVersion, kind } = images;
   const spec = { source: { file, member: member ?? (await chooseMember(connection)) }, digest, type };
   const image = await clusterApi.create(
     images,
-    { apiVersion, kind, metadata: { name, namespace }, spec },
+    { apiVersion, kind, metadata: { name, namespace, ...(annotations && { annotations }) }, spec },
     signal,
   );
   const query = metadataBytes === undefined ? '' : `?metadataBytes=${metadataBytes}`;

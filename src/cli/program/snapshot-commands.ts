@@ -36,6 +36,8 @@ export function addSnapshotCommands(program: Command): void {
   program
     .command('import <file> [name]')
     .description('make an instance from such a file')
+    .option('--target <member>', 'where it goes, or @GROUP')
+    .option('-s, --storage <pool>', 'where its root disk is')
     .addOption(namespaceOption())
     .action(
       doesInCluster(async () => (await import('../commands/instance-import.ts')).importInstance, longestMs),

@@ -102,7 +102,11 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
         clock: context.clock,
         find: () => {
           const surroundings = findSurroundings();
-          return held.host && surroundings && { host: held.host, ...surroundings };
+          return (
+            held.host &&
+            held.deps &&
+            surroundings && { host: held.host, clusterApi: held.deps.clusterApi, ...surroundings }
+          );
         },
       }),
       ...createInstanceSubresources({

@@ -1,6 +1,8 @@
 import { machine } from 'node:os';
 import { join } from 'node:path';
+import { images, instances } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { Host } from '../host.ts';
 import { describeMetadata } from '../image/describe-metadata.ts';
@@ -13,25 +15,34 @@ import type { PoolRecord } from '../storage/pool-agent.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 
 /** What the API sends of a snapshot on this host: an image of it, which can be imported anywhere. */
-export function openSnapshotContent(
-  { places, storage }: Pick<Host, 'places' | 'storage'>,
+export async function openSnapshotContent(
+  { imageStore, places, storage }: Pick<Host, 'imageStore' | 'places' | 'storage'>,
+  clusterApi: Pick<ClusterApi, 'get'>,
   snapshot: Snapshot,
+  signal: AbortSignal,
 ): Promise<ImageSource> {
   if (snapshot.spec.of.kind === 'StorageVolume') return openVolumeContent({ places, storage }, snapshot);
   const pools = createRecordStore<PoolRecord>(join(places.records, 'pools'));
   const records = createRecordStore<InstanceRecord>(join(places.records, 'instances'));
-  const nothing = { get: () => undefined };
   const { namespace = 'default', name } = snapshot.metadata;
+  const instance = await clusterApi.get(instances, { namespace, name: snapshot.spec.of.name }, signal);
+  const image = instance && (await clusterApi.get(images, { namespace, name: instance.spec.image }, signal));
   const disks = {
-    findImage: () => Promise.resolve(undefined),
-    async packSnapshot(pool: string, place: Parameters<PackSnapshot>[1], signal: AbortSignal) {
+    findImage: (digest: string) => imageStore.find(digest),
+    async packSnapshot(pool: string, place: Parameters<PackSnapshot>[1], until: AbortSignal) {
       const record = await pools.get(pool);
       const pack = record && storage[record.driver].pack;
       if (pack === undefined) throw new HostError('NotFound', `packing a snapshot: pool ${pool} is not here`);
-      return pack({ name: pool, uid: record?.uid ?? '', source: record?.source ?? '' }, place, signal);
+      return pack({ name: pool, uid: record?.uid ?? '', source: record?.source ?? '' }, place, until);
     },
   };
-  const deps = { snapshots: { get: () => snapshot }, instances: nothing, images: nothing, records, disks };
+  const deps = {
+    snapshots: { get: () => snapshot },
+    instances: { get: () => instance },
+    images: { get: () => image },
+    records,
+    disks,
+  };
   return publishSnapshot(deps, namespace, name);
 }
 

@@ -2,9 +2,11 @@ import { constants, machine } from 'node:os';
 import { getSystemErrorMessage } from 'node:util';
 import { instanceType } from '../../../api/defaults.ts';
 import { expandInstance, type ExpandedInstance } from '../../../api/expand-instance.ts';
+import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { defaultNamespace } from '../../../api/names.ts';
 import { formatKey } from '../../../api/resource.ts';
+import { exportedAnnotation } from '../../../api/snapshot-content.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { isRecord } from '../../../base/is-record.ts';
 import { uidOf } from '../../agent-tools.ts';
@@ -41,8 +43,8 @@ export async function writeTemplates(
     metadata: { namespace = defaultNamespace },
     spec,
   } = stored;
-  const { digest, templates: paths } =
-    informers.images.get(formatKey({ namespace, name: spec.image }))?.status ?? {};
+  const origin = informers.images.get(formatKey({ namespace, name: spec.image }));
+  const { digest, templates: paths } = origin?.status ?? {};
   if (digest === undefined || paths === undefined || driver.files === undefined) return undefined;
   // The host never opens the file system of a guest.
   if (spec.type === 'virtual-machine') return undefined;
@@ -65,7 +67,8 @@ export async function writeTemplates(
     if (!(error instanceof TemplateError)) throw error;
     events.record(stored, 'Warning', 'TemplateFailed', `${path} was not written: ${error.message}`);
   };
-  const triggers = found === mark ? ['start'] : ['start', ...listFirstTriggers(stored, found !== undefined)];
+  const triggers =
+    found === mark ? ['start'] : ['start', ...listFirstTriggers(stored, origin, found !== undefined)];
   const about = describeInstance(stored, expansion.instance);
   for (const template of image?.templates ?? [])
     await writeOne(disk, template, triggers, about).catch(warn(template.path));
@@ -74,10 +77,15 @@ export async function writeTemplates(
 }
 
 /** The copy of an instance that never ran has not had those for `create` either. */
-function listFirstTriggers({ spec, status }: Instance, hasRun: boolean): readonly string[] {
+function listFirstTriggers(
+  { spec, status }: Instance,
+  origin: Image | undefined,
+  hasRun: boolean,
+): readonly string[] {
   // Those for `create` would overwrite what its owner has made of them. Most images write the host name on `copy` alone.
   if (status?.renamedFrom !== undefined && hasRun) return ['rename', 'copy'];
-  if (spec.from === undefined) return ['create'];
+  const isImported = origin?.metadata.annotations?.[exportedAnnotation] !== undefined;
+  if (spec.from === undefined) return isImported && hasRun ? [] : ['create'];
   return hasRun ? ['copy'] : ['copy', 'create'];
 }
 
