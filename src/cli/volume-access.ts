@@ -1,9 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { snapshots, storageVolumes } from '../api/generated/resources.ts';
-import type { Snapshot } from '../api/generated/snapshot.ts';
+import { storageVolumes } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { nameInPool } from '../api/name-in-pool.ts';
-import { nameVolumeSnapshot } from '../api/snapshot-source.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -64,30 +62,4 @@ export async function getVolume(
 
 function memberOf({ spec, status }: StorageVolume): string | undefined {
   return status?.member ?? spec.member;
-}
-
-export function shortNameOf({ metadata, spec }: Snapshot): string {
-  const prefix = nameVolumeSnapshot(spec.of.name, '');
-  return metadata.name.startsWith(prefix) ? metadata.name.slice(prefix.length) : metadata.name;
-}
-
-export async function listSnapshots(
-  { clusterApi, namespace, signal }: ClusterConnection,
-  volume: string,
-): Promise<readonly Snapshot[]> {
-  const scope = { namespace, fieldSelector: `spec.of.name=${volume}` };
-  const { items } = await clusterApi.list(snapshots, scope, signal);
-  return items.filter(({ spec }) => spec.of.kind === 'StorageVolume');
-}
-
-export async function getSnapshot(
-  connection: ClusterConnection,
-  { metadata: { name } }: StorageVolume,
-  snapshot: string,
-): Promise<Snapshot> {
-  const known = await listSnapshots(connection, name);
-  const found = known.find((one) => [shortNameOf(one), one.metadata.name].includes(snapshot));
-  if (found !== undefined) return found;
-  const names = known.map(shortNameOf).join(', ') || 'none';
-  throw new UsageError(`volume "${name}" has no snapshot "${snapshot}"; there are: ${names}`);
 }

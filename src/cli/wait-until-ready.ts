@@ -25,11 +25,17 @@ export async function waitUntilReady<T extends HasConditions>(
     const seen = await clusterApi.get(resource, named, signal);
     if (seen === undefined || seen.metadata.uid !== uid) throw new Error(`${what} was deleted meanwhile`);
     if (isTrue(seen.status, 'Ready') && isDone(seen)) return seen;
-    if (isTrue(seen.status, 'Stalled')) throw new Error(`${what}: ${explainUnready(seen)}`);
+    if (isStalled(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
     if (findCondition(seen.status, 'Ready')?.status === 'False')
       line.show(`${what}: ${explainUnready(seen)}`);
     await sleep(lookEveryMs, undefined, { signal });
   }
+}
+
+/** What is said of an earlier spec does not count: the change may be what mends it. */
+function isStalled({ metadata: { generation }, status }: HasConditions): boolean {
+  const said = findCondition(status, 'Stalled');
+  return said?.status === 'True' && (said.observedGeneration ?? generation) === generation;
 }
 
 function explainUnready({ status }: HasConditions): string {

@@ -1,5 +1,7 @@
+import { profiles } from '../../api/generated/resources.ts';
 import { formatYaml } from '../yaml.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import { expandSpec } from '../instances/expand-spec.ts';
 import { getInstance } from '../instances/instance-access.ts';
 import { openConfigured } from '../instances/configured.ts';
 import { configPatchFor, readConfigKey } from '../instances/instance-config.ts';
@@ -11,9 +13,19 @@ interface ConfigFlags extends GlobalFlags {
   readonly namespace?: string;
 }
 
-/** Everything that the instance itself says. */
-export async function showConfig(connection: ClusterConnection, name: string): Promise<void> {
-  const { spec } = await getInstance(connection, name);
+/** Everything that the instance itself says; expanded, with what its profiles add. */
+export async function showConfig(
+  connection: ClusterConnection,
+  name: string,
+  { expanded = false }: { readonly expanded?: boolean } = {},
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const instance = await getInstance(connection, name);
+  const spec = expanded
+    ? expandSpec(instance, (await clusterApi.list(profiles, { namespace }, signal)).items)
+    : instance.spec;
+  if (spec === undefined)
+    throw new Error(`a profile of ${name} does not exist; "muster info ${name}" says which`);
   process.stdout.write(formatYaml(spec));
 }
 

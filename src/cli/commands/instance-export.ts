@@ -36,36 +36,32 @@ export async function exportInstance(
 ): Promise<void> {
   const instance = await getInstance(connection, name);
   const known = instanceOnly ? [] : await listSnapshots(connection, instance);
-  const kept = known.filter(({ status }) => isTrue(status, 'Ready'));
   const now = await takeOne(connection, instance, `export-${randomBytes(3).toString('hex')}`, '1d');
   const subject = { instance: { name, spec: instance.spec } };
-  await writeExport(connection, target, {
-    subject,
-    now,
-    kept: new Map(kept.map((one) => [shortNameOf(one), one])),
-  });
-  console.error(`${target} has ${name} and ${kept.length} of its snapshots`);
+  await writeExport(connection, target, { subject, now, known });
 }
 
 interface Exported {
   readonly subject: Pick<ExportIndex, 'instance' | 'volume'>;
   /** Taken for this export, and deleted after it. */
   readonly now: Snapshot;
-  /** By their short names, oldest first. */
-  readonly kept: ReadonlyMap<string, Snapshot>;
+  /** Oldest first. Those that are not taken yet are left out. */
+  readonly known: readonly Snapshot[];
 }
 
 export async function writeExport(
   connection: ClusterConnection,
   target: string,
-  { subject, now, kept }: Exported,
+  { subject, now, known }: Exported,
 ): Promise<void> {
+  const kept = known.filter(({ status }) => isTrue(status, 'Ready'));
   const draft = `${target}.part`;
   try {
     await using file = await open(draft, 'w', 0o600);
     const archive = writeArchive(file, systemClock.now());
     const exported = [];
-    for (const [short, one] of kept) {
+    for (const one of kept) {
+      const short = shortNameOf(one);
       const { spec } = one;
       const disk = await save(connection, archive, one, snapshotEntry(short));
       exported.push({ name: short, expiresAt: spec.expiresAt, description: spec.description, ...disk });
@@ -85,6 +81,9 @@ export async function writeExport(
   } finally {
     await removeSnapshot(connection, now);
   }
+  console.error(
+    `${target} has ${(subject.instance ?? subject.volume)?.name ?? ''} and ${kept.length} of its snapshots`,
+  );
 }
 
 async function save(

@@ -10,12 +10,21 @@ import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { deleteSnapshot } from './instance-snapshots.ts';
 import { UsageError } from '../usage-error.ts';
 
+interface ChoiceFlags extends StateFlags {
+  readonly all?: boolean;
+}
+
 export async function startInstances(
   connection: ClusterConnection,
   names: readonly string[],
-  flags: StateFlags,
+  flags: ChoiceFlags,
 ): Promise<void> {
-  const found = await getInstances(connection, names);
+  const found = await chooseInstances(
+    connection,
+    names,
+    flags,
+    ({ spec }) => !wantsRunning(spec) || spec.frozen === true,
+  );
   await Promise.all(found.map((instance) => setRunning(connection, instance, true, flags)));
 }
 
@@ -42,18 +51,18 @@ export async function unfreezeInstances(
 export async function stopInstances(
   connection: ClusterConnection,
   names: readonly string[],
-  flags: StateFlags,
+  flags: ChoiceFlags,
 ): Promise<void> {
-  const found = await getInstances(connection, names);
+  const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) || isUp(one));
   await Promise.all(found.map((instance) => setRunning(connection, instance, false, flags)));
 }
 
 export async function restartInstances(
   connection: ClusterConnection,
   names: readonly string[],
-  flags: StateFlags,
+  flags: ChoiceFlags,
 ): Promise<void> {
-  const found = await getInstances(connection, names);
+  const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) && isUp(one));
   refuseStopped(found);
   await untilInterrupted((interrupted) => restartEach(connection, found, interrupted, flags));
 }
@@ -72,7 +81,6 @@ export async function deleteInstances(
   }
   const names = words.filter((word) => parseSnapshotWord(word) === undefined);
   const found = await getInstances(connection, names);
-  const isUp = ({ status }: Instance): boolean => ['Frozen', 'Running'].includes(status?.state ?? '');
   const running = found.find((instance) => wantsRunning(instance.spec) && isUp(instance));
   if (running !== undefined && force !== true) {
     throw new UsageError(`${running.metadata.name} runs; stop it first, or pass --force`);
@@ -90,6 +98,24 @@ function refuseStopped(found: readonly Instance[]): void {
   if (stopped === undefined) return;
   const { name } = stopped.metadata;
   throw new UsageError(`${name} does not run; "muster start ${name}" starts it`);
+}
+
+function isUp({ status }: Instance): boolean {
+  return ['Frozen', 'Running'].includes(status?.state ?? '');
+}
+
+async function chooseInstances(
+  connection: ClusterConnection,
+  names: readonly string[],
+  { all = false }: ChoiceFlags,
+  isConcerned: (instance: Instance) => boolean,
+): Promise<readonly Instance[]> {
+  const hasNames = names.length > 0;
+  if (all === hasNames) throw new UsageError('either name instances or pass --all');
+  if (hasNames) return getInstances(connection, names);
+  const { clusterApi, namespace, signal } = connection;
+  const { items } = await clusterApi.list(instances, { namespace }, signal);
+  return items.filter((one) => one.metadata.deletionTimestamp === undefined && isConcerned(one));
 }
 
 /** All of them have to be there before anything happens to one. */

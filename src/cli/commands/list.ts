@@ -1,33 +1,40 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances } from '../../api/generated/resources.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { instanceColumns } from '../instance-columns.ts';
+import { expandSpec } from '../instances/expand-spec.ts';
+import { parseFilter } from '../instances/parse-filter.ts';
 import { formatObjects } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
-import { UsageError } from '../usage-error.ts';
 
 interface ListFlags extends OutputFlags {
   readonly allNamespaces?: boolean;
   readonly columns?: string;
+  readonly selector?: string;
 }
 
-/** With words, only instances whose names begin with one of them, as `lxc list` has it. */
+/** A word is a filter or the beginning of a name, as `lxc list` has it. */
 export async function listInstances(
   { clusterApi, namespace, signal }: ClusterConnection,
   words: readonly string[],
-  { output, columns: letters, allNamespaces: isEverywhere = false }: ListFlags,
+  { output, selector, columns: letters, allNamespaces: isEverywhere = false }: ListFlags,
 ): Promise<void> {
-  const filter = words.find((word) => word.includes('='));
-  if (filter !== undefined) {
-    throw new UsageError(
-      `filters such as ${filter} are not served, only beginnings of names; "kubectl get instances -l KEY=VALUE" chooses by label`,
-    );
-  }
+  const filters = words.filter((word) => word.includes('=')).map(parseFilter);
+  const names = words.filter((word) => !word.includes('='));
   const columns = instanceColumns(letters, isEverywhere);
-  const { items } = await clusterApi.list(instances, isEverywhere ? {} : { namespace }, signal);
-  const chosen = choose(items, words);
+  const scope = isEverywhere ? {} : { namespace };
+  const { items } = await clusterApi.list(
+    instances,
+    selector === undefined ? scope : { ...scope, labelSelector: selector },
+    signal,
+  );
+  const shared = filters.length === 0 ? [] : (await clusterApi.list(profiles, scope, signal)).items;
+  const chosen = choose(items, names).filter((one) =>
+    filters.every((holds) => holds({ ...one, spec: expandSpec(one, shared) ?? one.spec })),
+  );
   if (chosen.length === 0 && (output === 'table' || output === 'wide')) {
-    const what = words.length === 0 ? 'instance' : `instance whose name begins with ${words.join(' or ')}`;
+    const named = names.length === 0 ? 'instance' : `instance whose name begins with ${names.join(' or ')}`;
+    const what = filters.length === 0 && selector === undefined ? named : 'such instance';
     console.error(`There is no ${what}${isEverywhere ? '' : ` in namespace ${namespace}`}.`);
     return;
   }

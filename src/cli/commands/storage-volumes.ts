@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import { findCondition } from '../../api/conditions.ts';
-import { expandInstance } from '../../api/expand-instance.ts';
 import { instances, profiles, storageVolumes } from '../../api/generated/resources.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -8,21 +7,16 @@ import { nameInPool } from '../../api/name-in-pool.ts';
 import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { expandSpec } from '../instances/expand-spec.ts';
 import { tellHindrance } from '../instances/find-hindrance.ts';
 import { getInstance } from '../instances/instance-access.ts';
+import { chooseName, getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
 import { readKeyValues } from '../key-values.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';
 import { UsageError } from '../usage-error.ts';
-import {
-  getSnapshot,
-  getVolume,
-  listSnapshots,
-  makeVolume,
-  shortNameOf,
-  type TargetFlags,
-} from '../volume-access.ts';
+import { getVolume, makeVolume, type TargetFlags } from '../volume-access.ts';
 import { waitUntilReady } from '../wait-until-ready.ts';
 import { removeSnapshot } from './instance-snapshots.ts';
 
@@ -53,9 +47,7 @@ export async function createVolume(
   words: readonly string[],
   { target }: { readonly target?: string },
 ): Promise<void> {
-  const { size, ...others } = Object.fromEntries(readKeyValues(words));
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined) throw new UsageError(`a volume has no setting "${unknown}"; there is size`);
+  const size = readSize(words);
   const spec = {
     ...{ pool, ...(size === undefined ? {} : { size }) },
     ...(target === undefined ? {} : { member: target }),
@@ -64,6 +56,33 @@ export async function createVolume(
   if (target !== undefined) await waitUntilReady(connection, storageVolumes, created);
   const where = target ?? 'the member of the first instance that uses it';
   console.error(`Volume ${name} is made on ${where}`);
+}
+
+export async function resizeVolume(
+  connection: ClusterConnection,
+  pool: string,
+  volume: string,
+  words: readonly string[],
+  flags: TargetFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const spec = { size: readSize(words) };
+  const { name } = (await getVolume(connection, pool, volume, flags)).metadata;
+  const changed = await clusterApi.mergePatch(storageVolumes, { namespace, name }, { spec }, {}, signal);
+  if (changed.status?.member === undefined) return;
+  await waitUntilReady(
+    connection,
+    storageVolumes,
+    changed,
+    ({ metadata, status }) => status?.observedGeneration === metadata.generation,
+  );
+}
+
+function readSize(words: readonly string[]): string | undefined {
+  const { size, ...others } = Object.fromEntries(readKeyValues(words));
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) throw new UsageError(`a volume has no setting "${unknown}"; there is size`);
+  return size;
 }
 
 export async function deleteVolume(
@@ -98,14 +117,9 @@ async function listUsers(
     clusterApi.list(instances, { namespace }, signal),
     clusterApi.list(profiles, { namespace }, signal),
   ]);
-  const byName = new Map(shared.items.map((profile) => [profile.metadata.name, profile]));
   const isUser = (instance: Instance): boolean => {
-    const expansion = expandInstance(instance, (name) => byName.get(name));
-    const devices =
-      expansion.kind === 'missing'
-        ? Object.values(instance.spec.devices ?? {})
-        : [...expansion.instance.devices.values()];
-    return devices.some(({ disk }) => disk?.volume === volume.metadata.name);
+    const { devices = {} } = expandSpec(instance, shared.items) ?? instance.spec;
+    return Object.values(devices).some(({ disk }) => disk?.volume === volume.metadata.name);
   };
   return items.filter(isUser).map(({ metadata }) => metadata.name);
 }
@@ -157,10 +171,9 @@ export async function snapshotVolume(
   given: string | undefined,
   { expiry, target }: TargetFlags & { readonly expiry?: string },
 ): Promise<void> {
-  const { metadata } = await getVolume(connection, pool, volume, { target });
-  const known = (await listSnapshots(connection, metadata.name)).map(shortNameOf);
-  const numbers = known.map((name) => Number(/^snap(\d{1,9})$/.exec(name)?.[1] ?? -1));
-  const snapshot = given ?? `snap${Math.max(-1, ...numbers) + 1}`;
+  const found = await getVolume(connection, pool, volume, { target });
+  const { metadata } = found;
+  const snapshot = given ?? chooseName(await listSnapshots(connection, found));
   const name = nameVolumeSnapshot(metadata.name, snapshot);
   await takeSnapshotOf(connection, { of: { kind: 'StorageVolume', name: metadata.name }, name, expiry });
   console.error(`${volume}/${snapshot} keeps ${volume} as it is now`);

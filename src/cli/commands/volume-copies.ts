@@ -1,24 +1,16 @@
 import { randomBytes } from 'node:crypto';
-import { isTrue } from '../../api/conditions.ts';
 import { members, storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
-import { compareText } from '../../base/compare-text.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { diskEntry } from '../export/export-index.ts';
 import { chooseMember } from '../images/send-image.ts';
 import { requireExisting } from '../instances/require-existing.ts';
+import { getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';
 import { UsageError } from '../usage-error.ts';
-import {
-  getSnapshot,
-  getVolume,
-  listSnapshots,
-  makeVolume,
-  shortNameOf,
-  type TargetFlags,
-} from '../volume-access.ts';
+import { getVolume, makeVolume, type TargetFlags } from '../volume-access.ts';
 import { waitUntilReady } from '../wait-until-ready.ts';
 import { writeExport } from './instance-export.ts';
 import { bringSnapshot, openExport, readIndex, withImage } from './instance-import.ts';
@@ -57,16 +49,11 @@ export async function exportVolume(
   flags: TargetFlags & { readonly volumeOnly?: boolean },
 ): Promise<void> {
   const volume = await getVolume(connection, pool, name, flags);
-  const known = flags.volumeOnly === true ? [] : await listSnapshots(connection, volume.metadata.name);
-  const taken = known
-    .filter(({ status }) => isTrue(status, 'Ready'))
-    .toSorted((a, b) => compareText(a.status?.takenAt ?? '', b.status?.takenAt ?? ''));
   await writeExport(connection, file, {
     subject: { volume: { name, spec: volume.spec } },
+    known: flags.volumeOnly === true ? [] : await listSnapshots(connection, volume),
     now: await takePassing(connection, volume, 'export'),
-    kept: new Map(taken.map((one) => [shortNameOf(one), one])),
   });
-  console.error(`${file} has ${name} and ${taken.length} of its snapshots`);
 }
 
 /** Its member checks each part by its digest. */

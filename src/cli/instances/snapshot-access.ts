@@ -2,7 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
-import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { nameSource, nameVolumeSnapshot } from '../../api/snapshot-source.ts';
+import { compareText } from '../../base/compare-text.ts';
 import { formatTable } from '../../base/format-table.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
@@ -26,16 +29,21 @@ export function nameSnapshot({ instance, snapshot }: SnapshotWord): string {
   return `${instance}.${snapshot}`;
 }
 
-/** What it is called among those of its instance. */
-export function shortNameOf({ metadata, spec }: Snapshot): string {
-  const prefix = nameSnapshot({ instance: spec.of.name, snapshot: '' });
+type Source = Pick<Instance | StorageVolume, 'kind' | 'metadata'>;
+
+/** What it is called among those of its instance or volume. */
+export function shortNameOf({ metadata, spec: { of } }: Snapshot): string {
+  const prefix =
+    of.kind === 'Instance'
+      ? nameSnapshot({ instance: of.name, snapshot: '' })
+      : nameVolumeSnapshot(of.name, '');
   return metadata.name.startsWith(prefix) ? metadata.name.slice(prefix.length) : metadata.name;
 }
 
 /** Oldest first. */
 export async function listSnapshots(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
-  { metadata: { name, namespace = '' } }: Pick<Instance, 'metadata'>,
+  { kind, metadata: { name, namespace = '' } }: Source,
 ): Promise<readonly Snapshot[]> {
   const { items } = await clusterApi.list(
     snapshots,
@@ -43,22 +51,24 @@ export async function listSnapshots(
     signal,
   );
   const timeOf = ({ metadata }: Snapshot): string => metadata.creationTimestamp ?? '';
-  const own = items.filter(({ spec }) => spec.of.kind === 'Instance');
-  return own.toSorted((a, b) => (timeOf(a) < timeOf(b) ? -1 : 1));
+  const own = items.filter(({ spec }) => spec.of.kind === kind);
+  return own.toSorted((a, b) => compareText(timeOf(a), timeOf(b)));
 }
 
 export async function getSnapshot(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
-  instance: Pick<Instance, 'metadata'>,
+  source: Source,
   snapshot: string,
 ): Promise<Snapshot> {
-  const known = await listSnapshots(connection, instance);
+  const known = await listSnapshots(connection, source);
   const found = known.find((one) => [shortNameOf(one), one.metadata.name].includes(snapshot));
   if (found !== undefined) return found;
   const names = known.map(shortNameOf).join(', ') || 'none';
-  throw new UsageError(
-    `instance "${instance.metadata.name}" has no snapshot "${snapshot}"; there are: ${names}`,
-  );
+  const of: SnapshotOf = {
+    kind: source.kind === 'StorageVolume' ? source.kind : 'Instance',
+    name: source.metadata.name,
+  };
+  throw new UsageError(`${nameSource(of)} has no snapshot "${snapshot}"; there are: ${names}`);
 }
 
 /** Until it is taken. */

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
@@ -7,6 +8,8 @@ import type { Progress, Waiting } from './progress.ts';
 
 const lookEveryMs = 300;
 const patienceMs = 120_000;
+/** A pool or a network that was just made takes moments; room that is lacking does not come by itself. */
+const placementPatienceMs = 10_000;
 /** What usually takes no longer needs no words. */
 const quietMs = 3_000;
 /** For the whole command: it has to be able to say what it has waited for. */
@@ -55,6 +58,7 @@ async function lookUntilDone(
     const nowMs = performance.now();
     const isNews = message !== last.message;
     if (isNews) last = { message, sinceMs: nowMs };
+    if (nowMs - last.sinceMs > placementPatienceMs) refuseUnplaced(instance);
     // Work that counts its progress may take as long as it advances.
     if (isNews && / %| received$/.test(message)) endMs = nowMs + patienceMs;
     if (nowMs > endMs) throw explainPatience(name, message);
@@ -77,6 +81,18 @@ function refuseToWait(
     const wayOut = hasData ? '' : `, "muster delete ${name}" gives up`;
     throw new Error(`${name}: ${message}; it goes on once that is mended${wayOut}`);
   }
+}
+
+function refuseUnplaced({ metadata: { name }, status }: Instance): void {
+  const { reason = '', message = '' } = findCondition(status, 'Placed') ?? {};
+  if (
+    status?.member !== undefined ||
+    !['MemberUnavailable', 'NameTaken', 'NoSuitableMember'].includes(reason)
+  )
+    return;
+  throw new Error(
+    `${name}: ${message}; it goes on once a member can take it, "muster delete ${name}" gives up`,
+  );
 }
 
 /** A terminal forgets the line again; a log gets only what has stood for a while. */

@@ -17,6 +17,7 @@ export function addConfigCommands(program: Command): void {
   config
     .command('show <instance>')
     .description('print what an instance says itself, beside its profiles')
+    .option('-e, --expanded', 'with what its profiles add')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).showConfig));
   config

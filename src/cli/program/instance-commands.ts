@@ -11,6 +11,10 @@ import {
 } from './flags.ts';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
 
+const filtersHelp = `
+A word KEY=VALUE is a filter, and all of them have to hold: status, type, location, image, profile, ipv4 and ipv6 (an address or
+a subnet), or a setting such as user.team, also from a profile. Commas part values of which one is enough.`;
+
 /** The everyday commands of `lxc`, on the objects that kubectl shows as well. */
 export function addInstanceCommands(program: Command): void {
   addListCommand(program);
@@ -30,6 +34,7 @@ export function addInstanceCommands(program: Command): void {
     .addOption(formatOption())
     .action(doesInCluster(async () => (await import('../commands/top.ts')).printUsage));
   addStateCommands(program);
+  addDeleteCommand(program);
 }
 
 function addListCommand(program: Command): void {
@@ -39,6 +44,8 @@ function addListCommand(program: Command): void {
     .description('list the instances; with words, those whose names begin with one of them')
     .addOption(namespaceOption())
     .option('-A, --all-namespaces', 'those of all namespaces')
+    .option('-l, --selector <labels>', 'those with such labels, as kubectl takes them')
+    .addHelpText('after', filtersHelp)
     .option('-c, --columns <letters>', `which columns: ${columnsHelp}`)
     .addOption(outputOption())
     .addOption(formatOption())
@@ -76,14 +83,16 @@ function addLaunchCommand(program: Command): void {
 function addStateCommands(program: Command): void {
   const load = () => import('../commands/instance-state.ts');
   program
-    .command('start <instances...>')
+    .command('start [instances...]')
     .description('start instances, and wait until they run')
+    .option('--all', 'all of the namespace that are stopped or frozen')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).startInstances, instanceCommandMs));
   program
-    .command('stop <instances...>')
+    .command('stop [instances...]')
     .description('shut instances down, and wait until they have stopped')
+    .option('--all', 'all of the namespace that run')
     .addOption(
       new Option('--stateful', 'keep the memory of virtual machines for their next start').conflicts('force'),
     )
@@ -106,12 +115,16 @@ function addStateCommands(program: Command): void {
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).unfreezeInstances, instanceCommandMs));
   program
-    .command('restart <instances...>')
+    .command('restart [instances...]')
     .description('stop instances and start them again')
+    .option('--all', 'all of the namespace that run')
     .addOption(namespaceOption())
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).restartInstances, instanceCommandMs));
+}
+
+function addDeleteCommand(program: Command): void {
   program
     .command('delete <instances...>')
     .alias('rm')
@@ -119,5 +132,10 @@ function addStateCommands(program: Command): void {
     .option('-f, --force', 'also those that run')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).deleteInstances, instanceCommandMs));
+    .action(
+      doesInCluster(
+        async () => (await import('../commands/instance-state.ts')).deleteInstances,
+        instanceCommandMs,
+      ),
+    );
 }

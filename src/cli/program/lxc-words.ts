@@ -7,7 +7,6 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['monitor', '"kubectl get events -A --watch"'],
   ['network', '"kubectl get networks", "kubectl edit network NAME"'],
   ['operation', '"kubectl get events -A"'],
-  ['profile rename', '"muster profile copy", "muster profile assign" and "muster profile delete"'],
   ['project', '"kubectl get namespaces", "kubectl create namespace NAME"'],
   ['query', '"kubectl get --raw PATH"'],
   ['storage edit', '"kubectl edit storagepool NAME"'],
@@ -15,7 +14,6 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['storage show', '"muster storage info NAME", "kubectl get storagepool NAME -o yaml"'],
   ['storage volume edit', '"kubectl edit storagevolume NAME"'],
   ['storage volume rename', '"muster storage volume copy POOL/VOLUME POOL/NEW"'],
-  ['storage volume set', '"kubectl edit storagevolume NAME"'],
   ['storage volume show', '"kubectl get storagevolume NAME -o yaml"'],
   ['warning', '"muster doctor"'],
   ...['apply', 'describe', 'edit', 'explain', 'get', 'logs', 'patch', 'wait'].map(

@@ -30,6 +30,9 @@ export function addProfileCommands(program: Command): void {
   add('copy <profile> <name>', 'make one like another').action(
     doesInCluster(async () => (await load()).copyProfile),
   );
+  add('rename <profile> <name>', 'give one another name, also in the instances that use it').action(
+    doesInCluster(async () => (await import('../commands/profile-rename.ts')).renameProfile),
+  );
   add('delete <profile>', 'delete one that no instance uses')
     .alias('rm')
     .action(doesInCluster(async () => (await load()).deleteProfile));

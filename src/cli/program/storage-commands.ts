@@ -58,6 +58,12 @@ function addVolumeCommands(parent: Command): void {
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).createVolume, instanceCommandMs));
   volume
+    .command('set <pool> <volume> <settings...>')
+    .description('resize a volume, also while it is used: size=30GiB')
+    .addOption(whoseOption())
+    .addOption(namespaceOption())
+    .action(doesInCluster(async () => (await load()).resizeVolume, instanceCommandMs));
+  volume
     .command('delete <pool> <volume>')
     .description('delete a volume that no instance names, or its snapshot: VOLUME/SNAPSHOT')
     .addOption(whoseOption())

@@ -70,6 +70,11 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     assert.match((await muster('storage volume attach local data web /other'))[2], /it is in pool fast/);
   });
 
+  it('resizes it', async () => {
+    await succeed('volume set fast data size=2GiB');
+    assert.match(await succeed('volume list fast'), /data +2GiB/);
+  });
+
   it('refuses to delete it while an instance uses it', async () => {
     assert.match((await muster('volume delete fast data'))[2], /"data" is used by web/);
     assert.doesNotMatch(await succeed('volume list -o yaml'), /deletionTimestamp/);
@@ -79,7 +84,34 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     for (const line of ['config set web', 'profile create tiny'])
       assert.match((await muster(`${line} limits.memory=512`))[2], /give it a unit/);
     await succeed('config set web limits.memory=536870912');
-    assert.match((await muster('list status=running'))[2], /are not served/);
+    assert.match((await muster('list mood=glad'))[2], /no filter "mood"/);
+  });
+
+  it('shows and filters by what a profile adds, also after renaming it', async () => {
+    await succeed('profile create team user.team=blue');
+    await succeed('launch busybox db -p default -p team');
+    assert.match((await muster('profile rename team default'))[2], /exists already/);
+    await succeed('profile rename team crew');
+    const shown = await succeed('config show db --expanded');
+    for (const part of [/- crew/, /user.team: blue/, /pool: local/]) assert.match(shown, part);
+    assert.equal(await succeed('list -cn -ocsv status=stopped,running user.team=blue location=n1'), 'db\n');
+    assert.match(await succeed('list -l tier=none'), /no such instance/);
+  });
+
+  it('stops, restarts and starts all that it concerns', async () => {
+    assert.match((await muster('stop'))[2], /either name instances or pass --all/);
+    await succeed('stop --all');
+    await succeed('start web');
+    await succeed('restart --all');
+    assert.equal(await succeed('list -cn -ocsv status=stopped'), 'db\n');
+    await succeed('start --all');
+    assert.equal(await succeed('list -cn -ocsv status=running'), 'db\nweb\n');
+  });
+
+  it('does not wait on for an instance that no member can take', async () => {
+    const [, , complaint] = await muster('launch busybox huge -c limits.memory=900TiB');
+    assert.match(complaint, /memory.*once a member can take it, "muster delete huge" gives up/);
+    await succeed('delete -f huge db');
   });
 
   it('keeps it in snapshots, goes back to one, and copies one into another pool', async () => {

@@ -1,0 +1,26 @@
+import { instanceProfiles } from '../../api/defaults.ts';
+import { expandInstance } from '../../api/expand-instance.ts';
+import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+
+/** The spec with what its profiles add. Undefined where one of them is not among `known`. */
+export function expandSpec(instance: Instance, known: readonly Profile[]): InstanceSpec | undefined {
+  const getProfile = (name: string): Profile | undefined =>
+    known.find(
+      ({ metadata }) => metadata.name === name && metadata.namespace === instance.metadata.namespace,
+    );
+  const expansion = expandInstance(instance, getProfile);
+  if (expansion.kind === 'missing') return undefined;
+  const { isMachine: _isMachine, movesLive: _movesLive, devices, ...sections } = expansion.instance;
+  const mixed = Object.entries(sections).filter(([, section]) => Object.keys(section).length > 0);
+  // What is not mixed key by key is that of the last one to say it.
+  const inherited = instanceProfiles(instance.spec)
+    .flatMap((name) => Object.entries(getProfile(name)?.spec ?? {}))
+    .filter(([field]) => field !== 'description');
+  return {
+    ...Object.fromEntries(inherited),
+    ...instance.spec,
+    ...Object.fromEntries(mixed),
+    devices: Object.fromEntries(devices),
+  };
+}
