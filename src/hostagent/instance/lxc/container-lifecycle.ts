@@ -1,0 +1,169 @@
+import { rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Clock } from '../../../base/clock.ts';
+import type { CommandRunner } from '../../exec/command.ts';
+import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
+import { readBootId } from '../../exec/process-identity.ts';
+import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
+import { idsOfOwner, type IdMap } from '../../id-map.ts';
+import type { Attachments } from '../../device/driver.ts';
+import type { InstanceSpec } from '../driver.ts';
+import { refuseDefinition } from '../refuse-definition.ts';
+import { limitTogether } from '../../cgroup/host-share.ts';
+import { buildLxcConfig } from './lxc-config.ts';
+import type { InstanceHost } from '../instance-host.ts';
+import { attachmentsOf } from './lxc-state.ts';
+import { findDisk } from './find-disk.ts';
+import { limitsDisk } from '../../cgroup/limit-settings.ts';
+import type { LxcInfo } from './lxc-output.ts';
+import { writeCloudSeed } from './write-cloud-seed.ts';
+import { bootsFile } from './count-boots.ts';
+import { complaintsFile } from './lxc-tools.ts';
+import { bootScriptFile } from './running-containers.ts';
+import type { ContainerObserver, ContainerObserverDeps } from './container-observer.ts';
+
+export interface ContainerLifecycleDeps extends ContainerObserverDeps {
+  readonly observer: ContainerObserver;
+  readonly commands: CommandRunner;
+  readonly clock: Clock;
+  readonly host: InstanceHost;
+}
+
+/** Defines, starts, stops and deletes containers. Each step can be taken again after it was cut off. */
+export class ContainerLifecycle {
+  readonly #deps: ContainerLifecycleDeps;
+
+  constructor(deps: ContainerLifecycleDeps) {
+    this.#deps = deps;
+  }
+
+  async define(spec: InstanceSpec): Promise<void> {
+    const state = await this.#deps.states.load(spec.name);
+    if (state === undefined) {
+      // What lost its state may be running: as after a start that was cut off, liblxc is asked.
+      const isThere = await this.#deps.observer.isThere(spec.name);
+      const attachments = attachmentsOf(spec);
+      const start = { atMs: this.#deps.clock.now(), bootId: '', spec, attachments, isOpen: true };
+      await this.#deps.states.save(spec.name, isThere ? { spec, start } : { spec });
+      return;
+    }
+    refuseDefinition(state.spec, spec);
+    if (!isDeepStrictEqual(state.spec, spec)) await this.#deps.states.save(spec.name, { ...state, spec });
+  }
+
+  async start(name: string, attachments: Attachments, signal: AbortSignal): Promise<void> {
+    const observed = await this.#deps.observer.observe(name, signal);
+    if (observed?.state === 'Running') return;
+    const state = await this.#deps.states.load(name);
+    if (state === undefined) throw new HostError('NotFound', `starting container ${name}: it is not defined`);
+    const { spec } = state;
+    const { clock, directory, host } = this.#deps;
+    const { ids: found, isStoredAsInside } = await this.readIds(spec, signal);
+    const isPrivileged = spec.isPrivileged === true;
+    if (isPrivileged && !isStoredAsInside) {
+      const advice = 'make it anew, or copy it into a pool on btrfs';
+      const message = `starting container ${name} with root of the host: the files of its disk belong to other users; ${advice}`;
+      throw new HostError('NotSupported', message);
+    }
+    const ids = isPrivileged ? { ...found, base: 0 } : found;
+    const places = {
+      directory: join(directory, name),
+      plugDevices: join(directory, name, bootScriptFile),
+      ...{ attachments, cgroup: this.#deps.cgroup.of(name) },
+      disk: limitsDisk(spec.limits) ? await findDisk(this.#deps.commands, spec.rootfs, signal) : undefined,
+      ids,
+      isStoredAsInside,
+    };
+    await writeFileAtomic(join(directory, name, 'config'), buildLxcConfig(spec, host, places));
+    const seed = await writeCloudSeed(join(directory, name), spec.cloudInit, ids.base);
+    const all = { ...attachments, ...seed };
+    await this.#deps.running.writeBootScript(name, all);
+    for (const file of [bootsFile, complaintsFile]) await rm(join(directory, name, file), { force: true });
+    const bootId = await readBootId();
+    const start = {
+      atMs: clock.now(),
+      bootId,
+      spec,
+      bootLimits: spec.limits,
+      attachments: all,
+      isOpen: true,
+    };
+    await this.#deps.states.save(name, { spec, start });
+    let started: LxcInfo;
+    try {
+      started = await this.#deps.cgroup.whileStarting(async () => {
+        // Left behind when the monitor was killed; liblxc refuses to start into cgroups that exist.
+        await this.#deps.cgroup.remove(name, state.cgroups ?? []);
+        return this.#deps.tools.start(name, signal);
+      });
+    } catch (error) {
+      // An interface that an earlier try left behind would fail every later one.
+      await this.#deps.tools.removeLinks(linksOf(spec), signal);
+      // It never ran, so it has not ended either: what is told of it stays the reason, and not how often it was tried.
+      const info = await this.#deps.tools.info(name, signal).catch(() => undefined);
+      if (info?.state === 'STOPPED') await this.#deps.states.note(name, { spec });
+      throw error;
+    }
+    // With the first of them the cgroup of all is made anew. What goes wrong here is told by who asks for it.
+    await Promise.all([
+      this.limitTogether(),
+      this.#deps.observer.noteRunning(name, { spec, start }, started),
+    ]);
+  }
+
+  /** The folder of a volume says whose it is; what is in it may be stored with the ids that it has inside. */
+  async readIds(
+    { name, rootfs }: InstanceSpec,
+    signal: AbortSignal,
+  ): Promise<{ readonly ids: IdMap; readonly isStoredAsInside: boolean }> {
+    const owners = await this.#deps.tools
+      .readOwners([dirname(rootfs), rootfs], signal)
+      .catch((error: unknown) => {
+        signal.throwIfAborted();
+        throw hostErrorFrom(error, `opening the root file system of ${name}: looking at ${rootfs}`);
+      });
+    const [owner = 0, root = 0] = owners;
+    const ids = idsOfOwner(this.#deps.host.idMap, owner);
+    return { ids, isStoredAsInside: root < ids.base };
+  }
+
+  async requestStop(name: string, signal: AbortSignal): Promise<void> {
+    const state = await this.#deps.states.load(name);
+    if (state === undefined || (await this.#deps.observer.observe(name, signal))?.state !== 'Running') return;
+    if (state.stopRequestedAtMs === undefined) {
+      const current = (await this.#deps.states.load(name)) ?? state;
+      await this.#deps.states.save(name, { ...current, stopRequestedAtMs: this.#deps.clock.now() });
+    }
+    await this.#deps.running.setFrozen(name, false);
+    await this.#deps.tools.requestStop(name, signal);
+  }
+
+  async kill(name: string, signal: AbortSignal): Promise<void> {
+    if ((await this.#deps.observer.observe(name, signal))?.state !== 'Running') return;
+    await this.#deps.running.thawToKill(name, signal);
+    await this.#deps.tools.kill(name, signal);
+  }
+
+  async delete(name: string, signal: AbortSignal): Promise<void> {
+    const observed = await this.#deps.observer.observe(name, signal);
+    if (observed === undefined) return;
+    if (observed.state !== 'Stopped') throw new HostError('InUse', `deleting container ${name}: it runs`);
+    await this.#deps.tools.removeLinks([...linksOf(observed.spec), ...linksOf(observed.runsWith)], signal);
+    await this.#deps.cgroup.remove(name, (await this.#deps.states.load(name))?.cgroups ?? []);
+    await rm(join(this.#deps.directory, name), { recursive: true, force: true });
+    this.#deps.states.forget(name);
+  }
+
+  async limitTogether(): Promise<readonly string[]> {
+    const { cgroups, share } = this.#deps.host;
+    const missing = (['memory', 'pids'] as const).filter((controller) => cgroups[controller] === undefined);
+    const known = [...this.#deps.states.list().values()].flatMap(({ cgroups = [] }) => cgroups);
+    const problems = await limitTogether(await this.#deps.cgroup.list(known), share);
+    return [...missing.map((controller) => `this host has no ${controller} cgroup controller`), ...problems];
+  }
+}
+
+function linksOf(spec: InstanceSpec | undefined): readonly string[] {
+  return spec?.devices.filter(({ type }) => type === 'nic').map(({ id }) => id) ?? [];
+}

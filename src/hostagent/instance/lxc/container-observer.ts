@@ -1,0 +1,126 @@
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hostErrorFrom, systemCodeOf } from '../../exec/host-error.ts';
+import { identifyParent, identifyProcess, isAlive, readBootId } from '../../exec/process-identity.ts';
+import type { InstanceObservation } from '../driver.ts';
+import { locateCgroup } from '../../cgroup/cgroup-places.ts';
+import type { LxcStart, LxcState } from './lxc-state.ts';
+import type { LxcStates } from './lxc-states.ts';
+import type { LxcInfo } from './lxc-output.ts';
+import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
+import type { LxcTools } from './lxc-tools.ts';
+import type { RunningContainers } from './running-containers.ts';
+
+export interface ContainerObserverDeps {
+  readonly directory: string;
+  readonly states: LxcStates;
+  readonly tools: LxcTools;
+  readonly cgroup: MemberCgroup;
+  readonly running: RunningContainers;
+}
+
+/** Finds out how a container stands: from its state file and its processes, and from liblxc where those leave a doubt. */
+export class ContainerObserver {
+  readonly #deps: ContainerObserverDeps;
+
+  constructor(deps: ContainerObserverDeps) {
+    this.#deps = deps;
+  }
+
+  async observe(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
+    const state = await this.#deps.states.load(name);
+    if (state === undefined) return this.#observeHalfMade(name, signal);
+    const { spec, start, stopRequestedAtMs } = state;
+    const known = {
+      name,
+      uid: spec.uid,
+      epoch: spec.epoch,
+      spec,
+      isFrozen: false,
+      ...(start === undefined ? {} : { startedAtMs: start.atMs, runsWith: start.spec }),
+      ...(stopRequestedAtMs === undefined ? {} : { stopRequestedAtMs }),
+    };
+    if (state.init !== undefined && (await isAlive(state.init))) {
+      const isFrozen = await this.#deps.running.isFrozen(name);
+      const runsWith =
+        start === undefined ? {} : { runsWith: await this.#deps.running.readSpec(name, start) };
+      return { ...known, ...runsWith, state: 'Running', pid: state.init.pid, isFrozen };
+    }
+    if (start?.isOpen !== true) return { ...known, state: 'Stopped' };
+    return this.#askLiblxc(state, known, signal);
+  }
+
+  /** Its state was never written, or cannot be read: liblxc still knows whether it runs. */
+  async #observeHalfMade(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
+    if (!(await this.isThere(name))) return undefined;
+    const { state, pid } = await this.#deps.tools.info(name, signal);
+    const known = { name, uid: '', epoch: 0, isFrozen: false };
+    if (state === 'STOPPED') return { ...known, state: 'Stopped' };
+    return pid === undefined ? { ...known, state: 'Changing' } : { ...known, state: 'Running', pid };
+  }
+
+  /** The process we knew is gone, or we never learned of one: a start was cut off, or it reboots, or it ended. */
+  async #askLiblxc(
+    state: LxcState,
+    known: Omit<InstanceObservation, 'pid' | 'state'>,
+    signal: AbortSignal,
+  ): Promise<InstanceObservation> {
+    const { init: _ended, monitor, start, ...rest } = state;
+    // With its first process and its monitor gone, nobody is left who could boot it again.
+    if (monitor === undefined || (await isAlive(monitor))) {
+      const info = await this.#deps.tools.info(known.name, signal);
+      const running = await this.noteRunning(known.name, state, info);
+      if (running !== undefined) return { ...known, ...running };
+      if (info.state !== 'STOPPED' || (monitor !== undefined && (await isAlive(monitor))))
+        return { ...known, state: 'Changing' };
+    }
+    const isThisBoot = start?.bootId === (await readBootId());
+    const { startedAtMs: _before, runsWith: _spec, ...others } = known;
+    if (start !== undefined && isThisBoot) {
+      await this.#deps.states.note(known.name, { ...rest, start: { ...start, isOpen: false } });
+      return { ...known, state: 'Stopped' };
+    }
+    await this.#deps.states.note(known.name, rest);
+    return { ...others, state: 'Stopped' };
+  }
+
+  /** It has begun, or has booted by itself since the last look. Undefined when it does not run. */
+  async noteRunning(
+    name: string,
+    state: LxcState,
+    info: LxcInfo,
+  ): Promise<Pick<InstanceObservation, 'pid' | 'runsWith' | 'state'> | undefined> {
+    const isUp = info.pid !== undefined && info.state === 'RUNNING';
+    const init = isUp ? await identifyProcess(info.pid) : undefined;
+    if (init === undefined) return undefined;
+    const [monitor, cgroups] = await Promise.all([
+      identifyParent(init.pid),
+      locateCgroup(init.pid, this.#deps.cgroup.of(name)),
+    ]);
+    const isFirst = state.init === undefined;
+    const start = isFirst ? state.start : state.start && withLimitsOfBoot(state.start);
+    await this.#deps.states.note(name, {
+      ...state,
+      ...{ init, cgroups },
+      ...(start === undefined ? {} : { start }),
+      ...(monitor === undefined ? {} : { monitor }),
+    });
+    const runsWith = start === undefined ? {} : { runsWith: start.spec };
+    return { ...runsWith, state: 'Running', pid: init.pid };
+  }
+
+  isThere(name: string): Promise<boolean> {
+    return stat(join(this.#deps.directory, name)).then(
+      (found) => found.isDirectory(),
+      (error: unknown) => {
+        if (systemCodeOf(error) === 'ENOENT') return false;
+        throw hostErrorFrom(error, `looking at container ${name}`);
+      },
+    );
+  }
+}
+
+/** It has booted by itself: liblxc has entered what it was told at the start. */
+function withLimitsOfBoot(start: LxcStart): LxcStart {
+  return { ...start, spec: { ...start.spec, limits: start.bootLimits ?? start.spec.limits } };
+}
