@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Agent as PlainAgent, request, type ClientRequest, type IncomingMessage } from 'node:http';
 import { Agent } from 'node:https';
 import type { Duplex } from 'node:stream';
-import { connect as connectTls, type ConnectionOptions } from 'node:tls';
+import { connect as connectTls, createSecureContext, type ConnectionOptions, type TLSSocket } from 'node:tls';
 
 /** How to reach an API server, and who is calling. Everything is in memory; nothing is read again later. */
 export interface ApiEndpoint {
@@ -49,8 +49,8 @@ const mostConnections = 64;
 // Longer than the pauses between the requests of a busy controller, shorter than the 30 s that servers keep them.
 const keepAliveMs = 20_000;
 
-export function openApiConnection(endpoint: ApiEndpoint): ApiConnection {
-  const agent = chooseAgent(endpoint);
+export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): ApiConnection {
+  const agent = chooseAgent(endpoint, maxSockets);
   const protocol = endpoint.connectInside === undefined ? 'https:' : 'http:';
   const { hostname, port } = new URL(endpoint.server);
   const host = hostname.replace(/^\[|\]$/g, '');
@@ -85,24 +85,24 @@ export function openApiConnection(endpoint: ApiEndpoint): ApiConnection {
 }
 
 /** Whoever speaks another protocol than HTTP there connects in the same way. */
-export function chooseAgent(endpoint: ApiEndpoint): PlainAgent {
+export function chooseAgent(endpoint: ApiEndpoint, maxSockets = mostConnections): PlainAgent {
   const { caPem, certPem, keyPem, serverName, connectInside, isServer } = endpoint;
   if (connectInside !== undefined) return new InnerAgent(connectInside);
   const options = {
-    // The last certificate of a chain that people have installed need not be a root.
-    ...{
-      keepAlive: true,
-      timeout: keepAliveMs,
-      maxSockets: mostConnections,
+    keepAlive: true,
+    timeout: keepAliveMs,
+    maxSockets,
+    // Once, and not for each connection. The last certificate of a chain that people have installed need not be a root.
+    secureContext: createSecureContext({
       ca: caPem,
+      cert: certPem,
+      key: keyPem,
       allowPartialTrustChain: true,
-    },
-    ...(certPem === undefined ? {} : { cert: certPem }),
-    ...(keyPem === undefined ? {} : { key: keyPem }),
+    }),
     ...(serverName === undefined ? {} : { servername: serverName }),
     ...(isServer === undefined ? {} : { rejectUnauthorized: false }),
   };
-  return isServer === undefined ? new Agent(options) : new PinningAgent(options, isServer);
+  return isServer === undefined ? new PromptAgent(options) : new PinningAgent(options, isServer);
 }
 
 type Connected = (error: Error | null, stream: Duplex) => void;
@@ -124,6 +124,13 @@ class InnerAgent extends PlainAgent {
   }
 }
 
+/** Node leaves Nagle's algorithm on for TLS: the end of a body would wait until its beginning is acknowledged, up to 40 ms. */
+export class PromptAgent extends Agent {
+  override createConnection(...args: Parameters<Agent['createConnection']>): Duplex {
+    return (super.createConnection(...args) as TLSSocket).setNoDelay(); // what an agent for HTTPS makes
+  }
+}
+
 /** Recognises the server in another way than by its authority, before a request is written. */
 class PinningAgent extends Agent {
   readonly #isServer: (certificate: X509Certificate) => boolean;
@@ -137,7 +144,7 @@ class PinningAgent extends Agent {
   }
 
   override createConnection(options: ConnectionOptions, callback: Connected): undefined {
-    const stream = connectTls(options);
+    const stream = connectTls(options).setNoDelay();
     const fail = (error: Error): void => {
       callback(error, stream);
     };

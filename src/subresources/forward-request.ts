@@ -9,12 +9,14 @@ import type { SubresourceRequest } from '../apiserver/subresources/streamed-subr
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import type { PeerDirectory } from '../consensus/membership/membership.ts';
-import { openApiConnection, type ApiEndpoint } from '../runtime/api-connection.ts';
+import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import { unreachable } from '../runtime/to-api-error.ts';
+import type { MemberConnections } from './member-connections.ts';
 
 export interface Surroundings {
   /** As whom, and how, the other members are asked; they must let this identity act for others. */
   readonly endpoint: ApiEndpoint;
+  readonly connections: MemberConnections;
   readonly peers: Pick<PeerDirectory, 'findByName'>;
 }
 
@@ -40,7 +42,7 @@ const framingHeaders = new Set(['content-length', 'expect', 'te', 'trailer']);
 export async function forwardRequest(
   asked: SubresourceRequest,
   member: string,
-  { memberName, endpoint, peers, clock, what = 'instance' }: ForwardDeps,
+  { memberName, connections, peers, clock, what = 'instance' }: ForwardDeps,
 ): Promise<void> {
   const { request, response, signal } = asked;
   const peer = peers.findByName(member);
@@ -48,19 +50,17 @@ export async function forwardRequest(
     const message = `the ${what} is on its way between members: ${memberName} does not have it, nor knows who does`;
     throw apiError('ServiceUnavailable', message, { retryAfterSeconds: 1 });
   }
-  const { connectInside: _own, ...remote } = endpoint;
-  const connection = openApiConnection({ ...remote, server: `https://${peer.address}` });
   const doing = `asking member ${member}, which has the ${what}`;
   using deadline = createDeadline(clock, answerDeadlineMs, doing, signal);
+  const outgoing = connections.to(peer.address).begin(
+    {
+      method: request.method ?? 'GET',
+      path: request.url ?? '/',
+      headers: { ...passHeaders(request), ...describeUser(asked.user), [forwardedHeader]: memberName },
+    },
+    deadline.signal,
+  );
   try {
-    const outgoing = connection.begin(
-      {
-        method: request.method ?? 'GET',
-        path: request.url ?? '/',
-        headers: { ...passHeaders(request), ...describeUser(asked.user), [forwardedHeader]: memberName },
-      },
-      deadline.signal,
-    );
     const answered = Promise.race([
       once(outgoing, 'response') as Promise<[IncomingMessage]>,
       once(outgoing, 'upgrade') as Promise<[IncomingMessage, Socket, Buffer]>,
@@ -84,7 +84,8 @@ export async function forwardRequest(
       await joinConnections(upgrade, { answer, socket, head });
     else await passAnswer(answer, asked);
   } finally {
-    connection.close();
+    // Only a connection whose request and answer were both whole serves the next one, who may be somebody else.
+    outgoing.destroy();
   }
 }
 

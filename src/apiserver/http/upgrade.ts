@@ -23,6 +23,7 @@ export class UpgradeResponse extends ServerResponse {
     this.#connection = request.socket;
     this.assignSocket(request.socket);
     // Node leaves such a connection to whoever listens: no other request follows on it.
+    this.shouldKeepAlive = false;
     this.once('finish', () => request.socket.end());
   }
 

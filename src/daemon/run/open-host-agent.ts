@@ -26,6 +26,7 @@ import { createUsageReader, keepHistory, type UsageReader } from '../../subresou
 import { createInstanceSubresources } from '../../subresources/instance-subresources.ts';
 import { createUploads } from '../../hostagent/image/uploads.ts';
 import type { Surroundings } from '../../subresources/forward-request.ts';
+import { MemberConnections } from '../../subresources/member-connections.ts';
 import { createImageContent } from '../../subresources/image-content.ts';
 import { createRemoteImages } from '../../subresources/remote-images.ts';
 import { createTransferSubresources } from '../../subresources/serve-transfer.ts';
@@ -65,17 +66,16 @@ const unstoppable = new AbortController().signal;
 /** Opened before anything else: the process that starts commands has to be forked while this one is small. */
 export function openHostAgent(context: MemberContext): HostAgentPart {
   const broker = createCommandBroker(context.logger.child({ part: 'broker' }));
-  const held: { host?: Host; deps?: HostAgentDeps; work?: Promise<void>; sessionEvents?: EventRecorder } = {};
+  const held: {
+    host?: Host;
+    surroundings?: Surroundings;
+    work?: Promise<void>;
+    sessionEvents?: EventRecorder;
+  } = {};
   const open = openOnce(context, broker);
   const stopping = new AbortController();
-  const { controller } = context.identity;
   const uploads = createUploads(context.clock);
-  // People are let in by the API of this member, which speaks for the cluster; its host agent does not.
-  const findSurroundings = (): Surroundings | undefined =>
-    held.deps && {
-      peers: held.deps.peers,
-      endpoint: { ...held.deps.endpoint, certPem: controller.certPem, keyPem: controller.keyPem },
-    };
+  const findSurroundings = (): Surroundings | undefined => held.surroundings;
   const serving = {
     memberName: context.config.name,
     clock: context.clock,
@@ -116,7 +116,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       }),
     ],
     async run(deps, signal) {
-      held.deps = deps;
+      held.surroundings = openSurroundings(context, deps);
       const host = (held.host = await open());
       const either = AbortSignal.any([signal, stopping.signal]);
       await waitForKinds(context, deps.clusterApi, either);
@@ -234,6 +234,13 @@ async function waitForKinds(
       if (!(await pause(clock, kindsRecheckMs, signal))) return;
     }
   }
+}
+
+/** People are let in by the API of this member, which speaks for the cluster; its host agent does not. */
+function openSurroundings({ identity }: MemberContext, deps: HostAgentDeps): Surroundings {
+  const { certPem, keyPem } = identity.controller;
+  const endpoint = { ...deps.endpoint, certPem, keyPem };
+  return { peers: deps.peers, endpoint, connections: new MemberConnections(endpoint) };
 }
 
 async function runAgent(
