@@ -209,7 +209,9 @@ int relay(const struct program *program, const struct sockets *sockets)
 			/* Nobody is there to read it. */
 			in.from = in.to = -1;
 			in.start = in.end;
-			continue;
+			/* Usually its streams have ended before it, and there is nothing to wait for. */
+			if (out.from >= 0 || err.from >= 0)
+				continue;
 		}
 		for (int i = 1; i < 3; i++)
 			if (holds(flows[i]) || (flows[i]->from >= 0 && watched[i].revents != 0))
