@@ -107,7 +107,7 @@ function whatMatters(object: Parted<{ readonly name: string }>, memberName: stri
   return {
     ...whatServes(object, memberName),
     deletionTimestamp: metadata.deletionTimestamp,
-    // Not the message: it counts the users, and changes with each instance in the cluster.
+    // Not the message: it names users, which come and go all over the cluster.
     use: status?.conditions?.find(({ type }) => type === 'InUse')?.reason,
   };
 }

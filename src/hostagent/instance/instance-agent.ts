@@ -134,6 +134,7 @@ async function findRootfs(
       return undefined;
     case 'preparing':
       pass.progress = prepared.progress;
+      pass.isDiskJustBegun = prepared.isJustBegun === true;
       return undefined;
     case 'ready':
       pass.disk = prepared.disk;

@@ -14,4 +14,5 @@ export interface Pass {
   disk?: DiskRecord;
   /** How far its disk is, which is being made. */
   progress?: string;
+  isDiskJustBegun?: boolean;
 }

@@ -28,7 +28,7 @@ export interface PrepareDiskDeps extends RestoreDeps, SnapshotOriginDeps {
 export type PreparedDisk =
   | { readonly kind: 'ready'; readonly rootfs: string; readonly disk: DiskRecord }
   /** It is being made. The end of that brings the instance back here. */
-  | { readonly kind: 'preparing'; readonly progress: string }
+  | { readonly kind: 'preparing'; readonly progress: string; readonly isJustBegun?: boolean }
   | Extract<Resolution, { kind: 'blocked' }>;
 
 /** Finds the root disk of an instance, or makes it if it never was. What was made is written down before and after. */
@@ -96,7 +96,7 @@ export async function prepareDisk(
   await remember({ pool: poolName, imageDigest: origin.digest, isMade: false });
   // Its files belong to root itself.
   const progress = disks.create(poolName, volume, origin.from, isPrivileged ? true : undefined);
-  return { kind: 'preparing', progress };
+  return { kind: 'preparing', progress, isJustBegun: record === undefined };
 }
 
 interface FoundOrigin {

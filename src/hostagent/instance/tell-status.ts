@@ -26,6 +26,7 @@ import { findChanges } from './spec-changes.ts';
 const blockedRecheckMs = 2_000;
 const hardwareRecheckMs = 3_000;
 const progressRecheckMs = 2_000;
+const firstProgressMs = 300;
 
 /** Writes what a pass has come to, and answers when to look again. */
 export async function tellStatus(
@@ -40,6 +41,8 @@ export async function tellStatus(
   // The controllers look at each change first, and what they write brings it back here.
   if (verdict !== undefined && verdict.observedGeneration !== stored.metadata.generation)
     return blockedRecheckMs;
+  // A clone is there sooner than it could be told that it is being made.
+  if (pass.isDiskJustBegun === true) return firstProgressMs;
   // A further try does not hide why the last one failed.
   if (pass.progress !== undefined && findCondition(stored.status, 'Prepared')?.reason === 'Failed')
     return progressRecheckMs;

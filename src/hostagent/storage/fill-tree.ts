@@ -91,8 +91,9 @@ async function keepImage(
     await orAborted(ended, signal);
   }
   const make = async (): Promise<void> => {
-    if ((await lookInto(files, pool, signal)).entries.includes(name)) return;
-    await withDraft(deps, pool, name, signal, async (draft) => {
+    const { entries } = await lookInto(files, pool, signal);
+    if (entries.includes(name)) return;
+    await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
       await unpack(deps, { image, folder: draft, ids }, tell, signal);
       await giveTo(files, { base: 0 }, draft, signal);
       await files.run('mv', ['-T', '--', draft, path], signal);

@@ -39,7 +39,7 @@ import type { TreeDriverDeps, TreeDriver } from './trees.ts';
 export function createTreeDriver(
   driverDeps: TreeDriverDeps,
 ): Pick<Required<StorageDriver>, 'apply' | 'measure' | 'observe' | 'pack'> {
-  const deps: TreeDriver = { ...driverDeps, beingMade: new Set(), unpacking: new Map() };
+  const deps: TreeDriver = { ...driverDeps, beingMade: new Set(), unpacking: new Map(), passable: new Set() };
   return {
     observe: (pool, signal) => observe(deps, pool, signal),
     measure: (pool, signal) => measure(deps, pool, signal),
@@ -146,14 +146,15 @@ async function createVolume(
   tell: Tell,
   signal: AbortSignal,
 ): Promise<void> {
-  const { files, ids } = deps;
+  const { files, ids, passable } = deps;
   const { entries } = await lookInto(files, pool, signal);
   if (entries.includes(name)) return;
-  await letPass(files, pool, signal);
+  if (!passable.has(pool.uid)) await letPass(files, pool, signal);
+  passable.add(pool.uid);
   await withRevert(async (revert) => {
     const own = isShared === true ? sharedIds : await ids.take(name);
     revert.add(() => ids.release(name));
-    await withDraft(deps, pool, name, signal, async (draft) => {
+    await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
       await fill(deps, pool, { from, draft, own, entries }, tell, signal);
       signal.throwIfAborted();
       // Only its deadline ends the last step: called off halfway, it could leave a volume whose ids were released.
@@ -177,7 +178,7 @@ async function createSnapshot(
   if (entries.includes(name)) return;
   const volume = findEntry(pool, entries, step.volume);
   const own = await readIds(deps, volume, signal);
-  await withDraft(deps, pool, name, signal, async (draft) => {
+  await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
     if (step.from === undefined) await trees.copy(volume, draft, own, signal);
     else {
       await fill(deps, pool, { from: step.from, draft, own, entries }, tell, signal);
@@ -198,7 +199,7 @@ async function restoreSnapshot(
   const { entries } = await lookInto(files, pool, signal);
   const snapshot = findEntry(pool, entries, nameSnapshot(step));
   const volume = join(volumesOf(pool), step.volume);
-  await withDraft(deps, pool, step.volume, signal, async (draft) => {
+  await withDraft(deps, pool, { name: step.volume, entries }, signal, async (draft) => {
     await trees.copy(snapshot, draft, await readIds(deps, snapshot, signal), signal);
     if (entries.includes(step.volume)) {
       await files.exchange(draft, volume, signal);
@@ -218,7 +219,7 @@ async function rebuildVolume(
   const { entries } = await lookInto(files, pool, signal);
   const folder = findEntry(pool, entries, volume);
   const own = await readIds(deps, folder, signal);
-  await withDraft(deps, pool, volume, signal, async (draft) => {
+  await withDraft(deps, pool, { name: volume, entries }, signal, async (draft) => {
     await fill(deps, pool, { from, draft, own, entries }, tell, signal);
     await giveTo(files, own, draft, signal);
     await files.exchange(draft, folder, signal);

@@ -45,13 +45,13 @@ export async function removeEntry(
 export async function withDraft(
   { beingMade, trees }: TreeDriver,
   pool: PoolRef,
-  name: string,
+  { name, entries }: { readonly name: string; readonly entries: readonly string[] },
   signal: AbortSignal,
   work: (draft: string) => Promise<void>,
 ): Promise<void> {
   const draft = join(volumesOf(pool), `${draftPrefix}${name}`);
   using _ = holdPath(beingMade, draft);
-  await trees.remove(draft, signal);
+  if (entries.includes(`${draftPrefix}${name}`)) await trees.remove(draft, signal);
   await withRevert(async (revert) => {
     // Not for long: on a disk that hangs it fails too, and is found again as a leftover.
     revert.add(() => trees.remove(draft, AbortSignal.timeout(tidyMs)));

@@ -31,4 +31,6 @@ export interface TreeDriver extends TreeDriverDeps {
   readonly beingMade: Set<string>;
   /** Images that are being unpacked, to be kept, by the paths that they will have. */
   readonly unpacking: Map<string, Promise<void>>;
+  /** Uids of pools whose folders this process has let containers pass: an earlier release may have made them. */
+  readonly passable: Set<string>;
 }

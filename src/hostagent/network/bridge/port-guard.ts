@@ -65,7 +65,9 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
 
     async remove(id, signal) {
       if ((await listLinks(signal)).has(id)) return false;
-      if ((await listDigests(signal)).has(id)) await runNft(removePortRules(id), signal);
+      // Removing rules that are not there fails only where the kernel can have none.
+      if (kernel.isKnownGood || (await listDigests(signal)).has(id))
+        await runNft(removePortRules(id), signal);
       await rm(pathOf(id), { force: true });
       return true;
     },
