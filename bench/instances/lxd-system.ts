@@ -3,14 +3,14 @@ import { randomUUID, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:http';
-import { Agent } from 'node:https';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
 import { WebSocket } from 'ws';
 
 import type { LabMember } from '../../scripts/lab/spec.ts';
-import type { ApiEndpoint } from '../../src/runtime/api-connection.ts';
+import { PromptAgent, type ApiEndpoint } from '../../src/runtime/api-connection.ts';
 import { lxdPrograms } from './lxd-daemons.ts';
 import { sendRequest } from './send-request.ts';
 import { patienceMs, pools, type System } from './system.ts';
@@ -64,8 +64,12 @@ export async function formLxdCluster(
   assert(first !== undefined);
   const ca = await joinAll(first, members);
   await furnish(first, members, cert);
-  // Its certificate names the machine, and not the test host.
-  const agent = new Agent({ keepAlive: true, ca, cert, key, checkServerIdentity: () => undefined });
+  // Set up like the agent that asks Muster. LXD's certificate names the machine, and not the test host.
+  const agent = new PromptAgent({
+    keepAlive: true,
+    secureContext: createSecureContext({ ca, cert, key }),
+    checkServerIdentity: () => undefined,
+  });
   const { call, finish, send } = createClient({
     ...urlToHttpOptions(new URL(`https://${first.address}`)),
     agent,

@@ -1,10 +1,11 @@
-import { readdir } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { findProcessesIn } from '../../scripts/lab/processes.ts';
 import { medianOf } from '../kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
 import { sampleProcesses } from '../kit/sample-processes.ts';
+import type { MusterSystem } from './muster-system.ts';
 import { discard, forEachAtOnce, namesOf, time, warmUp, type Launch, type System } from './system.ts';
 
 const settleMs = 3_000;
@@ -17,7 +18,11 @@ async function sampleHosts({ members }: System) {
   const found = await Promise.all(members.map(({ namespace }) => findProcessesIn(namespace)));
   const pids = found.flat().map(({ pid }) => pid);
   const files = await Promise.all(pids.map((pid) => readdir(`/proc/${pid}/fd`).catch(() => [])));
-  return { ...(await sampleProcesses(pids)), files: files.flat().length };
+  const programs = await Promise.all(
+    pids.map((pid) => readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '')),
+  );
+  const database = await sampleProcesses(pids.filter((_, index) => programs[index] === 'muster-dqlite\n'));
+  return { ...(await sampleProcesses(pids)), databaseBytes: database.pssBytes, files: files.flat().length };
 }
 
 async function launchMany(system: System, launch: Launch, count: number): Promise<readonly string[]> {
@@ -51,7 +56,7 @@ ${formatMarkdownTable(['', 'PSS with none', `PSS with ${count}`, 'PSS for each',
 }
 
 /** Whether anything grows with use. */
-export async function measureWear(system: System, image: string, isQuick: boolean): Promise<string> {
+export async function measureWear(system: MusterSystem, image: string, isQuick: boolean): Promise<string> {
   const [count, operations] = isQuick ? [6, 200] : [200, 10_000];
   const launch = { image, pool: 'btrfs' } as const;
   const names = await launchMany(system, launch, count);
@@ -71,9 +76,17 @@ export async function measureWear(system: System, image: string, isQuick: boolea
     const done = (stretch * operations) / stretches;
     const cpuSeconds = after.cpuSeconds - before.cpuSeconds;
     rows.push(
-      [done, after.pssBytes / 1e6, after.count, after.files, cpuSeconds, medianOf(launchesMs)].map(
-        formatFigure,
-      ),
+      [
+        done,
+        await system.readRevision(),
+        await system.countEvents(),
+        after.pssBytes / 1e6,
+        after.databaseBytes / 1e6,
+        after.count,
+        after.files,
+        cpuSeconds,
+        medianOf(launchesMs),
+      ].map(formatFigure),
     );
     console.log(rows.at(-1)?.join(' '));
     before = after;
@@ -82,7 +95,7 @@ export async function measureWear(system: System, image: string, isQuick: boolea
   return `Muster with ${count} containers running, while three at a time go through a life of ${operationsPerLife} operations: launch, stop, start, eight
 execs, seven pushes, stop, delete. Figures of all members together; CPU is that of their lasting processes since the row before.
 
-${formatMarkdownTable(['operations', 'PSS MB', 'processes', 'open files', 'CPU s', 'launch ms'], rows)}`;
+${formatMarkdownTable(['operations', 'writes', 'Events', 'PSS MB', 'of it dqlite', 'processes', 'open files', 'CPU s', 'launch ms'], rows)}`;
 }
 
 async function useUp(system: System, name: string): Promise<void> {

@@ -75,6 +75,13 @@ export class MusterSystem implements System {
     return Number((await this.#api.list(storagePools, {}, this.#over.signal)).resourceVersion);
   }
 
+  /** Of the whole cluster. */
+  async countEvents(): Promise<number> {
+    const url = new URL('/api/v1/events?limit=1', this.endpoint.server);
+    const answer = await sendRequest({ ...urlToHttpOptions(url), agent: this.#agent });
+    return 1 + Number(/"remainingItemCount":(\d+)/.exec(answer)?.[1]);
+  }
+
   async addImage(name: string, file: string): Promise<void> {
     const first = this.#cluster.lab.member(1);
     await link(file, path.join(first.dataDirectory, 'import', namespace, name));
@@ -141,7 +148,7 @@ export class MusterSystem implements System {
   async exec(name: string): Promise<void> {
     const { stdout, stderr } = process;
     const asked = `${instancesPath}/${name}/exec?command=true&stdout=true&stderr=true`;
-    const program = await runRemote(this.endpoint, asked, { stdout, stderr });
+    const program = await runRemote(this.endpoint, asked, { stdout, stderr }, this.#agent);
     assert.equal(await program.ended, 0);
   }
 

@@ -32,9 +32,9 @@ export async function runRemote(
   endpoint: ApiEndpoint,
   path: string,
   streams: RemoteStreams,
+  agent = chooseAgent(endpoint),
 ): Promise<RemoteProgram> {
   const doing = `connecting to ${endpoint.server}${path.replace(/\?.*/, '')}`;
-  const agent = chooseAgent(endpoint);
   const socket = new WebSocket(`${endpoint.server.replace(/^http/, 'ws')}${path}`, [...channelProtocols], {
     ...{ agent, headers: requestHeaders(endpoint), perMessageDeflate: false, handshakeTimeout: handshakeMs },
   });
