@@ -33,7 +33,7 @@ export const inUse: Step<KubernetesObject, InUseDeps> = {
     const users = listUsers(draft);
     const deleting = isDeleting(draft.metadata);
     if (users.length > 0) {
-      const message = `${deleting ? 'Deleting: ' : ''}used by ${enumerate(users)}`;
+      const message = deleting ? `Deleting: used by ${enumerate(users)}` : `used by ${nameSome(users)}`;
       return { kind: 'settled', reason: deleting ? 'DeletionBlocked' : 'Referenced', message };
     }
     const holders = deleting ? listHolders(draft) : [];
@@ -61,6 +61,11 @@ export function summarizeDeletion({ metadata, status }: Summarized): Saying | un
 export function enumerate(names: readonly string[]): string {
   const shown = firstOf(names).join(', ');
   return names.length > namesShown ? `${shown} and ${names.length - namesShown} more` : shown;
+}
+
+/** Without a count, which would have each launch write to its image, its pool and its network. */
+function nameSome(names: readonly string[]): string {
+  return `${firstOf(names).join(', ')}${names.length > namesShown ? ' and others' : ''}`;
 }
 
 /** The first in order, without sorting thousands for the sake of three. */

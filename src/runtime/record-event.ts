@@ -26,6 +26,8 @@ export interface EventRecorderOptions {
   readonly component: string;
   /** The member that reports. */
   readonly host: string;
+  /** How long each waits before it is written. Repeats within that time cost no write of their own. */
+  readonly delayMs?: number;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -45,7 +47,7 @@ interface Pending {
 
 /** The same event about the same object is one Event object with a count, also across members and restarts. */
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
-  const { clusterApi, clock, logger, random } = options;
+  const { clusterApi, clock, delayMs, logger, random } = options;
   const pending = new Map<string, Pending>();
   const allow = createEventLimit(clock);
 
@@ -88,7 +90,8 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
       }
       if (pending.size >= pendingMax || !allow(event)) return;
       pending.set(key, { event, name: { name, namespace }, times: 1 });
-      queue.add(key);
+      if (delayMs === undefined) queue.add(key);
+      else queue.addAfter(key, delayMs);
     },
     run: (signal) => queue.run(signal),
   };

@@ -60,6 +60,8 @@ export interface HostAgentPart {
 
 const kindsRecheckMs = 200;
 const kindsLimitMs = 5_000;
+// What an Event tells of goes first: to write one takes as long as a short command in an instance.
+const eventDelayMs = 50;
 const answerMs = 5_000;
 const unstoppable = new AbortController().signal;
 
@@ -288,6 +290,7 @@ function createAgentEvents(
   return createEventRecorder({
     clusterApi,
     component: agentComponent,
+    delayMs: eventDelayMs,
     host: config.name,
     clock,
     random,

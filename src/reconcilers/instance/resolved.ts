@@ -44,7 +44,7 @@ export const resolved: Step<Draft<Instance>, ResolvedDeps> = {
   run(draft, deps) {
     draft.status.state ??= 'Pending';
     draft.status.type = instanceType(draft.spec);
-    return findProblem(draft, deps) ?? { kind: 'settled', message: 'everything it refers to exists' };
+    return findProblem(draft, deps) ?? { kind: 'settled' };
   },
 };
 

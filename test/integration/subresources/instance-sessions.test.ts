@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:https';
 import { connect } from 'node:net';
@@ -10,6 +10,7 @@ import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { configMaps } from '../../../src/api/builtin.ts';
 import { images, instances } from '../../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
+import { requestOnce } from '../../../src/runtime/request.ts';
 import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
 
 const { signal } = new AbortController();
@@ -151,6 +152,25 @@ describe('daemon: sessions in instances', function () {
     const { name, processCount } = JSON.parse(await ask('get', '--raw', path)) as Record<string, unknown>;
     assert.deepEqual([name, processCount], ['on-n2', 1]);
     assert.match(await ask('get', '--raw', '/metrics'), /^lxd_procs_total\{name="on-n1",.*\} 1$/m);
+  });
+
+  it('forwards request after request over one connection', async () => {
+    const { port } = new URL(readKubeconfig(path.join(cluster.dataDir('n2'), 'admin.kubeconfig')).server);
+    // Also those that were closed a moment ago.
+    const listPorts = () =>
+      new Set(
+        execFileSync('ss', ['-Htan', `sport = :${port} or dport = :${port}`], { encoding: 'utf8' }).match(
+          /:\d+\s/g,
+        ),
+      );
+    const endpoint = readKubeconfig(path.join(cluster.dataDir('n1'), 'admin.kubeconfig'));
+    const state = '/apis/muster.dev/v1alpha1/namespaces/default/instances/on-n2/state';
+    const before = listPorts();
+    for (let count = 0; count < 20; count += 1)
+      await requestOnce(endpoint, { method: 'GET', path: state }, 30_000, signal);
+    // Members may connect for reasons of their own meanwhile.
+    const { size } = listPorts().difference(before);
+    assert(size < 10, `${size} new connections`);
   });
 
   it('passes on no request that hides in the body of another', async () => {

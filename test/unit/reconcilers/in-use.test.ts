@@ -21,7 +21,7 @@ describe('reconcilers/in-use', () => {
       name: 'names who refers to it, in order, the first three',
       users: ['instance default/d', 'instance default/c', 'instance default/a', 'instance default/b'],
       keeps: ['muster.dev/in-use'],
-      want: 'settled: Referenced: used by instance default/a, instance default/b, instance default/c and 1 more',
+      want: 'settled: Referenced: used by instance default/a, instance default/b, instance default/c and others',
     },
     {
       name: 'stands while it is used',

@@ -200,10 +200,7 @@ describe('reconcilers/instance/resolved', () => {
         snapshots: lookup(),
         volumes: lookup(),
       });
-      assert.equal(
-        outcome,
-        want === undefined ? 'settled: everything it refers to exists' : `blocked: ${want}`,
-      );
+      assert.equal(outcome, want === undefined ? 'settled' : `blocked: ${want}`);
       assert.deepEqual([draft.status.state, draft.status.type], ['Pending', 'container']);
     });
   }
