@@ -70,6 +70,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
   const broker = createCommandBroker(context.logger.child({ part: 'broker' }));
   const held: {
     host?: Host;
+    deps?: HostAgentDeps;
     surroundings?: Surroundings;
     work?: Promise<void>;
     sessionEvents?: EventRecorder;
@@ -118,6 +119,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       }),
     ],
     async run(deps, signal) {
+      held.deps = deps;
       held.surroundings = openSurroundings(context, deps);
       const host = (held.host = await open());
       const either = AbortSignal.any([signal, stopping.signal]);

@@ -5,6 +5,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import type { InstanceDriver } from '../../../src/hostagent/instance/driver.ts';
 import { createSimSessions } from '../../../src/hostagent/instance/sim/sim-sessions.ts';
 import { createInstanceSubresources } from '../../../src/subresources/instance-subresources.ts';
+import { MemberConnections } from '../../../src/subresources/member-connections.ts';
 import { createUsageReader } from '../../../src/subresources/read-usage.ts';
 import { createTestClient, type TestClient } from '../../support/api-client.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
@@ -58,11 +59,17 @@ describe('subresources: hostile clients of sessions', function () {
       },
     } as Partial<InstanceDriver> as InstanceDriver; // all that sessions ask of it
     const member = { memberName: 'member-1', clock: systemClock };
+    const endpoint = { server: '', caPem: '' };
     const subresources = createInstanceSubresources({
       ...member,
       usage: createUsageReader({ ...member, find: () => undefined }),
       events: { record: () => undefined },
-      find: () => ({ driver, peers: { findByName: () => undefined }, endpoint: { server: '', caPem: '' } }),
+      find: () => ({
+        driver,
+        peers: { findByName: () => undefined },
+        endpoint,
+        connections: new MemberConnections(endpoint),
+      }),
     });
     server = await startTestApiServer({ subresources });
     api = createTestClient(server.url, server.adminTls);

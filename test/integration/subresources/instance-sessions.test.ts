@@ -169,8 +169,8 @@ describe('daemon: sessions in instances', function () {
     for (let count = 0; count < 20; count += 1)
       await requestOnce(endpoint, { method: 'GET', path: state }, 30_000, signal);
     // Members may connect for reasons of their own meanwhile.
-    const { size } = listPorts().difference(before);
-    assert(size < 10, `${size} new connections`);
+    const { length } = [...listPorts()].filter((one) => !before.has(one));
+    assert(length < 10, `${length} new connections`);
   });
 
   it('passes on no request that hides in the body of another', async () => {
