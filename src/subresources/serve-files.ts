@@ -112,8 +112,8 @@ async function* cutOff(chunks: AsyncIterable<Buffer>, sizeBytes: number): AsyncG
 
 async function sendArchive(session: Session, work: FileWork, response: ServerResponse): Promise<void> {
   // Only an archive that begins can be refused no more.
-  const begins = Promise.race([once(session.stdout, 'readable'), once(session.stdout, 'end')]);
-  await begins;
+  if (!session.stdout.readableEnded)
+    await Promise.race([once(session.stdout, 'readable'), once(session.stdout, 'end')]);
   if (session.stdout.readableLength === 0) throw await explain(session, work);
   response.statusCode = 200;
   response.setHeader('content-type', archiveType);

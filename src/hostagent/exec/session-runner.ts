@@ -130,7 +130,11 @@ function toSession([stdin, stdout, stderr, orders]: Connections, ended: Promise<
     for (const socket of [stdin, orders]) socket.destroy();
   };
   ended.then(close, close);
-  for (const socket of [stdout, stderr]) socket.once('end', () => socket.destroy());
+  for (const socket of [stdout, stderr]) {
+    // A quick program has ended before its last connection is accepted.
+    if (socket.readableEnded) socket.destroy();
+    else socket.once('end', () => socket.destroy());
+  }
   const order = (bytes: readonly number[]): void => {
     if (orders.writable) orders.write(Uint8Array.from([...bytes, 0, 0, 0]).subarray(0, 5));
   };

@@ -45,6 +45,14 @@ describe('hostagent/exec/session-runner', () => {
     ]);
   });
 
+  it('closes the streams of a program that has ended before anybody listened', async () => {
+    const opened = await Promise.all(Array.from({ length: 20 }, () => open('true')));
+    const streams = opened.flatMap(({ stdout, stderr }) => [stdout.resume(), stderr.resume()]);
+    await waitUntil(() => {
+      assert.equal(streams.filter(({ destroyed }) => !destroyed).length, 0);
+    });
+  });
+
   it('lets nobody else connect', async () => {
     await (
       await open('true')
