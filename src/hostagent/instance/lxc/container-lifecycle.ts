@@ -149,8 +149,11 @@ export class ContainerLifecycle {
     const observed = await this.#deps.observer.observe(name, signal);
     if (observed === undefined) return;
     if (observed.state !== 'Stopped') throw new HostError('InUse', `deleting container ${name}: it runs`);
-    await this.#deps.tools.removeLinks([...linksOf(observed.spec), ...linksOf(observed.runsWith)], signal);
-    await this.#deps.cgroup.remove(name, (await this.#deps.states.load(name))?.cgroups ?? []);
+    const { cgroups = [] } = (await this.#deps.states.load(name)) ?? {};
+    await Promise.all([
+      this.#deps.tools.removeLinks([...linksOf(observed.spec), ...linksOf(observed.runsWith)], signal),
+      this.#deps.cgroup.remove(name, cgroups),
+    ]);
     await rm(join(this.#deps.directory, name), { recursive: true, force: true });
     this.#deps.states.forget(name);
   }
