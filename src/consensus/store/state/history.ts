@@ -15,7 +15,7 @@ export interface RevisionRecord {
  * The array is trimmed at the front lazily, so that dropping one revision does not move the others.
  */
 export class History {
-  #records: RevisionRecord[] = [];
+  #records: (RevisionRecord | undefined)[] = [];
   readonly #revisions = new Map<string, number>();
   #head = 0;
   #floor: number;
@@ -88,6 +88,8 @@ export class History {
       if (this.#revisions.get(dropped.transactionId) === dropped.revision) {
         this.#revisions.delete(dropped.transactionId);
       }
+      // Its place stays until the array is trimmed. Its values must not: they would double what the history weighs.
+      this.#records[this.#head] = undefined;
       this.#head += 1;
       this.#floor += 1;
     }
