@@ -5,7 +5,6 @@ import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:http';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createSecureContext } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
 import { WebSocket } from 'ws';
 
@@ -67,7 +66,9 @@ export async function formLxdCluster(
   // Set up like the agent that asks Muster. LXD's certificate names the machine, and not the test host.
   const agent = new PromptAgent({
     keepAlive: true,
-    secureContext: createSecureContext({ ca, cert, key }),
+    ca,
+    cert,
+    key,
     checkServerIdentity: () => undefined,
   });
   const { call, finish, send } = createClient({

@@ -1,9 +1,15 @@
 import type { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { Agent as PlainAgent, request, type ClientRequest, type IncomingMessage } from 'node:http';
-import { Agent } from 'node:https';
+import { Agent, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
-import { connect as connectTls, createSecureContext, type ConnectionOptions, type TLSSocket } from 'node:tls';
+import {
+  connect as connectTls,
+  createSecureContext,
+  type ConnectionOptions,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls';
 
 /** How to reach an API server, and who is calling. Everything is in memory; nothing is read again later. */
 export interface ApiEndpoint {
@@ -92,13 +98,11 @@ export function chooseAgent(endpoint: ApiEndpoint, maxSockets = mostConnections)
     keepAlive: true,
     timeout: keepAliveMs,
     maxSockets,
-    // Once, and not for each connection. The last certificate of a chain that people have installed need not be a root.
-    secureContext: createSecureContext({
-      ca: caPem,
-      cert: certPem,
-      key: keyPem,
-      allowPartialTrustChain: true,
-    }),
+    ca: caPem,
+    cert: certPem,
+    key: keyPem,
+    // The last certificate of a chain that people have installed need not be a root.
+    allowPartialTrustChain: true,
     ...(serverName === undefined ? {} : { servername: serverName }),
     ...(isServer === undefined ? {} : { rejectUnauthorized: false }),
   };
@@ -124,16 +128,23 @@ class InnerAgent extends PlainAgent {
   }
 }
 
-/** Node leaves Nagle's algorithm on for TLS: the end of a body would wait until its beginning is acknowledged, up to 40 ms. */
+/**
+ * Node's own reads the keys anew for each connection, and leaves Nagle's algorithm on: the end of a body would wait until its
+ * beginning is acknowledged.
+ */
 export class PromptAgent extends Agent {
-  override createConnection(...args: Parameters<Agent['createConnection']>): Duplex {
-    return (super.createConnection(...args) as TLSSocket).setNoDelay(); // what an agent for HTTPS makes
+  #context: SecureContext | undefined;
+
+  override createConnection(options: RequestOptions): Duplex {
+    const prepared = { ...options, secureContext: (this.#context ??= createSecureContext(options)) };
+    return (super.createConnection(prepared) as TLSSocket).setNoDelay(); // what an agent for HTTPS makes
   }
 }
 
 /** Recognises the server in another way than by its authority, before a request is written. */
 class PinningAgent extends Agent {
   readonly #isServer: (certificate: X509Certificate) => boolean;
+  #context: SecureContext | undefined;
 
   constructor(
     options: ConstructorParameters<typeof Agent>[0],
@@ -144,7 +155,8 @@ class PinningAgent extends Agent {
   }
 
   override createConnection(options: ConnectionOptions, callback: Connected): undefined {
-    const stream = connectTls(options).setNoDelay();
+    this.#context ??= createSecureContext(options);
+    const stream = connectTls({ ...options, secureContext: this.#context }).setNoDelay();
     const fail = (error: Error): void => {
       callback(error, stream);
     };
