@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { instances } from '../../../src/api/generated/resources.ts';
+import { cgroupBaseOf, locateCgroup } from '../../../src/hostagent/cgroup/cgroup-places.ts';
 import { leaseFolderOf } from '../../../src/hostagent/lease/lease-folder.ts';
 import { buildPlacedInstance, createSurroundings, getInstance } from '../../support/host/host-objects.ts';
 import { createTestHost, eventually, type TestAgent, type TestHost } from '../../support/host/test-host.ts';
@@ -48,6 +49,14 @@ describe('host: the guard of run leases', function () {
     await patch({ spec: { frozen: true } });
     const { pid = 0 } = (await untilHeld('Frozen')) ?? {};
     await agent.kill();
+    // As root inside can do it. The freezer of cgroup v1, where the host has it, holds back even SIGKILL.
+    const places = await locateCgroup(pid, `${cgroupBaseOf(containers())}/default_web/payload`);
+    assert.notDeepEqual(places, []);
+    for (const place of places.filter((one) => existsSync(join(one, 'freezer.state')))) {
+      mkdirSync(join(place, '.inner'));
+      writeFileSync(join(place, '.inner', 'cgroup.procs'), `${pid}`);
+      for (const cgroup of ['.', '.inner']) writeFileSync(join(place, cgroup, 'freezer.state'), 'FROZEN');
+    }
     writeFileSync(join(leaseFolderOf(containers()), 'default_web'), '1\n');
     await eventually(
       () => existsSync(`/proc/${pid}`),

@@ -39,6 +39,8 @@
 #define ROUND_MS 250
 /* A sweep reads a file of each process of the host. */
 #define SWEEP_MS 1000
+/* Of cgroups within an instance: each level keeps a folder open. */
+#define DEPTH_MAX 512
 
 struct watchdog {
   int fd;
@@ -84,8 +86,49 @@ static void read_parents_cgroups(int process, char *text, size_t size) {
   read_text(AT_FDCWD, path, text, size);
 }
 
+/* With all below it, which an instance can freeze by itself. */
+static void thaw_tree(int parent, const char *name, int depth) {
+  int fd = depth > DEPTH_MAX ? -1 : openat(parent, name, O_RDONLY | O_DIRECTORY);
+  if (fd < 0) return;
+  DIR *below = fdopendir(fd);
+  if (below == NULL) {
+    close(fd);
+    return;
+  }
+  write_text(fd, "freezer.state", "THAWED");
+  for (struct dirent *entry; (entry = readdir(below)) != NULL;)
+    if (entry->d_type == DT_DIR && strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+      thaw_tree(fd, entry->d_name, depth + 1);
+  closedir(below);
+}
+
+/* What the freezer of cgroup v1 holds dies only when it is thawed. A mount may show just a part of the hierarchy. */
+static void thaw(const char *freezer) {
+  FILE *mounts = fopen("/proc/self/mountinfo", "r");
+  if (mounts == NULL) return;
+  char line[PATH_MAX], root[PATH_MAX], point[PATH_MAX], path[2 * PATH_MAX];
+  while (fgets(line, sizeof line, mounts) != NULL) {
+    const char *type = strstr(line, " - cgroup ");
+    if (type == NULL || strstr(type, "freezer") == NULL || sscanf(line, "%*s %*s %*s %s %s", root, point) != 2) continue;
+    size_t hidden = strcmp(root, "/") == 0 ? 0 : strlen(root);
+    if (strncmp(freezer, root, hidden) != 0) continue;
+    snprintf(path, sizeof path, "%s%s", point, freezer + hidden);
+    thaw_tree(AT_FDCWD, path, 0);
+  }
+  fclose(mounts);
+}
+
+/* Of the cgroups of a process: that of its whole instance in the freezer of cgroup v1, or an empty text. */
+static void find_freezer(const char *text, const char *cgroup, char freezer[PATH_MAX]) {
+  freezer[0] = '\0';
+  for (const char *line = text; line != NULL; line = strchr(line + 1, '\n'))
+    if (sscanf(line, "%*d:freezer:%4095[^\n]", freezer) == 1) break;
+  char *base = strstr(freezer, cgroup);
+  *(base == NULL ? freezer : strchrnul(base + strlen(cgroup), '/')) = '\0';
+}
+
 /* An instance may name cgroups below its own as it likes, so only the first match counts. */
-static bool is_doomed(int process, int folder, const char *cgroup, long long at_ms) {
+static bool is_doomed(int process, int folder, const char *cgroup, long long at_ms, char freezer[PATH_MAX]) {
   static char text[65536];
   /* Some kernels refuse to name a cgroup that lies too deep. A container's init is still the child of its monitor. */
   bool is_hidden = !read_text(process, "cgroup", text, sizeof text);
@@ -96,20 +139,23 @@ static bool is_doomed(int process, int folder, const char *cgroup, long long at_
   char *end = name + strcspn(name, "/\n");
   /* liblxc's monitor is needed to clean up after the container. */
   if (!is_hidden && strncmp(end, "/monitor", strlen("/monitor")) == 0) return false;
+  find_freezer(text, cgroup, freezer);
   *end = '\0';
   return has_ended(folder, name, at_ms);
 }
 
 /* Answers whether there was anything to kill. The folder of a process stays its own also when its id is used again. */
-static bool sweep(DIR *processes, int folder, const char *cgroup, long long at_ms) {
+static bool sweep(DIR *processes, int folder, const char *cgroup, long long at_ms, bool thaws) {
   bool has_found = false;
+  char freezer[PATH_MAX], thawed[PATH_MAX] = "";
   rewinddir(processes);
   for (struct dirent *entry; (entry = readdir(processes)) != NULL;) {
     if (atoi(entry->d_name) <= 0) continue;
     int process = openat(dirfd(processes), entry->d_name, O_RDONLY | O_DIRECTORY);
     if (process < 0) continue;
-    if (is_doomed(process, folder, cgroup, at_ms)) {
+    if (is_doomed(process, folder, cgroup, at_ms, freezer)) {
       syscall(SYS_pidfd_send_signal, process, SIGKILL, NULL, 0);
+      if (thaws && freezer[0] != '\0' && strcmp(freezer, thawed) != 0) thaw(strcpy(thawed, freezer));
       has_found = true;
     }
     close(process);
@@ -166,7 +212,8 @@ static void guard(DIR *leases, DIR *processes, const char *cgroup, struct watchd
     /* A listing may miss a file that is being replaced, so it takes musterd's word as well. */
     if (!has_leases && faccessat(folder, ".watchdog", F_OK, 0) != 0 && errno == ENOENT) return;
     if (has_survivors || (is_any_over && round_ms - swept_ms >= SWEEP_MS)) {
-      has_survivors = sweep(processes, folder, cgroup, round_ms);
+      /* Not thawed before all have had the signal, so that none runs again. */
+      has_survivors = sweep(processes, folder, cgroup, round_ms, has_survivors);
       swept_ms = round_ms;
     }
     follow_watchdog(dog, folder);
