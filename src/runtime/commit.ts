@@ -62,7 +62,7 @@ function mergeMetadata(patch: unknown, metadata: object): object {
 export function mergeDiff(before: unknown, after: unknown): unknown {
   if (before === after) return undefined;
   if (!isRecord(before) || !isRecord(after)) {
-    if (isDeepStrictEqual(before, after)) return undefined;
+    if (isSameList(before, after)) return undefined;
     return after === undefined ? null : after;
   }
   const changed: (readonly [string, unknown])[] = [];
@@ -73,6 +73,15 @@ export function mergeDiff(before: unknown, after: unknown): unknown {
   for (const name in before) compare(name);
   for (const name in after) if (!Object.hasOwn(before, name)) compare(name);
   return changed.length === 0 ? undefined : Object.fromEntries(changed);
+}
+
+function isSameList(before: unknown, after: unknown): boolean {
+  return (
+    Array.isArray(before) &&
+    Array.isArray(after) &&
+    before.length === after.length &&
+    before.every((item, index) => mergeDiff(item, after[index]) === undefined)
+  );
 }
 
 /**

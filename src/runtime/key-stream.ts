@@ -1,4 +1,16 @@
-import { buffer, exhaustMap, filter, from, merge, mergeMap, Observable, partition, share } from 'rxjs';
+import {
+  buffer,
+  exhaustMap,
+  filter,
+  from,
+  map,
+  merge,
+  mergeAll,
+  mergeMap,
+  Observable,
+  partition,
+  share,
+} from 'rxjs';
 import type { KubernetesObject } from '../api/meta.ts';
 import { keyOf } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
@@ -64,7 +76,12 @@ export function relatedKeys<T extends KubernetesObject>(
       observer.next(change);
     }),
   );
-  const keys = changes.pipe(mergeMap((change) => from([...toKeys(change)])));
+  const keys = changes.pipe(
+    map((change) => [...toKeys(change)]),
+    // Most changes concern nobody, and each list that goes on costs a subscription.
+    filter((found) => found.length > 0),
+    mergeAll(),
+  );
   return new KeyStream(window === undefined ? keys : inWindows(keys, window.quietMs, window.clock));
 }
 

@@ -73,6 +73,7 @@ function refuse(
   others: readonly SubnetClaim[],
   deps: AllocationDeps,
 ): Outcome | undefined {
+  if (isNone(subnet)) return undefined;
   const advice = `choose another in spec.${family}.address`;
   const rival = findRivalOf(buildClaim(network, subnet, false), others, deps);
   if (rival !== undefined) {
