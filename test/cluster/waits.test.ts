@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
@@ -89,6 +90,15 @@ describe('cluster: who waits for an object', function () {
     }
     assert.fail('it went away');
   }
+
+  const applyFenceDevice = (name: string, member: string) => () => {
+    // Debian's fence_dummy keeps the state of its plug in a file.
+    const plug = path.join(cluster().directory, `${name}.plug`);
+    writeFileSync(plug, 'on');
+    return cluster().apply(
+      build('FenceDevice', name, { member, agent: 'fence_dummy', options: { status_file: plug } }),
+    );
+  };
 
   const web = '/namespaces/default/instances/web';
   const isAsWanted = ({ spec, status }: Seen): boolean =>
@@ -198,6 +208,12 @@ describe('cluster: who waits for an object', function () {
       act: apply(build('ClusterGroup', 'fast', {})),
     },
     {
+      name: 'a new fence device',
+      path: '/fencedevices/pdu',
+      act: applyFenceDevice('pdu', 'n1'),
+      isTrue: isReady,
+    },
+    {
       name: 'the settings of the cluster',
       path: '/clusters/cluster',
       act: patch('/clusters/cluster', { spec: { offlineThresholdSeconds: 25 } }),
@@ -243,6 +259,13 @@ describe('cluster: who waits for an object', function () {
       },
       message: /members live in the subnet/,
       mend: { spec: { ipv4: { address: '10.64.5.1/24' } } },
+    },
+    {
+      name: 'a fence device of a member that nobody has',
+      path: '/fencedevices/bmc',
+      act: applyFenceDevice('bmc', 'nope'),
+      message: /member "nope" does not exist/,
+      mend: { spec: { member: 'n1' } },
     },
     {
       name: 'a pool that cannot be made',
