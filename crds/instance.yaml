@@ -246,7 +246,7 @@ spec:
                 placement:
                   description: >-
                     Where it goes when it is placed. Without any of these, to the member with the fewest instances. A
-                    change of member moves it; other changes do not.
+                    change of member or clusterGroup moves it; other changes do not.
                   type: object
                   properties:
                     member:
@@ -1213,7 +1213,7 @@ spec:
                       description: The member that it leaves.
                       type: string
                     reason:
-                      description: Who wants it. Requested means spec.placement.member.
+                      description: Who wants it. Requested means spec.placement.
                       type: string
                       enum: [Requested, Evacuation, Restore, Rebalance]
                     live:
@@ -1221,6 +1221,25 @@ spec:
                         Whether it is a virtual machine that keeps running. Then nothing stops in the phase Stopping, and disk and
                         memory go over in Finishing. Set by the controller.
                       type: boolean
+                    volumes:
+                      description: The StorageVolumes that go along, because no other instance uses them. Set by the controller.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One of them, as it was when the move began.
+                        type: object
+                        required: [name, uid, epoch]
+                        properties:
+                          name:
+                            description: Its name, in the same namespace.
+                            type: string
+                          uid:
+                            description: Its metadata.uid.
+                            type: string
+                          epoch:
+                            description: Its status.epoch.
+                            type: integer
+                            format: int64
                     cold:
                       description: Whether it is stopped first, and not copied while it runs.
                       type: boolean
@@ -1242,6 +1261,11 @@ spec:
                     message:
                       description: How far the phase is, or what holds it up.
                       type: string
+                clusterGroup:
+                  description: >-
+                    What spec.placement.clusterGroup said when it was last met. The instance stays when its member leaves
+                    that group.
+                  type: string
                 lastMove:
                   description: How the last move ended.
                   type: object

@@ -91,8 +91,8 @@ spec:
                       message: the pool of a volume cannot be changed; make another volume, from a snapshot of this one
                 member:
                   description: >-
-                    The Member that has it. Default: that of the snapshot that it begins with, or of the first instance that uses
-                    it. A change does not move it. LXD: --target.
+                    The Member on which it is made. Default: that of the snapshot that it begins with, or of the first instance that uses
+                    it. A change does not move it; it moves with an instance that is its only user. LXD: --target.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -184,6 +184,21 @@ spec:
                 member:
                   description: The member that has it. Set by the controller.
                   type: string
+                epoch:
+                  description: How often it has moved. Members tell by it which of two copies is the older one.
+                  type: integer
+                  format: int64
+                move:
+                  description: Present while it is copied to another member, with the only instance that uses it.
+                  type: object
+                  required: [instance, to]
+                  properties:
+                    instance:
+                      description: The name of that Instance. No other one can begin to use the volume meanwhile.
+                      type: string
+                    to:
+                      description: The member that it goes to.
+                      type: string
                 restored:
                   description: What spec.restore said when that was last carried out.
                   type: object

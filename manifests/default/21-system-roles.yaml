@@ -12,7 +12,7 @@ rules:
     resources: [images/content]
     verbs: [get]
   - apiGroups: [muster.dev]
-    resources: [instances/transfer, snapshots/transfer]
+    resources: [instances/transfer, snapshots/transfer, storagevolumes/transfer]
     verbs: [update]
   - apiGroups: [muster.dev]
     resources:

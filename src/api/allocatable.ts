@@ -1,3 +1,5 @@
+import type { ClusterPlacement } from './generated/cluster.ts';
+
 const mebibyte = 1024 * 1024;
 // musterd, its database and an ordinary system need some 250 MB; page cache and helpers grow with the host.
 const leastKeptBytes = 256 * mebibyte;
@@ -7,4 +9,13 @@ const mostKeptBytes = 8 * 1024 * mebibyte;
 export function allocatableMemoryBytes(hostBytes: number): number {
   const keptBytes = Math.min(leastKeptBytes + hostBytes / 10, mostKeptBytes, hostBytes / 2);
   return Math.floor((hostBytes - keptBytes) / mebibyte) * mebibyte;
+}
+
+/** How far members may be booked, in percent of what they have for instances. */
+export function bookingSettings({
+  cpuPercent = 1_000,
+  memoryPercent = 100,
+  diskPercent = 100,
+}: ClusterPlacement = {}): Readonly<Record<'cpuPercent' | 'diskPercent' | 'memoryPercent', number>> {
+  return { cpuPercent, memoryPercent, diskPercent };
 }

@@ -1,6 +1,8 @@
 import type { Instance, InstanceStatusMove } from './generated/instance.ts';
+import type { StorageVolume } from './generated/storage-volume.ts';
 
 export type Move = InstanceStatusMove;
+export type CarriedVolume = NonNullable<Move['volumes']>[number];
 type MovePhase = NonNullable<Move['phase']>;
 
 /** Of the condition `Placed`: the spec names a member that the instance cannot go to. */
@@ -17,6 +19,21 @@ export function isHeldStill({ status }: Pick<Instance, 'status'>): boolean {
   return (
     phase === 'Stopping' || phase === 'Finishing' || phase === 'Copied' || status?.renamedTo !== undefined
   );
+}
+
+export function toCarried({ metadata: { name, uid = '' }, status }: StorageVolume): CarriedVolume {
+  return { name, uid, epoch: status?.epoch ?? 0 };
+}
+
+/** Whether the move takes this very volume along, and the volume has not been handed over yet. */
+export function carries(move: Move | undefined, volume: StorageVolume | undefined): boolean {
+  const own = volume && toCarried(volume);
+  return move?.volumes?.some(({ uid, epoch }) => uid === own?.uid && epoch === own.epoch) ?? false;
+}
+
+/** A volume that moves takes up its name and its room on both members. */
+export function isOnOrBoundFor({ status }: StorageVolume, member: string): boolean {
+  return status?.member === member || status?.move?.to === member;
 }
 
 const doings: Readonly<Record<MovePhase, string>> = {

@@ -9,6 +9,7 @@ import { isDeleting } from '../reconcilers/finalizers.ts';
 import { deletion, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
 import { reservationsOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, held, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
+import { findWish } from '../reconcilers/instance/move-wish.ts';
 import { move, retryMove, withMove, type MoveDeps } from '../reconcilers/instance/move.ts';
 import { takeOver, type TakeOverDeps } from '../reconcilers/instance/rename.ts';
 import { summarizeUnknown } from '../reconcilers/instance/unknown.ts';
@@ -17,6 +18,7 @@ import { findProblem, resolved, type Lookup, type ResolvedDeps } from '../reconc
 import type { Informer } from '../runtime/informer.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
+import { listCarriedVolumes } from './views/carried-volumes.ts';
 import { onRoom } from './views/on-room.ts';
 import { isBeside, onAvailability, onChange, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
@@ -58,7 +60,10 @@ export function createInstanceController(world: World, tools: ControllerTools): 
         onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isBeside }),
         onRelief(storagePools, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
         onRelief(networks, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
-        onRelief(storageVolumes, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
+        onRelief(storageVolumes, instances, clock, {
+          when: isNewsToUsers,
+          waits: (instance) => isUnsettled(instance) || instance.status?.move?.volumes !== undefined,
+        }),
         onRelief(placementGroups, instances, clock, { when: isOtherSpec, waits: isUnsettled }),
         onRelief(clusterGroups, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
         // Of those that run, their members see for themselves what they may have.
@@ -110,6 +115,8 @@ function depsFor(instance: Instance, world: World, { clock }: ControllerTools): 
       const expansion = expandInstance(one, referred.profiles.get);
       return expansion.kind === 'expanded' && expansion.instance.movesLive === true;
     },
+    listCarried: (one) => listCarriedVolumes(one, world),
+    getVolume: (name) => informers.storageVolumes.get(keyBeside(instance, name)),
     getMember: (name) => informers.members.get(name),
     getInstance: (name) => informers.instances.get(keyBeside(instance, name)),
     nowMs: () => clock.now(),
@@ -140,6 +147,7 @@ function isBoundTo({ spec, status }: Instance, member: string): boolean {
 /** Nothing but a change elsewhere helps it on. */
 function isUnsettled({ metadata, spec, status }: Instance): boolean {
   if ((spec.placement?.member ?? status?.member) !== status?.member) return true;
+  if (findWish({ spec, status }) !== undefined) return true;
   return status?.member === undefined || isDeleting(metadata) || isUnresolved(status);
 }
 

@@ -1,36 +1,35 @@
+import type { Instance } from '../api/generated/instance.ts';
 import { storageVolumes as resource } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { nameInPool } from '../api/name-in-pool.ts';
-import { formatKey } from '../api/resource.ts';
+import { isOnOrBoundFor } from '../api/move.ts';
+import { formatKey, keyBeside } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import { following, type FollowingDeps } from '../reconcilers/storagevolume/following.ts';
 import { held, placement, type VolumeDeps } from '../reconcilers/storagevolume/placement.ts';
+import { relatedKeys } from '../runtime/key-stream.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
+import { listNamesakes } from './views/carried-volumes.ts';
 import { nameInstance } from './views/references.ts';
 import { isBeside, onAvailability, onChange, onReference, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type StorageVolumeDeps = InUseDeps & VolumeDeps;
+type StorageVolumeDeps = FollowingDeps & InUseDeps & VolumeDeps;
 
 export function createStorageVolumeController(world: World, tools: ControllerTools): Controller {
   const { informers, references, hasMember } = world;
-  const { profiles, snapshots, storageVolumes } = informers;
+  const { instances, profiles, snapshots, storageVolumes } = informers;
   const { clock } = tools;
   const depsFor = ({ metadata, spec }: StorageVolume): StorageVolumeDeps => ({
     hasMember,
     findNamesake: (member) =>
-      storageVolumes
-        .list()
-        .find(
-          (other) =>
-            other.status?.member === member &&
-            other.metadata.namespace === metadata.namespace &&
-            other.spec.pool === spec.pool &&
-            nameInPool(other) === nameInPool({ metadata, spec }),
-        )?.metadata.name,
+      listNamesakes({ metadata, spec }, informers).find((other) => isOnOrBoundFor(other, member))?.metadata
+        .name,
     memberOfSnapshot: (name) =>
       snapshots.get(formatKey({ namespace: metadata.namespace ?? 'default', name }))?.status?.member,
     listInstances: () => references.instancesOf(resource, metadata),
+    getInstance: (name) => instances.get(formatKey({ ...metadata, name })),
+    nowMs: () => clock.now(),
     listUsers: () => references.instancesOf(resource, metadata).map(nameInstance),
     listHolders: () => [],
   });
@@ -39,8 +38,8 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
       resource,
       informer: storageVolumes,
       metadataSteps: [protection, held],
-      statusSteps: [inUse, placement],
-      deletionSteps: [inUse],
+      statusSteps: [following, inUse, placement],
+      deletionSteps: [following, inUse],
       depsFor,
       // Its member says the rest.
       summarize: (_stored, { status }, unsettled) => (status.member === undefined ? unsettled : undefined),
@@ -53,9 +52,12 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
         ),
         // A name has become free.
         onRelief(storageVolumes, storageVolumes, clock, {
-          when: (change) => change.before !== undefined && isOtherSpec(change),
+          when: (change) =>
+            change.before !== undefined &&
+            (isOtherSpec(change) || change.before.status?.member !== change.after?.status?.member),
           waits: ({ status }) => status?.member === undefined,
         }),
+        relatedKeys(instances, ({ before, after }) => [before, after].flatMap(listCarriedKeys)),
         onReference(world, resource, clock),
         onChange(profiles, storageVolumes, clock, { when: isOtherSpec, concerns: isBeside }),
         onChange(snapshots, storageVolumes, clock, {
@@ -66,4 +68,8 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     },
     tools,
   );
+}
+
+function listCarriedKeys(instance: Instance | undefined): readonly string[] {
+  return instance?.status?.move?.volumes?.map(({ name }) => keyBeside(instance, name)) ?? [];
 }

@@ -44,6 +44,8 @@ import { createSnapshotAgent } from './snapshot/snapshot-agent.ts';
 import { createPoolAgent, type PoolRecord } from './storage/pool-agent.ts';
 import type { OpenRemoteSource } from './transfer/remote-source.ts';
 import { createVolumeAgent } from './volume/volume-agent.ts';
+import { VolumeCopies } from './volume/volume-copies.ts';
+import { keyOfVolumeId } from './volume/volume-id.ts';
 import type { VolumeRecord } from './volume/volume-record.ts';
 import { createVirtualAddressAgent } from './virtual-address/virtual-address-agent.ts';
 
@@ -132,7 +134,8 @@ function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, impo
     },
     onTrouble: (pool) => poolQueue.add(pool),
   });
-  const ofInstances = createInstanceLoop(deps, informers, disks);
+  const ofVolumes = createVolumeLoop(deps, informers, disks);
+  const ofInstances = createInstanceLoop(deps, informers, disks, ofVolumes.copies);
   const { queue: instanceQueue, strays } = ofInstances;
   const reconcileImage = createImageAgent({
     ...deps,
@@ -178,26 +181,16 @@ function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, impo
     }),
   });
 
-  const volumeRecords = createRecordStore<VolumeRecord>(join(places.records, 'volumes'));
-  const volumeQueue = queueOf(
-    deps,
-    'volumes',
-    2,
-    createVolumeAgent({
-      ...{ ...deps, disks, volumes: informers.volumes, snapshots: informers.snapshots },
-      ...{ records: volumeRecords, instances: host.instances },
-      images: informers.images,
-      wake: (key) => volumeQueue.add(key),
-    }),
-  );
   const snapshotQueue = queueOf(
     deps,
     'snapshots',
     2,
     createSnapshotAgent({
       ...{ ...deps, disks, records: ofInstances.records, snapshots: informers.snapshots },
-      ...{ volumeRecords, instances: host.instances, images: informers.images, store: host.imageStore },
+      ...{ instances: host.instances, images: informers.images, store: host.imageStore },
       placed: informers.instances,
+      volumes: informers.volumes,
+      volumeRecords: ofVolumes.records,
       wake: (key) => snapshotQueue.add(key),
     }),
   );
@@ -219,7 +212,7 @@ function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, impo
     }),
     images: { queue: imageQueue, keys: ownKeys(images) },
     snapshots: { queue: snapshotQueue, keys: ownKeys(informers.snapshots) },
-    volumes: { queue: volumeQueue, keys: volumeKeys },
+    volumes: { ...ofVolumes, keys: volumeKeys },
     pools: {
       queue: poolQueue,
       keys: ownKeys(pools, concernsPartOf(memberName)),
@@ -232,6 +225,25 @@ function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, impo
     },
     members: { queue: queueOf(deps, 'members', 1, reconcileMember), keys: memberKeys },
   };
+}
+
+function createVolumeLoop(deps: HostAgentDeps, informers: AgentInformers, disks: InstanceDisks) {
+  const { host } = deps;
+  const { images, instances: placed, snapshots, volumes } = informers;
+  const records = createRecordStore<VolumeRecord>(join(host.places.records, 'volumes'));
+  const shared = { ...deps, disks, records, wake: (key: string): void => queue.add(key) };
+  const copies = new VolumeCopies(shared);
+  const reconcile = createVolumeAgent({
+    ...shared,
+    copies,
+    images,
+    placed,
+    snapshots,
+    volumes,
+    instances: host.instances,
+  });
+  const queue = queueOf(deps, 'volumes', 2, reconcile);
+  return { queue, records, copies };
 }
 
 function createNetworkLoop(deps: HostAgentDeps, informers: AgentInformers, strays: StrayList) {
@@ -247,7 +259,12 @@ function createNetworkLoop(deps: HostAgentDeps, informers: AgentInformers, stray
   return { queue: queueOf(deps, 'networks', 1, reconcile), records };
 }
 
-function createInstanceLoop(deps: LoopDeps, informers: AgentInformers, disks: InstanceDisks) {
+function createInstanceLoop(
+  deps: LoopDeps,
+  informers: AgentInformers,
+  disks: InstanceDisks,
+  volumeCopies: VolumeCopies,
+) {
   const { clock, host, logger, memberName } = deps;
   const records = createInstanceRecords(host.places.records, logger);
   const told = informers.members.get(memberName)?.status?.strays ?? [];
@@ -256,7 +273,7 @@ function createInstanceLoop(deps: LoopDeps, informers: AgentInformers, disks: In
   );
   const ownReports = new OwnReports();
   const reconcile = createInstanceAgent({
-    ...{ ...deps, informers, disks, records, ownReports, strays },
+    ...{ ...deps, informers, disks, records, ownReports, strays, volumeCopies },
     driver: host.instances,
     guard: host.guard,
     restarts: createRestartPolicy(),
@@ -291,7 +308,7 @@ function queueOf(
  */
 async function addLeftovers(
   { clock, host, logger }: HostAgentDeps,
-  { instances, networks, pools }: ReturnType<typeof createLoops>,
+  { instances, networks, pools, volumes }: ReturnType<typeof createLoops>,
   signal: AbortSignal,
 ): Promise<void> {
   const { queue, records, strays } = instances;
@@ -299,6 +316,7 @@ async function addLeftovers(
     try {
       for (const name of await pools.records.list()) pools.queue.add(name);
       for (const name of await networks.records.list()) networks.queue.add(name);
+      for (const id of await volumes.records.list()) volumes.queue.add(keyOfVolumeId(id));
       for (const { namespace, name } of strays.list()) queue.add(formatKey({ namespace, name }));
       const found = await Promise.all([host.instances.list(signal), records.listHostNames()]);
       for (const hostName of found.flat()) addInstance(queue, hostName);

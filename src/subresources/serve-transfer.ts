@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { instances, snapshots } from '../api/generated/resources.ts';
+import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { musterGroup } from '../api/meta.ts';
 import { membersGroup } from '../api/names.ts';
 import type {
@@ -18,6 +19,7 @@ import type { Sending } from '../hostagent/storage/driver.ts';
 import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
 import { completeOutcome, outcomeTrailer, transferSilenceMs } from '../hostagent/transfer/remote-source.ts';
 import { aboutSnapshot, parseCall, type TransferCall } from '../hostagent/transfer/volume-transfer.ts';
+import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
 
 export interface TransferDeps {
   readonly memberName: string;
@@ -33,7 +35,11 @@ export function createTransferSubresources(deps: TransferDeps): readonly Streame
     ...{ group: musterGroup, plural, name: 'transfer', verbs: ['update'] },
     handle: (asked) => serve(deps, asked, admit),
   });
-  return [subresource(instances.plural, admitMove), subresource(snapshots.plural, admitCopy)];
+  return [
+    subresource(instances.plural, admitMove),
+    subresource(snapshots.plural, admitCopy),
+    subresource(storageVolumes.plural, admitCarried),
+  ];
 }
 
 const admitMove: Admit = ({ object, user }, call) => {
@@ -44,6 +50,13 @@ const admitMove: Admit = ({ object, user }, call) => {
     throw apiError('Forbidden', `instance ${name} is not moving to ${user.name}`);
   }
   return { volume: volumeName(instanceHostName(namespace, name), uidOf(instance)), call };
+};
+
+const admitCarried: Admit = ({ object, user }, call) => {
+  const volume = object as unknown as StorageVolume; // the API server has validated it
+  if (call.kind !== 'end' && user.name !== `system:member:${volume.status?.move?.to ?? ''}`)
+    throw apiError('Forbidden', `volume ${volume.metadata.name} is not moving to ${user.name}`);
+  return { volume: volumeIdOf(volume), call };
 };
 
 /** The snapshot stands in the place of its volume: no files but its own are sent. */
@@ -62,7 +75,7 @@ async function serve(
   const { object, query, request, user, signal } = asked;
   if (!user.groups.includes(membersGroup))
     throw apiError('Forbidden', 'only members transfer disks; "muster export" writes one into a file');
-  const { metadata, status } = object as unknown as Instance | Snapshot; // the API server has validated it
+  const { metadata, status } = object as unknown as Instance | Snapshot | StorageVolume; // the API server has validated it
   if (metadata.uid !== query.get('uid') || status?.member !== memberName)
     throw apiError('NotFound', `member ${memberName} does not have this ${metadata.name}`);
   const sending = query.has('machine') ? undefined : admit(asked, readCall(query));

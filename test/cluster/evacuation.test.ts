@@ -37,7 +37,10 @@ describe('cluster: evacuation', function () {
       ),
     );
     await waitUntilReady(cluster(), modes);
-    await inside('auto', 'echo first >/root/diary');
+    await muster('volume create local notes --target n1');
+    await muster('volume attach local notes auto /srv');
+    await waitUntilReady(cluster(), ['auto']);
+    await inside('auto', 'echo first | tee /root/diary /srv/diary');
     await inside('force-stop', 'echo "::shutdown:/bin/sleep 9999" >>/etc/inittab; kill -HUP 1');
   });
 
@@ -71,7 +74,7 @@ describe('cluster: evacuation', function () {
       ['Evacuated', false, 'voter'],
     );
     assert.match(await muster('info stop'), /Waiting: stopped until its member is in service again/);
-    await inside('auto', 'echo second >>/root/diary');
+    await inside('auto', 'echo second | tee -a /root/diary /srv/diary');
   });
 
   it('refuses to evacuate the last member that can vote', async () => {
@@ -85,7 +88,7 @@ describe('cluster: evacuation', function () {
   it('brings all home with their data, and starts what was stopped', async () => {
     assert.match(await muster('cluster restore n1 --yes'), /auto +Move +n1.*stop +Start.*in service again/s);
     await becomes(atHome);
-    assert.equal(await inside('auto', 'cat /root/diary'), 'first\nsecond');
+    assert.equal(await inside('auto', 'cat /root/diary /srv/diary'), 'first\nsecond\nfirst\nsecond');
   });
 
   it('does the same for kubectl drain and uncordon', async () => {

@@ -9,7 +9,15 @@ import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { findTraces, launchDiarist, prepareMoves, runInside, waitUntilSettled } from '../support/moves.ts';
+import { waitUntilReady } from '../support/instances.ts';
+import {
+  findTraces,
+  launchDiarist,
+  prepareMoves,
+  runInside,
+  waitUntilSettled,
+  waitUntilVolumeSettled,
+} from '../support/moves.ts';
 import { runMuster } from '../support/run-muster.ts';
 
 // The cluster of the tests itself fails if an instance ever ran on two members at the same time.
@@ -22,12 +30,22 @@ describe('long: moves that are disturbed', function () {
   for (const pool of ['local', 'fast']) {
     describe(`in pool ${pool}`, () => {
       const name = `on-${pool}`;
+      const volume = `data-${pool}`;
       const held = { digest: '' };
-      const look = () => runInside(cluster(), name, 'md5sum /large');
+      const look = () => runInside(cluster(), name, 'md5sum /large /srv/large');
 
       before(async () => {
         await launchDiarist(cluster(), name, 'n1', pool);
-        await runInside(cluster(), name, 'head -c 8000000 /dev/urandom >/large');
+        await runMuster(cluster(), ['volume', 'create', pool, volume, '--target', 'n1']);
+        await runMuster(cluster(), ['volume', 'attach', pool, volume, name, '/srv']);
+        await waitUntilReady(cluster(), [name]);
+        await runInside(cluster(), name, 'head -c 4000000 /dev/urandom | tee /srv/large >/large');
+        await runInside(
+          cluster(),
+          name,
+          ': >/srv/diary; sed -i "1i ::shutdown:echo stop >>/srv/diary" /etc/inittab; kill -HUP 1',
+        );
+        await runMuster(cluster(), ['volume', 'snapshot', pool, volume, 'early']);
         held.digest = await look();
         await runMuster(cluster(), ['snapshot', name]);
       });
@@ -91,7 +109,11 @@ describe('long: moves that are disturbed', function () {
       async function assertWhole(member: LabMember): Promise<InstanceStatus> {
         const { status = {} } = await waitUntilSettled(cluster(), name, member.name);
         assert.equal(await eventually('shell', 30_000, look), held.digest);
-        assert.match(await runInside(cluster(), name, 'cat /diary'), /^(start\nstop\n)*start\n$/);
+        await waitUntilVolumeSettled(cluster(), volume, member.name);
+        assert.match(
+          await runInside(cluster(), name, 'grep stop /diary | cmp - /srv/diary; cat /diary'),
+          /^(start\nstop\n)*start\n$/,
+        );
         return status;
       }
 
@@ -189,6 +211,7 @@ describe('long: moves that are disturbed', function () {
         await eventually('end of it', 90_000, async () => {
           assert.deepEqual(await findTraces(cluster(), name), []);
         });
+        await waitUntilVolumeSettled(cluster(), volume, move.source.name);
       });
     });
   }

@@ -4,6 +4,7 @@ import type { Member } from '../../src/api/generated/member.ts';
 import type { Network } from '../../src/api/generated/network.ts';
 import type { Profile } from '../../src/api/generated/profile.ts';
 import type { StoragePool } from '../../src/api/generated/storage-pool.ts';
+import type { StorageVolume } from '../../src/api/generated/storage-volume.ts';
 import {
   musterApiVersion,
   type Condition,
@@ -80,4 +81,19 @@ function build<T extends KubernetesObject & { spec?: object | undefined; status?
     status,
   };
   return object as unknown as Draft<T>; // -- every field of the kind is in it, which the compiler cannot see through
+}
+
+/** Made on member a. */
+export function buildVolume(
+  name: string,
+  status: StorageVolume['status'] = {},
+  size?: string,
+): Draft<StorageVolume> {
+  return {
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'StorageVolume',
+    metadata: { namespace: 'default', name, uid: `uid-${name}` },
+    spec: { pool: 'local', size },
+    status: { member: 'a', path: `/pool/${name}`, ...status },
+  };
 }

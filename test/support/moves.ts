@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { isTrue } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
-import { instances, members, snapshots } from '../../src/api/generated/resources.ts';
+import { instances, members, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import type { TestCluster } from './cluster.ts';
 import { eventually } from './eventually.ts';
 import { applyImage, buildInstance, waitUntilReady } from './instances.ts';
@@ -40,13 +40,14 @@ export async function launchDiarist(
   await runInside(cluster, name, `echo start >/diary; sed -i ${lines} /etc/inittab; kill -HUP 1`);
 }
 
-/** What the hosts have of an instance, as `member/folder/entry`. */
+/** What the hosts have of an instance or a volume, as `member/folder/entry`. */
 export async function findTraces(cluster: TestCluster, name: string): Promise<readonly string[]> {
   const folders = [
     'instances',
     'machines',
     'records/instances',
     'records/ids',
+    'records/volumes',
     'pools/local/instances',
     'pools/fast/instances',
   ];
@@ -70,19 +71,35 @@ export function waitUntilSettled(cluster: TestCluster, name: string, member: str
       status?.member === member && status.move === undefined && isTrue(status, 'Ready'),
       JSON.stringify(status),
     );
-    const own = (await cluster.list(snapshots)).filter(({ spec }) => spec.of.name === name);
-    for (const one of own)
-      assert(one.status?.member === member && isTrue(one.status, 'Ready'), JSON.stringify(one));
-    const traces = await findTraces(cluster, name);
-    assert.deepEqual(
-      traces.filter((trace) => !trace.startsWith(`${member}/`) || trace.includes('/.')),
-      [],
-    );
-    assert.equal(traces.filter((trace) => trace.includes('@')).length, own.length, traces.join(' '));
+    await assertAllOn(cluster, name, member);
     assert.deepEqual(
       (await cluster.list(members)).flatMap((one) => one.status?.strays ?? []),
       [],
     );
     return instance;
   });
+}
+
+/** The same for a volume. */
+export function waitUntilVolumeSettled(cluster: TestCluster, name: string, member: string): Promise<void> {
+  return eventually(`volume ${name} on ${member} alone`, 60_000, async () => {
+    const { status } = await cluster.get(storageVolumes, name);
+    assert(
+      status?.member === member && status.move === undefined && isTrue(status, 'Ready'),
+      JSON.stringify(status),
+    );
+    await assertAllOn(cluster, name, member);
+  });
+}
+
+async function assertAllOn(cluster: TestCluster, name: string, member: string): Promise<void> {
+  const own = (await cluster.list(snapshots)).filter(({ spec }) => spec.of.name === name);
+  for (const one of own)
+    assert(one.status?.member === member && isTrue(one.status, 'Ready'), JSON.stringify(one));
+  const traces = await findTraces(cluster, name);
+  assert.deepEqual(
+    traces.filter((trace) => !trace.startsWith(`${member}/`) || trace.includes('/.')),
+    [],
+  );
+  assert.equal(traces.filter((trace) => trace.includes('@')).length, own.length, traces.join(' '));
 }

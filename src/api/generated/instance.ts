@@ -151,7 +151,7 @@ export interface InstanceSnapshots {
   whenStopped?: boolean | undefined;
 }
 /**
- * Where it goes when it is placed. Without any of these, to the member with the fewest instances. A change of member moves it; other changes do not.
+ * Where it goes when it is placed. Without any of these, to the member with the fewest instances. A change of member or clusterGroup moves it; other changes do not.
  */
 export interface InstancePlacement {
   /**
@@ -825,6 +825,10 @@ export interface InstanceStatus {
    */
   epoch?: number | undefined;
   move?: InstanceStatusMove | undefined;
+  /**
+   * What spec.placement.clusterGroup said when it was last met. The instance stays when its member leaves that group.
+   */
+  clusterGroup?: string | undefined;
   lastMove?: InstanceStatusLastMove | undefined;
   /**
    * The epoch at which a move last succeeded. Members delete the copies that moves of earlier epochs have left with them.
@@ -927,13 +931,17 @@ export interface InstanceStatusMove {
    */
   from?: string | undefined;
   /**
-   * Who wants it. Requested means spec.placement.member.
+   * Who wants it. Requested means spec.placement.
    */
   reason: 'Requested' | 'Evacuation' | 'Restore' | 'Rebalance';
   /**
    * Whether it is a virtual machine that keeps running. Then nothing stops in the phase Stopping, and disk and memory go over in Finishing. Set by the controller.
    */
   live?: boolean | undefined;
+  /**
+   * The StorageVolumes that go along, because no other instance uses them. Set by the controller.
+   */
+  volumes?: InstanceStatusMoveVolume[] | undefined;
   /**
    * Whether it is stopped first, and not copied while it runs.
    */
@@ -954,6 +962,23 @@ export interface InstanceStatusMove {
    * How far the phase is, or what holds it up.
    */
   message?: string | undefined;
+}
+/**
+ * One of them, as it was when the move began.
+ */
+export interface InstanceStatusMoveVolume {
+  /**
+   * Its name, in the same namespace.
+   */
+  name: string;
+  /**
+   * Its metadata.uid.
+   */
+  uid: string;
+  /**
+   * Its status.epoch.
+   */
+  epoch: number;
 }
 /**
  * How the last move ended.

@@ -20,7 +20,7 @@ export interface StorageVolumeSpec {
    */
   pool: string;
   /**
-   * The Member that has it. Default: that of the snapshot that it begins with, or of the first instance that uses it. A change does not move it. LXD: --target.
+   * The Member on which it is made. Default: that of the snapshot that it begins with, or of the first instance that uses it. A change does not move it; it moves with an instance that is its only user. LXD: --target.
    */
   member?: string | undefined;
   /**
@@ -90,6 +90,11 @@ export interface StorageVolumeStatus {
    * The member that has it. Set by the controller.
    */
   member?: string | undefined;
+  /**
+   * How often it has moved. Members tell by it which of two copies is the older one.
+   */
+  epoch?: number | undefined;
+  move?: StorageVolumeStatusMove | undefined;
   restored?: StorageVolumeStatusRestored | undefined;
   /**
    * Where its files are on that member. Absent until it is made.
@@ -99,6 +104,19 @@ export interface StorageVolumeStatus {
    * Placed: it has a member. InUse: an instance names it. Ready: it is there and can be used. Each condition says in its message what is missing and what would help.
    */
   conditions?: Condition[] | undefined;
+}
+/**
+ * Present while it is copied to another member, with the only instance that uses it.
+ */
+export interface StorageVolumeStatusMove {
+  /**
+   * The name of that Instance. No other one can begin to use the volume meanwhile.
+   */
+  instance: string;
+  /**
+   * The member that it goes to.
+   */
+  to: string;
 }
 /**
  * What spec.restore said when that was last carried out.

@@ -98,7 +98,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
       {
         verbs: ['update'],
         apiGroups: ['muster.dev'],
-        resources: ['instances/transfer', 'snapshots/transfer'],
+        resources: ['instances/transfer', 'snapshots/transfer', 'storagevolumes/transfer'],
       },
       {
         verbs: ['update', 'patch'],

@@ -19,7 +19,7 @@ interface MoveFlags extends PlaceFlags, WaitFlags {
 
 const lookEveryMs = 200;
 
-/** Names the member in the instance's spec; the cluster does the rest. With a second name it is LXD's word for a rename. */
+/** Names the member or group in the instance's spec; the cluster does the rest. With a second name it is LXD's word for a rename. */
 export async function moveInstance(
   connection: ClusterConnection,
   name: string,
@@ -33,36 +33,50 @@ export async function moveInstance(
     (storage !== undefined && target === undefined)
   ) {
     throw new UsageError(
-      'say one of: --target MEMBER (with --storage POOL if you like), --cancel, or a new name',
+      'say one of: --target MEMBER or @GROUP (with --storage POOL if you like), --cancel, or a new name',
     );
   }
   if (newName !== undefined) return renameInstance(connection, name, newName, flags);
   const instance = await getInstance(connection, name);
   if (target === undefined) return cancelMove(connection, instance);
-  if (target.startsWith('@'))
-    throw new UsageError('a move goes to one member; "muster cluster group list" shows those of a group');
-  if (instance.status?.member === target && instance.status.move === undefined)
-    throw new UsageError(`${name} is on member ${target} already`);
-  const spec = await choosePlace(connection, instance, flags);
+  if (isAt(instance, target) && instance.status?.move === undefined)
+    throw new UsageError(
+      target.startsWith('@')
+        ? `${name} was placed in ${target} already; name a member to move it`
+        : `${name} is on member ${target} already`,
+    );
+  const { placement, ...rest } = await choosePlace(connection, instance, flags);
+  // A member in the spec would count before the group.
+  const spec = { ...rest, placement: { member: null, ...placement } };
   await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
   if (wait === false) return;
-  await waitForHandOver(connection, name, target);
+  const member = await waitForHandOver(connection, name, target);
   await waitForInstance(connection, instance, { judge: judgeProgress, done: 'has moved' });
-  console.error(`${name} is on member ${target}`);
+  console.error(`${name} is on member ${member}`);
+}
+
+/** In the words of `--target`. */
+function readWish({ spec }: Instance): string | undefined {
+  const { member, clusterGroup } = spec.placement ?? {};
+  return member ?? (clusterGroup && `@${clusterGroup}`);
+}
+
+function isAt({ status }: Instance, target: string): boolean {
+  return target.startsWith('@') ? status?.clusterGroup === target.slice(1) : status?.member === target;
 }
 
 async function cancelMove(connection: ClusterConnection, instance: Instance): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const {
     metadata: { name },
-    spec,
     status: { member, move } = {},
   } = instance;
   if (isHandedOver(move))
     throw new UsageError(
       `${name} is handed over already; "muster move ${name} --target ${move?.from ?? ''}" brings it back`,
     );
-  if ([undefined, member].includes(spec.placement?.member))
+  const wish = readWish(instance);
+  if (wish === undefined || isAt(instance, wish))
     throw new UsageError(`nobody has asked ${name} to move by its spec`);
   // Should the hand-over come first, this brings it back.
   await clusterApi.mergePatch(
@@ -77,13 +91,13 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
 }
 
 /** For as long as it takes: the members give up by themselves when nothing advances. */
-async function waitForHandOver(connection: ClusterConnection, name: string, target: string): Promise<void> {
+async function waitForHandOver(connection: ClusterConnection, name: string, target: string): Promise<string> {
   using line = openProgressLine();
   for (;;) {
     const instance = await getInstance(connection, name);
-    const { member, move } = instance.status ?? {};
-    if (instance.spec.placement?.member !== target) throw new Error(`the move of ${name} was cancelled`);
-    if (member === target) return;
+    const { member = '', move } = instance.status ?? {};
+    if (readWish(instance) !== target) throw new Error(`the move of ${name} was cancelled`);
+    if (isAt(instance, target)) return member;
     const hindrance = findHindrance(instance);
     if (hindrance !== undefined)
       throw new Error(

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { demandOf, readBytes } from '../../api/demand.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { profiles as profileResource } from '../../api/generated/resources.ts';
@@ -6,7 +7,6 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { traitsOf } from '../../reconcilers/placement/cohorts.ts';
-import { demandOf, readBytes } from '../../reconcilers/placement/demand.ts';
 import { Ledger } from '../../reconcilers/placement/ledger.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
@@ -57,8 +57,10 @@ export function createBookkeeping(
   }
 
   function bookVolume(volume: StorageVolume | undefined, sign: -1 | 1): void {
-    if (volume?.status?.member !== undefined)
-      ledger.reserveDisk(volume.status.member, volume.spec.pool, sign * readBytes(volume.spec.size));
+    if (volume === undefined) return;
+    for (const member of [volume.status?.member, volume.status?.move?.to])
+      if (member !== undefined)
+        ledger.reserveDisk(member, volume.spec.pool, sign * readBytes(volume.spec.size));
   }
 
   const stops = [

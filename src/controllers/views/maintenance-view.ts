@@ -1,11 +1,11 @@
 import { rebalancingSettings } from '../../api/defaults.ts';
+import { demandOf } from '../../api/demand.ts';
 import { evacuationMode } from '../../api/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusterName } from '../../api/names.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { RebalanceDeps } from '../../reconcilers/maintenance/rebalance.ts';
-import { demandOf } from '../../reconcilers/placement/demand.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
 import type { World } from './world.ts';
 

@@ -1,17 +1,19 @@
+import { demandOf } from '../../api/demand.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes as volumeResource } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { findHostAccess } from '../../api/host-access.ts';
 import { clusterName } from '../../api/names.ts';
 import type { CompileExpression } from '../../api/placement-program.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
 import { networksOf, poolsOf, volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
-import { demandOf } from '../../reconcilers/placement/demand.ts';
 import { unfitness, type Need, type PartsOf } from '../../reconcilers/placement/fitness.ts';
 import { place, type FindPlace } from '../../reconcilers/placement/place.ts';
 import { compileProgram, type Program } from '../../reconcilers/placement/program-rules.ts';
 import { applyFilter, type Sifted } from '../../reconcilers/placement/sieve.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { Bookkeeping } from './bookkeeping.ts';
+import { listCarriedVolumes, listNamesakes } from './carried-volumes.ts';
 import type { References } from './references.ts';
 
 interface Sources extends Pick<Bookkeeping, 'assumed' | 'ledger'> {
@@ -46,20 +48,29 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
     const expanded = references.expand(instance);
     const cluster = clusters.get(clusterName);
     const settings = cluster?.spec?.placement ?? {};
+    // Nothing can be fetched from a member that has failed.
+    const carried =
+      wish.reason === 'new' || wish.reason === 'healing' ? [] : listCarriedVolumes(instance, sources);
     return place(instance, wish, {
       ledger,
       settings,
       partsOf,
       findFit,
       program: rememberProgram(clusterName, [cluster], () => compileProgram(settings, compile)),
-      need: findNeed(instance, expanded.devices, sources),
+      need: findNeed(instance, expanded.devices, carried, sources),
+      luggage: carried.map((volume) => ({ volume, namesakes: listNamesakes(volume, informers) })),
       demand: demandOf(expanded),
       group: placementGroups.get(keyBeside(instance, instance.spec.placement?.placementGroup ?? '')),
     });
   };
 }
 
-function findNeed(instance: Instance, devices: Devices, sources: Sources): Need {
+function findNeed(
+  instance: Instance,
+  devices: Devices,
+  carried: readonly StorageVolume[],
+  sources: Sources,
+): Need {
   const { architecture, image, placement } = instance.spec;
   const madeFor = sources.informers.images.get(keyBeside(instance, image))?.status?.architecture;
   return {
@@ -67,13 +78,15 @@ function findNeed(instance: Instance, devices: Devices, sources: Sources): Need 
     clusterGroup: placement?.clusterGroup,
     architectures: [architecture, madeFor].filter((name) => name !== undefined),
     isMachine: instance.spec.type === 'virtual-machine',
-    pools: poolsOf(devices),
+    pools: [...poolsOf(devices), ...carried.map(({ spec }) => spec.pool)],
     networks: networksOf(devices),
     hardware: [...devices]
       .filter(([, { type, usb }]) => type === 'gpu' || usb?.required === true)
       .map(([name, { type, gpu, usb }]) => ({ ...gpu, ...usb, name, type })),
     grants: findHostAccess(sources.informers.clusters.get(clusterName), instance.metadata),
-    volumes: volumesOf(devices).flatMap((name) => locateVolume(instance, name, sources)),
+    volumes: volumesOf(devices)
+      .filter((name) => !carried.some(({ metadata }) => metadata.name === name))
+      .flatMap((name) => locateVolume(instance, name, sources)),
   };
 }
 
@@ -84,17 +97,14 @@ function locateVolume(
   { informers, references, assumed }: Sources,
 ): Need['volumes'] {
   const volume = informers.storageVolumes.get(keyBeside(instance, name));
+  if (volume === undefined) return [{ name, member: undefined }];
+  const others = references
+    .instancesOf(volumeResource, volume.metadata)
+    .filter((other) => keyOf(other) !== keyOf(instance));
   // A copy goes where its snapshot is, which its own controller finds out.
-  if (volume === undefined || volume.spec.from?.kind === 'Snapshot')
-    return [{ name, member: volume?.status?.member }];
-  const member =
-    volume.status?.member ??
-    volume.spec.member ??
-    references
-      .instancesOf(volumeResource, volume.metadata)
-      .filter((other) => keyOf(other) !== keyOf(instance))
-      .map(assumed.memberOf)
-      .find((found) => found !== undefined);
+  if (volume.status?.member !== undefined || volume.spec.from?.kind === 'Snapshot')
+    return [{ name, member: volume.status?.member, sharedWith: others[0]?.metadata.name }];
+  const member = volume.spec.member ?? others.map(assumed.memberOf).find((found) => found !== undefined);
   return member === undefined ? [] : [{ name, member }];
 }
 

@@ -13,6 +13,7 @@ import type { DeviceDrivers } from '../device/attach-device.ts';
 import type { Arrivals } from '../move/arrivals.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import type { Guard } from '../lease/guard.ts';
+import type { VolumeCopies } from '../volume/volume-copies.ts';
 import type { BootOrder } from './boot-order.ts';
 import type { InstanceDriver } from './driver.ts';
 import type { InstanceDisks } from './instance-disks.ts';
@@ -49,6 +50,7 @@ export interface InstanceAgentDeps extends AgentTools {
   readonly records: InstanceRecords;
   readonly ownReports: OwnReports;
   readonly arrivals: Arrivals;
+  readonly volumeCopies: Pick<VolumeCopies, 'receive'>;
   readonly openRemoteSource: OpenRemoteSource;
   readonly strays: StrayList;
   readonly restarts: RestartPolicy;

@@ -6,6 +6,7 @@ import { isGivenUp } from '../../api/is-given-up.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf, type Reconcile } from '../agent-tools.ts';
 import { arrive } from '../move/arrive.ts';
+import { awaitsVolumes } from '../move/carried-volumes.ts';
 import { giveBack } from '../move/give-back.ts';
 import { holdStill } from '../move/hold-still.ts';
 import { settleCopy } from '../move/settle-copy.ts';
@@ -42,6 +43,7 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
     }
     if (stored.metadata.deletionTimestamp === undefined) {
       if (isHeldStill(stored)) return holdStill(deps, stored, signal);
+      if (awaitsVolumes(deps, stored)) return undefined;
       return (await settleCopy(deps, stored, signal)) ?? converge(deps, stored, signal);
     }
     // It is deleted because the cluster does without this host, which keeps what it has until a person resets it.

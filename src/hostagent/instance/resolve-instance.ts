@@ -32,6 +32,8 @@ export interface InstanceWorld {
   readonly getPool: (name: string) => StoragePool | undefined;
   readonly getNetwork: (name: string) => Network | undefined;
   readonly getVolume: (name: string) => StorageVolume | undefined;
+  /** Those that a move is bringing along: their devices are left out. */
+  readonly comingVolumes?: readonly string[];
   /** Of this very instance. */
   readonly hostAccess: HostAccess;
 }
@@ -153,7 +155,7 @@ function resolveDevices(
     nic === undefined ? [] : [{ nic, network: world.getNetwork(nic.network) }],
   );
   for (const [name, device] of devices) {
-    if (followsHost(device)) continue;
+    if (followsHost(device) || world.comingVolumes?.includes(device.disk?.volume ?? '') === true) continue;
     const id = deviceId(instance.metadata.uid ?? '', name);
     const found =
       device.proxy === undefined

@@ -17,7 +17,11 @@ export function worldOf(
     getProfile: (profile) => informers.profiles.get(inNamespace(profile)),
     getPool: (pool) => informers.pools.get(pool),
     getNetwork: (network) => informers.networks.get(network),
-    getVolume: (volume) => informers.volumes.get(inNamespace(volume)),
+    getVolume: (volume) => {
+      const found = informers.volumes.get(inNamespace(volume));
+      // One that leaves with another instance is as good as gone: what this one wrote would stay behind.
+      return (found?.status?.move?.instance ?? name) === name ? found : undefined;
+    },
     hostAccess: findHostAccess(informers.clusters.get(clusterName), { namespace, name }),
   };
 }

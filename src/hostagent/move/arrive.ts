@@ -112,6 +112,7 @@ async function copy(
     signal,
     tell,
   );
+  await deps.volumeCopies.receive({ carrier: stored, isLast, tell }, signal);
   if (!isLast) return;
   if (isLive)
     await receiveLive(deps, { stored, hostName, volume, parts }, { open: remote.machine, tell }, signal);
@@ -122,7 +123,8 @@ async function copy(
 
 /** What would keep it from starting here is better found before it is stopped there. */
 function requireParts(deps: InstanceAgentDeps, stored: Instance): InstanceParts {
-  const resolution = resolveInstance(stored, worldOf(deps, stored.metadata));
+  const comingVolumes = stored.status?.move?.volumes?.map(({ name }) => name) ?? [];
+  const resolution = resolveInstance(stored, { ...worldOf(deps, stored.metadata), comingVolumes });
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);
   if (resolution.parts.isProtectedFromStart && wantsRunning(stored.spec)) {
     throw new HostError('NotSupported', 'its security.protectedFromStart would keep it from starting again');

@@ -15,6 +15,7 @@ import { stopGraceOf } from '../instance/plan-with-restarts.ts';
 import { resolveInstance } from '../instance/resolve-instance.ts';
 import { sayCarriedOut } from '../instance/say-carried-out.ts';
 import { worldOf } from '../instance/world-of.ts';
+import { areVolumesStill } from './carried-volumes.ts';
 
 const recheckMs = 500;
 const stopped: InstanceStatus = {
@@ -65,7 +66,9 @@ async function advance(deps: InstanceAgentDeps, held: Held, signal: AbortSignal)
   // Such as a snapshot that is being taken.
   if (deps.disks.isBusy(held.volume)) return { changes: stopped, recheckMs };
   if (move === undefined) return { changes: stopped, ...(await bequeath(deps, held, signal)) };
-  return { changes: move.phase === 'Stopping' ? await release(deps, held, move) : stopped };
+  if (move.phase !== 'Stopping') return { changes: stopped };
+  if (!(await areVolumesStill(deps, held.stored, signal))) return { changes: stopped, recheckMs };
+  return { changes: await release(deps, held, move) };
 }
 
 /** The target fetches a running machine, which pauses by itself at the end. Held still, it is not thawed here. */

@@ -1,5 +1,4 @@
 import { findCondition, type Saying } from '../../api/conditions.ts';
-import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots as resource } from '../../api/generated/resources.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
@@ -19,16 +18,15 @@ import type { InstanceRecords } from '../instance/instance-records.ts';
 import { ownerOfVolume } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
+import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import { HostError } from '../exec/host-error.ts';
 
-export interface SnapshotAgentDeps extends AgentTools {
+export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps {
   /** Those that are on this member. */
   readonly snapshots: Informer<Snapshot>;
-  /** The instances on this member. */
-  readonly placed: Pick<Informer<Instance>, 'get'>;
   readonly images: Pick<Informer<Image>, 'get'>;
   readonly store: Pick<ImageStore, 'find'>;
   readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'find' | 'hasSnapshot' | 'isAtWork'>;
@@ -136,6 +134,8 @@ async function isLeaving(
   stored: Snapshot,
   { volume }: SnapshotRef,
 ): Promise<boolean> {
+  if (stored.spec.of.kind === 'StorageVolume')
+    return (await deps.volumeRecords.get(volume)) !== undefined && isHeld(deps, stored);
   const record = await deps.records.get(volume);
   return (
     (typeof record === 'object' && record.move === 'leaving' && record.isDeleted !== true) ||
@@ -144,10 +144,12 @@ async function isLeaving(
 }
 
 function isHeld(
-  { placed }: SnapshotAgentDeps,
+  deps: SnapshotAgentDeps,
   { metadata: { namespace = 'default' }, spec: { of } }: Snapshot,
 ): boolean {
-  const instance = of.kind === 'Instance' ? placed.get(formatKey({ namespace, name: of.name })) : undefined;
+  const key = formatKey({ namespace, name: of.name });
+  if (of.kind === 'StorageVolume') return isVolumeHeld(deps, key);
+  const instance = deps.placed.get(key);
   return instance !== undefined && instance.metadata.deletionTimestamp === undefined && isHeldStill(instance);
 }
 

@@ -2,7 +2,7 @@ import { findCondition, type Saying } from '../../api/conditions.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume, StorageVolumeRestore } from '../../api/generated/storage-volume.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { formatKey } from '../../api/resource.ts';
+import { formatKey, keyOf } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
@@ -10,10 +10,11 @@ import type { InstanceDisks } from '../instance/instance-disks.ts';
 import { parseInstanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
+import { isVolumeHeld, type HeldVolumeDeps } from './is-volume-held.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { listVolumeUsers } from './volume-users.ts';
 
-export interface RestoreVolumeDeps extends Pick<AgentTools, 'events'> {
+export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'events'> {
   /** Those on this member. */
   readonly snapshots: Informer<Snapshot>;
   readonly disks: Pick<InstanceDisks, 'changeSnapshot'>;
@@ -75,6 +76,8 @@ export async function restoreVolume(
   // Who starts with it at this moment has seen it ready: now nobody does any more.
   if (findCondition(stored.status, readyCondition)?.status !== 'False')
     return { status: 'False', reason: 'Restoring', message: doing };
+  if (isVolumeHeld(deps, keyOf(stored)))
+    return { status: 'False', reason: 'Restoring', message: `${doing}: waits until it has moved` };
   const message = deps.disks.changeSnapshot(
     record.pool,
     { action: 'restoreSnapshot', ...place },

@@ -9,16 +9,18 @@ import { formatKey, keyOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, say, uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { DiskOrigin, InstanceDisks } from '../instance/instance-disks.ts';
-import { storageVolumeName, volumeName } from '../instance/names.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
+import { isMereCopy } from './judge-volume-copy.ts';
 import { findVolumeRestore, lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
+import type { VolumeCopies } from './volume-copies.ts';
+import { volumeIdOf } from './volume-id.ts';
+import type { VolumeRecord } from './volume-record.ts';
 
 export interface VolumeAgentDeps extends AgentTools, RestoreVolumeDeps, SnapshotOriginDeps {
   readonly images: Pick<Informer<Image>, 'get'>;
-  /** Those that are on this member. */
-  readonly volumes: Informer<StorageVolume>;
+  readonly copies: Pick<VolumeCopies, 'tidy'>;
   readonly disks: Pick<
     InstanceDisks,
     'changeSnapshot' | 'create' | 'find' | 'findImage' | 'limit' | 'remove'
@@ -36,7 +38,7 @@ const resyncMs = 10 * 60_000;
 export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
   return async (key, signal) => {
     const stored = deps.volumes.get(key);
-    if (stored === undefined) return undefined;
+    if (stored === undefined) return deps.copies.tidy(key, signal);
     const { deletionTimestamp, finalizers = [] } = stored.metadata;
     const mayGo = deletionTimestamp !== undefined && !finalizers.includes(inUseFinalizer);
     try {
@@ -49,17 +51,12 @@ export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
   };
 }
 
-function idOf(volume: StorageVolume): string {
-  const { name, namespace = 'default' } = volume.metadata;
-  return volumeName(storageVolumeName(namespace, name), uidOf(volume));
-}
-
 async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortSignal): Promise<WorkResult> {
   const { disks, records } = deps;
-  const id = idOf(stored);
+  const id = volumeIdOf(stored);
   const record = await records.get(id);
   const pool = record?.pool ?? stored.spec.pool;
-  const path = await disks.find(pool, id, signal);
+  const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
   const restore = findVolumeRestore(stored, record);
   if (path !== undefined && restore !== undefined && record !== undefined) {
     const wake = (): void => {
@@ -70,13 +67,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     return { recheckMs: restoreRecheckMs };
   }
   if (path !== undefined) {
-    const sizeBytes = stored.spec.size === undefined ? undefined : parseBytes(stored.spec.size);
-    if (record?.sizeBytes !== sizeBytes) await disks.limit(pool, id, sizeBytes, signal);
-    const restored = lastRestoreOf(stored, record);
-    if (record?.isMade !== true || record.sizeBytes !== sizeBytes) {
-      await records.put(id, { pool, isMade: true, sizeBytes, restored });
-      recordSize(deps, stored, record?.isMade === true ? 'Resized' : 'Created');
-    }
+    const { restored } = await keepRecord(deps, stored, record, signal);
     await tell(deps, stored, { status: 'True', reason: 'Made', message: '' }, signal, { path, restored });
     return { recheckMs: resyncMs };
   }
@@ -94,6 +85,33 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const message = disks.create(pool, id, from, true);
   await tell(deps, stored, { status: 'False', reason: 'Making', message }, signal);
   return { recheckMs: workRecheckMs };
+}
+
+/** Of one that is in its pool: limits it, and takes one that a move has brought for this member's own. */
+async function keepRecord(
+  deps: VolumeAgentDeps,
+  stored: StorageVolume,
+  known: VolumeRecord | undefined,
+  signal: AbortSignal,
+): Promise<VolumeRecord> {
+  const { spec, status } = stored;
+  const before = known ?? { pool: spec.pool, isMade: false };
+  const { pool, isMade } = before;
+  const id = volumeIdOf(stored);
+  const sizeBytes = spec.size === undefined ? undefined : parseBytes(spec.size);
+  if (before.sizeBytes !== sizeBytes) await deps.disks.limit(pool, id, sizeBytes, signal);
+  const record = {
+    pool,
+    isMade: true,
+    sizeBytes,
+    restored: lastRestoreOf(stored, known),
+    epoch: status?.epoch,
+  };
+  const isNews = !isMade || before.sizeBytes !== sizeBytes;
+  if (isNews || before.arrivesWith !== undefined || before.epoch !== record.epoch)
+    await deps.records.put(id, record);
+  if (isNews) recordSize(deps, stored, isMade ? 'Resized' : 'Created');
+  return record;
 }
 
 function recordSize({ events }: VolumeAgentDeps, stored: StorageVolume, reason: string): void {
@@ -135,7 +153,7 @@ async function remove(
   const { disks, records } = deps;
   const { finalizers = [] } = stored.metadata;
   if (!finalizers.includes(volumeFinalizer)) return undefined;
-  const id = idOf(stored);
+  const id = volumeIdOf(stored);
   const removal = await disks.remove(id, (await records.get(id))?.pool ?? stored.spec.pool, signal);
   if (removal === 'UnderWay') return { recheckMs: workRecheckMs };
   if (removal === 'Unreachable') {

@@ -36,7 +36,7 @@ const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = 
   [networks, 'spec.members.[].name', 'status.members.[].name'],
   [fenceDevices, 'spec.member'],
   [snapshots, 'status.member'],
-  [storageVolumes, 'spec.member', 'status.member'],
+  [storageVolumes, 'spec.member', 'status.member', 'status.move.to'],
   [placementGroups, 'status.memberCounts.[].member'],
   [clusters, 'status.leader'],
 ];

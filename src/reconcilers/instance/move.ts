@@ -1,19 +1,25 @@
+import { isDeepStrictEqual } from 'node:util';
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance, InstanceStatusLastMove } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isUnheard } from '../../api/is-unheard.ts';
-import { cannotMoveReason, isHandedOver, type Move } from '../../api/move.ts';
+import { cannotMoveReason, carries, isHandedOver, toCarried, type Move } from '../../api/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { unavailability } from '../member/availability.ts';
 import { settled, type Outcome, type Step } from '../step.ts';
+import { findWish, isWished, noteGroup } from './move-wish.ts';
 import type { PlacementDeps } from './placement.ts';
 
 export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly getMember: (name: string) => Member | undefined;
   readonly isResolvable: (instance: Instance) => boolean;
   readonly movesLive: (instance: Instance) => boolean;
+  /** The volumes that would go along now. */
+  readonly listCarried: (instance: Instance) => readonly StorageVolume[];
+  readonly getVolume: (name: string) => StorageVolume | undefined;
   readonly nowMs: () => number;
 }
 
@@ -35,13 +41,10 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { status } = draft;
     if (status.move !== undefined) advance(draft, status.move, deps);
-    const to = findWish(draft);
-    if (
-      status.move === undefined &&
-      to !== undefined &&
-      findRetryMs(draft, deps) === 0 &&
-      findObstacle(draft, to, deps) === undefined
-    ) {
+    noteGroup(draft, deps.getMember);
+    const to =
+      status.move === undefined && findRetryMs(draft, deps) === 0 ? findTarget(draft, deps) : undefined;
+    if (typeof to === 'string') {
       deps.assume(keyOf(draft), to);
       begin(draft, { to, reason: 'Requested' }, deps);
     }
@@ -68,7 +71,12 @@ export function withMove<Deps>(
 ): Step<Draft<Instance>, Deps & MoveDeps> {
   return {
     ...placement,
-    run: (draft, deps, signal) => sayMove(draft, deps) ?? placement.run(draft, deps, signal),
+    async run(draft, deps, signal) {
+      const outcome = await placement.run(draft, deps, signal);
+      // It may have got its first member in this very pass.
+      noteGroup(draft, deps.getMember);
+      return sayMove(draft, deps) ?? outcome;
+    },
   };
 }
 
@@ -88,7 +96,7 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
     status.move = { ...current, phase: 'Pending', message: obstacle.message };
   } else if (obstacle !== undefined)
     end(draft, current, { result: 'Failed', message: obstacle.message }, deps);
-  else if (phase === 'Pending') begin(draft, current, deps);
+  else if (phase === 'Pending' || hasOtherVolumes(draft, current, deps)) begin(draft, current, deps);
   else if (phase === 'Copied') {
     // Its source has never said that it stopped: see `findArrival`.
     if (current.live === true)
@@ -109,40 +117,53 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   }
 }
 
+/** One was attached or detached on the way. */
+function hasOtherVolumes(draft: Instance, { volumes = [] }: Move, { listCarried }: MoveDeps): boolean {
+  return !isDeepStrictEqual(volumes, listCarried(draft).map(toCarried));
+}
+
 type Ending = Pick<InstanceStatusLastMove, 'message' | 'result'>;
 
 function findEnding(draft: Draft<Instance>, current: Move, deps: MoveDeps): Ending | undefined {
-  const { spec, status } = draft;
+  const { status } = draft;
   const { from = status.member, to, phase, reason, message } = current;
   if (status.member !== (isHandedOver(current) ? to : from) || to === from) {
     return { result: 'Cancelled', message: 'it was given to another member meanwhile' };
   }
   if (phase === 'Failed') return { result: 'Failed', message };
   if (isHandedOver(current)) return findArrival(draft, deps);
-  const isWithdrawn = reason === 'Requested' && spec.placement?.member !== to;
+  const isWithdrawn = reason === 'Requested' && !isWished(draft, to, deps.getMember);
   return isWithdrawn
-    ? { result: 'Cancelled', message: `spec.placement.member does not name ${to} any more` }
+    ? { result: 'Cancelled', message: `spec.placement does not ask for ${to} any more` }
     : undefined;
 }
 
 /** The source made both conditions false when it stopped the instance, so a true one is the word of the target. */
 function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined {
   const { status } = draft;
+  // The move is all that tells its volumes to follow.
+  if (status.move?.volumes?.some(({ name }) => carries(status.move, deps.getVolume(name))) === true)
+    return undefined;
   if (isTrue(status, 'Running') || isTrue(status, 'Ready')) return { result: 'Moved' };
   // One that cannot start there has to be able to move on, or back.
-  const next = findWish(draft);
-  if (next === undefined || findObstacle(draft, next, deps) !== undefined) return undefined;
+  const next = isWished(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
+  if (typeof next !== 'string') return undefined;
   return { result: 'Failed', message: `it was sent on to ${next} before it had started` };
 }
 
-function begin(draft: Draft<Instance>, asked: Move, { movesLive, nowMs }: MoveDeps): void {
+function begin(draft: Draft<Instance>, asked: Move, { listCarried, movesLive, nowMs }: MoveDeps): void {
   const { metadata, status } = draft;
+  const volumes = listCarried(draft).map(toCarried);
   const isLive =
-    asked.cold !== true && (status.state === 'Running' || status.state === 'Frozen') && movesLive(draft);
-  const { live: _before, ...wish } = asked;
+    volumes.length === 0 &&
+    asked.cold !== true &&
+    (status.state === 'Running' || status.state === 'Frozen') &&
+    movesLive(draft);
+  const { live: _before, volumes: _carried, ...wish } = asked;
   status.move = {
     ...wish,
     ...(isLive ? { live: true } : {}),
+    ...(volumes.length > 0 ? { volumes } : {}),
     from: status.member,
     // A copy that was complete before the instance ran again is not complete now.
     attempt: metadata.resourceVersion,
@@ -163,24 +184,26 @@ function end(
   if (ending.result === 'Moved') status.arrivedEpoch = status.epoch;
 }
 
-/** The member that the spec names, if the instance is on another. */
-function findWish({ spec, status: { member, evacuation } }: Draft<Instance>): string | undefined {
-  const wanted = spec.placement?.member;
-  // The restore of that member brings it back, within its disruption budget.
-  if (wanted === evacuation?.from) return undefined;
-  return member === undefined || wanted === member ? undefined : wanted;
-}
-
 /** A change of the spec may have removed the cause, so it ends the wait. */
-function findRetryMs(draft: Draft<Instance>, { nowMs }: MoveDeps): number {
+function findRetryMs(draft: Draft<Instance>, { getMember, nowMs }: MoveDeps): number {
   const { lastMove } = draft.status;
   if (
     lastMove?.result !== 'Failed' ||
-    lastMove.to !== findWish(draft) ||
+    !isWished(draft, lastMove.to, getMember) ||
     lastMove.generation !== draft.metadata.generation
   )
     return 0;
   return Math.max(0, Date.parse(lastMove.endedAt) + retryMs - nowMs());
+}
+
+/** The member that the spec sends it to, or what is in the way; undefined when it is where it should be. */
+function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | string | undefined {
+  const wish = findWish(draft);
+  if (wish === undefined) return undefined;
+  if (!wish.startsWith('@')) return findObstacle(draft, wish, deps) ?? wish;
+  const place = deps.findPlace(draft, { reason: 'move' });
+  if (place.kind === 'none') return { kind: 'unfit', message: place.message };
+  return findObstacle(draft, place.member, deps) ?? place.member;
 }
 
 function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps): Obstacle | undefined {
@@ -219,10 +242,14 @@ function sayMove(draft: Draft<Instance>, deps: MoveDeps): Outcome | undefined {
     return say('Moving', `moving from member ${current.from ?? member} to ${current.to}`);
   const to = findWish(draft);
   if (to === undefined) return undefined;
-  const { kind, message } = findObstacle(draft, to, deps) ?? {
-    kind: 'unfit',
-    message: `${lastMove?.message ?? ''}; it is tried again every ${retryMs / 60_000} minutes`,
-  };
+  const target = findTarget(draft, deps);
+  const { kind, message } =
+    typeof target === 'object'
+      ? target
+      : {
+          kind: 'unfit',
+          message: `${lastMove?.message ?? ''}; it is tried again every ${retryMs / 60_000} minutes`,
+        };
   return kind === 'unfit'
     ? say(cannotMoveReason, `stays on member ${member}, and cannot move to ${to}: ${message}`)
     : say('MoveWaits', `on member ${member} until it can move to ${to}: ${message}`);

@@ -3,6 +3,7 @@ import { evacuatedReason, isCordoned, isHeld } from '../../api/evacuation.ts';
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { isHandedOver } from '../../api/move.ts';
+import { isWished } from '../instance/move-wish.ts';
 import { isOnline, unavailability } from '../member/availability.ts';
 import { isStopMode } from './find-tie.ts';
 import { beginMove, findGivenUp, mustKeepOff, waitForTurn, findActiveMove } from './leave.ts';
@@ -73,7 +74,8 @@ function isOver(instance: Instance, home: Member | undefined): boolean {
   if (findActiveMove(instance) !== undefined) return false;
   const { name } = home.metadata;
   if (status?.member === name) return findCondition(status, 'Running')?.reason !== evacuatedReason;
-  return (spec.placement?.member ?? name) !== name;
+  const { member, clusterGroup } = spec.placement ?? {};
+  return (member ?? clusterGroup) !== undefined && !isWished(instance, name, () => home);
 }
 
 /** Ends a hold. An eviction that has ended must not come alive with the next cordon. */

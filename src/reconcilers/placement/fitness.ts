@@ -19,7 +19,11 @@ export interface Need {
   readonly hardware: readonly (HardwareMarks & { readonly name: string; readonly type: string })[];
   readonly grants: Pick<HostAccess, 'gpus' | 'usb'>;
   /** Those that cannot follow it. Without a member: it is not known yet where it will be. */
-  readonly volumes: readonly { readonly name: string; readonly member: string | undefined }[];
+  readonly volumes: readonly {
+    readonly name: string;
+    readonly member: string | undefined;
+    readonly sharedWith?: string | undefined;
+  }[];
 }
 
 /** The parts of a pool or network that are created, by member. */
@@ -70,10 +74,15 @@ function deviceTrouble(
   const pool = pools.find((name) => !partsOf('pool', name).has(metadata.name));
   if (pool !== undefined) return `has not created storage pool ${pool}`;
   const volume = volumes.find(({ member }) => member !== metadata.name);
-  if (volume !== undefined)
-    return `does not have volume ${volume.name}${volume.member === undefined ? ' yet' : `, which is on ${volume.member}`}`;
+  if (volume !== undefined) return sayMissing(volume);
   const network = networks.find((name) => !partsOf('network', name).has(metadata.name));
   return network === undefined ? undefined : `has not created network ${network}`;
+}
+
+function sayMissing({ name, member, sharedWith }: Need['volumes'][number]): string {
+  if (member === undefined) return `does not have volume ${name} yet`;
+  const why = sharedWith === undefined ? '' : ` and stays there because ${sharedWith} uses it too`;
+  return `does not have volume ${name}, which is on ${member}${why}`;
 }
 
 function hardwareTrouble({ status }: Member, { hardware, grants }: Need): string | undefined {

@@ -2,11 +2,11 @@ import { crc32 } from 'node:zlib';
 import { allocatableMemoryBytes } from '../../api/allocatable.ts';
 import { toDebianArchitecture } from '../../api/architecture.ts';
 import { memberSettings } from '../../api/defaults.ts';
+import { toMebibytes, type Demand } from '../../api/demand.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { formatKey } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { Cohorts, type Traits } from './cohorts.ts';
-import { toMebibytes, type Demand } from './demand.ts';
 import { hostnameLabel, labelOf, zoneLabel, type Labels } from '../../api/label-selector.ts';
 
 /** A member, with what rules ask about it worked out beforehand. */

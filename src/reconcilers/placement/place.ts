@@ -1,18 +1,18 @@
 import { crc32 } from 'node:zlib';
+import type { Demand } from '../../api/demand.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import type { PlacementReason } from '../../api/placement-program.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isOnline } from '../member/availability.ts';
-import type { Demand } from './demand.ts';
 import { describePlacement } from './describe-placement.ts';
 import { unfitness, type Need, type PartsOf } from './fitness.ts';
 import { buildGroupRules } from './group-rules.ts';
 import { buildLabelRules } from './label-rules.ts';
 import type { Ledger } from './ledger.ts';
 import type { Program } from './program-rules.ts';
-import { buildRoomFilter } from './room.ts';
+import { buildLuggageFilters, buildRoomFilter, type Luggage } from './room.ts';
 import { applyFilter, applyScore, type Filter, type Score, type Sifted, type Verdict } from './sieve.ts';
 
 export interface PlaceWish {
@@ -43,6 +43,7 @@ export interface Situation {
   readonly findFit: (need: Need) => Sifted;
   readonly need: Need;
   readonly demand: Demand;
+  readonly luggage: readonly Luggage[];
   readonly group: PlacementGroup | undefined;
 }
 
@@ -60,13 +61,16 @@ export function place(instance: Instance, wish: PlaceWish, situation: Situation)
   );
 }
 
-function checkNamed(member: string, { ledger, need, demand, settings, partsOf }: Situation): Place {
+function checkNamed(member: string, situation: Situation): Place {
+  const { ledger, need, partsOf } = situation;
   const host = ledger.getHost(member);
   if (host === undefined)
     return { kind: 'none', reason: 'MemberNotFound', message: `member "${member}" does not exist` };
   const trouble =
     unfitness(host.member, { ...need, isNamed: true }, partsOf) ??
-    buildRoomFilter(demand, settings, partsOf)(host);
+    listRoomFilters(situation)
+      .map((filter) => filter(host))
+      .find((found) => found !== undefined);
   if (trouble === undefined) return { kind: 'found', member, message: describePlacement({ member }) };
   return {
     kind: 'none',
@@ -77,7 +81,7 @@ function checkNamed(member: string, { ledger, need, demand, settings, partsOf }:
 
 /** Every filter, then the scores in their order: a later one only decides between those that the earlier ones found equal. */
 function choose(instance: Instance, wish: PlaceWish, situation: Situation): Place {
-  const { ledger, need, demand, group, settings, partsOf } = situation;
+  const { ledger, need, demand, group } = situation;
   const groupName = instance.spec.placement?.placementGroup;
   if (groupName !== undefined && group === undefined) {
     return {
@@ -95,7 +99,7 @@ function choose(instance: Instance, wish: PlaceWish, situation: Situation): Plac
   ];
   const filters = [
     ...listWishFilters(instance, wish),
-    buildRoomFilter(demand, settings, partsOf),
+    ...listRoomFilters(situation),
     ...rules.flatMap((rule) => rule.filters),
   ];
   const scores = [...rules.flatMap((rule) => rule.scores), fewestInstances, drawLots(instance)];
@@ -105,6 +109,13 @@ function choose(instance: Instance, wish: PlaceWish, situation: Situation): Plac
   return member === undefined
     ? { kind: 'none', reason: 'NoSuitableMember', message, passedOver }
     : { kind: 'found', member, message, passedOver };
+}
+
+function listRoomFilters({ demand, luggage, settings, partsOf }: Situation): readonly Filter[] {
+  return [
+    buildRoomFilter(demand, settings, partsOf),
+    ...buildLuggageFilters(luggage, demand, settings, partsOf),
+  ];
 }
 
 function listWishFilters({ status }: Instance, { reason, among }: PlaceWish): readonly Filter[] {

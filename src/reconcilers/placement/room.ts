@@ -1,31 +1,67 @@
+import { bookingSettings } from '../../api/allocatable.ts';
+import { readBytes, toMebibytes, type Demand } from '../../api/demand.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isOnOrBoundFor } from '../../api/move.ts';
+import { nameInPool } from '../../api/name-in-pool.ts';
 import { formatBytes } from '../../api/quantity.ts';
-import { toMebibytes, type Demand } from './demand.ts';
 import type { PartsOf } from './fitness.ts';
 import type { Filter } from './sieve.ts';
 
 /** Reservations against what a member has, never what is in use at the moment: the answer holds tomorrow as well. */
 export function buildRoomFilter(
   { cpus, memoryBytes, pool, diskBytes }: Demand,
-  { cpuPercent = 1_000, memoryPercent = 100, diskPercent = 100 }: ClusterPlacement,
+  settings: ClusterPlacement,
   partsOf: PartsOf,
 ): Filter {
+  const { cpuPercent, memoryPercent, diskPercent } = bookingSettings(settings);
   const lacksCpus = `has no room for ${cpus} more ${cpus === 1 ? 'CPU' : 'CPUs'}`;
   const lacksMemory = `has no room for ${formatBytes(memoryBytes)} more of memory`;
   const lacksDisk = `has no room for ${formatBytes(diskBytes)} more in storage pool ${pool}`;
   const mebibytes = toMebibytes(memoryBytes);
   const parts = partsOf('pool', pool);
   return (host) => {
-    const { reserved } = host;
-    if (cpus > 0 && exceeds(cpus, reserved.cpus, host.cpus, cpuPercent)) return lacksCpus;
+    if (cpus > 0 && exceeds(cpus, host.reserved.cpus, host.cpus, cpuPercent)) return lacksCpus;
     if (mebibytes > 0 && exceeds(mebibytes, host.reservedMebibytes, host.mebibytes, memoryPercent))
       return lacksMemory;
     if (diskBytes === 0) return undefined;
     const totalBytes = parts.get(host.name)?.totalBytes ?? 0;
-    return exceeds(diskBytes, reserved.diskBytes.get(pool) ?? 0, totalBytes, diskPercent)
+    return exceeds(diskBytes, host.reserved.diskBytes.get(pool) ?? 0, totalBytes, diskPercent)
       ? lacksDisk
       : undefined;
   };
+}
+
+/** A volume that goes along with the instance, and those that have its name in its pool on other members. */
+export interface Luggage {
+  readonly volume: StorageVolume;
+  readonly namesakes: readonly StorageVolume[];
+}
+
+/** One for each volume: its name is free, and its pool has room for all that the instance brings into it. */
+export function buildLuggageFilters(
+  luggage: readonly Luggage[],
+  demand: Demand,
+  settings: ClusterPlacement,
+  partsOf: PartsOf,
+): readonly Filter[] {
+  const { diskPercent } = bookingSettings(settings);
+  return luggage.map(({ volume, namesakes }) => ({ name, reserved }) => {
+    const { pool, size } = volume.spec;
+    if (namesakes.some((other) => isOnOrBoundFor(other, name)))
+      return `has another volume ${nameInPool(volume)} in storage pool ${pool}`;
+    if (size === undefined) return undefined;
+    const wanted = luggage
+      .filter((one) => one.volume.spec.pool === pool && !isOnOrBoundFor(one.volume, name))
+      .reduce(
+        (sum, one) => sum + readBytes(one.volume.spec.size),
+        demand.pool === pool ? demand.diskBytes : 0,
+      );
+    const totalBytes = partsOf('pool', pool).get(name)?.totalBytes ?? 0;
+    return exceeds(wanted, reserved.diskBytes.get(pool) ?? 0, totalBytes, diskPercent)
+      ? `has no room for volume ${volume.metadata.name} in storage pool ${pool}`
+      : undefined;
+  });
 }
 
 function exceeds(wanted: number, reserved: number, allocatable: number, percent: number): boolean {

@@ -68,6 +68,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
     const cache: { instance?: Instance; member?: Member } = {};
     const clusterApi = new MemoryClusterApi();
     const reconcile = createInstanceAgent({
+      volumeCopies: { receive: () => assert.fail('nothing moves here') },
       ...{ memberName: 'm1', clusterApi, clock, disks, records, strays, logger: silentLogger },
       ...{ random: () => 0, events: { record: () => undefined }, restarts: createRestartPolicy() },
       driver: createSimInstanceDriver(openSimStore(join(directory, 'sim.json')), clock),

@@ -42,6 +42,8 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
     getMember: (name) => process.cached(members).find(({ metadata }) => metadata.name === name),
     isResolvable: () => true,
     movesLive: () => false,
+    listCarried: () => [],
+    getVolume: () => undefined,
     assume: () => undefined,
     findPlace: (_instance, { member = '' }) => ({ kind: 'found', member, message: '' }),
     nowMs: () => clock.now(),

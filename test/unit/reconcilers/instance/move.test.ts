@@ -7,6 +7,7 @@ import {
   buildCondition,
   buildInstance,
   buildMember,
+  buildVolume,
   neverAborted,
   runStep,
 } from '../../../support/build-objects.ts';
@@ -15,16 +16,19 @@ const now = '2026-01-01T01:00:00Z';
 const known = [
   ...['a', 'b', 'c', 'small'].map((name) => buildMember(name)),
   buildMember('off', { status: { conditions: [buildCondition('Online', { status: 'False' })] } }),
+  buildMember('d', { spec: { groups: ['far'] } }),
   buildMember('empty', { spec: { evacuated: true } }),
 ];
 const deps: MoveDeps = {
   getMember: (name) => known.find(({ metadata }) => metadata.name === name),
   isResolvable: ({ status }) => status?.state !== 'Error',
   movesLive: ({ spec }) => spec.migration?.stateful === true,
-  findPlace: (_instance, { member = '' }) =>
+  findPlace: (_instance, { member = 'd' }) =>
     member === 'small'
       ? { kind: 'none', reason: '', message: 'member small has no room' }
       : { kind: 'found', member, message: '' },
+  listCarried: () => [],
+  getVolume: () => undefined,
   assume: () => undefined,
   nowMs: () => Date.parse(now),
 };
@@ -155,6 +159,34 @@ describe('reconcilers/instance/move', () => {
       conditions: [buildCondition('Running'), buildCondition('Placed')],
     });
     assert.equal((await run(handed)).move?.phase, 'Starting');
+  });
+
+  it('moves into a group that is new in its spec, and not when its member leaves one', async () => {
+    const run = async (status: InstanceStatus, clusterGroup = 'far') => {
+      const draft = build(undefined, status);
+      draft.spec.placement = { clusterGroup };
+      await runStep(move, draft, deps);
+      return [draft.status.move?.to, draft.status.clusterGroup];
+    };
+    assert.deepEqual(await run({ clusterGroup: 'default' }), ['d', undefined]);
+    assert.deepEqual(await run({ member: 'd' }), [undefined, 'far']);
+    assert.deepEqual(await run({ clusterGroup: 'far' }), [undefined, 'far']);
+    assert.deepEqual(await run(at('Copied', { to: 'd' })), ['d', 'far']);
+    assert.deepEqual(await run(at('Copied', { to: 'd' }), 'default'), [undefined, 'default']);
+  });
+
+  it('hands over only with all its volumes copied, and ends only when they have followed', async () => {
+    const volumes = [{ name: 'data', uid: 'uid-data', epoch: 0 }];
+    const run = async (status: InstanceStatus, volume = buildVolume('data')) => {
+      const draft = build('b', status);
+      await runStep(move, draft, { ...deps, listCarried: () => [volume], getVolume: () => volume });
+      return draft.status.move;
+    };
+    assert.partialDeepStrictEqual(await run(at('Copied')), { phase: 'Copying', volumes });
+    assert.equal((await run(at('Copied', { volumes })))?.phase, 'Starting');
+    const ready = { ...handedOver, ...at('Starting', { volumes }), conditions: [buildCondition('Ready')] };
+    assert.equal((await run(ready))?.phase, 'Starting');
+    assert.equal(await run(ready, buildVolume('data', { member: 'b', epoch: 1 })), undefined);
   });
 
   it('looks again when a failed move is due', async () => {

@@ -1,6 +1,5 @@
-import type { ExpandedInstance } from '../../api/expand-instance.ts';
-import { parseBytes, QuantityError } from '../../api/quantity.ts';
-import { findRootDisk } from '../instance/devices.ts';
+import type { ExpandedInstance } from './expand-instance.ts';
+import { parseBytes, QuantityError } from './quantity.ts';
 
 /** What an instance reserves on its member, running or not: its limits. Without a limit it reserves nothing. */
 export interface Demand {
@@ -14,7 +13,7 @@ export interface Demand {
 const mostBytes = 2 ** 48;
 
 export function demandOf({ resources, devices }: Pick<ExpandedInstance, 'devices' | 'resources'>): Demand {
-  const { pool = '', size } = findRootDisk(devices) ?? {};
+  const { pool = '', size } = [...devices.values()].find(({ disk }) => disk?.path === '/')?.disk ?? {};
   return {
     cpus: resources.cpus ?? 0,
     memoryBytes: readBytes(resources.memory),

@@ -1,0 +1,39 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { isHandedOver } from '../../api/move.ts';
+import { keyBeside } from '../../api/resource.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
+import { resolveInstance } from '../instance/resolve-instance.ts';
+import { worldOf } from '../instance/world-of.ts';
+import { volumeIdOf } from '../volume/volume-id.ts';
+import { listVolumeUsers } from '../volume/volume-users.ts';
+
+/** On the source, with the instance stopped: whether nothing changes its volumes any more, nor can begin to. */
+export async function areVolumesStill(
+  { disks, driver, informers }: InstanceAgentDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<boolean> {
+  for (const { name } of stored.status?.move?.volumes ?? []) {
+    const volume = informers.volumes.get(keyBeside(stored, name));
+    if (volume?.status?.move?.instance !== stored.metadata.name || disks.isBusy(volumeIdOf(volume)))
+      return false;
+    const [user] = await listVolumeUsers(driver, volume.status.path ?? '', signal);
+    if (user !== undefined) throw new HostError('InUse', `volume ${name} is still mounted in ${user}`);
+  }
+  return true;
+}
+
+/** On the target: volumes are handed over a moment after their instance, which is no trouble to report. */
+export function awaitsVolumes(deps: InstanceAgentDeps, stored: Instance): boolean {
+  const move = stored.status?.move;
+  const isOnItsWay = ({ name }: { readonly name: string }): boolean => {
+    const volume = deps.informers.volumes.get(keyBeside(stored, name));
+    return volume === undefined || findCondition(volume.status, 'Ready')?.reason === 'Moving';
+  };
+  if (!isHandedOver(move) || move?.volumes?.some(isOnItsWay) !== true) return false;
+  // It may have been detached, and deleted.
+  const resolution = resolveInstance(stored, worldOf(deps, stored.metadata));
+  return resolution.kind === 'blocked' && resolution.reason === 'VolumeNotReady';
+}

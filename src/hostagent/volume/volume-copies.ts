@@ -1,0 +1,170 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances, storageVolumes } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { carries } from '../../api/move.ts';
+import { parseBytes } from '../../api/quantity.ts';
+import { keyOf, parseKey } from '../../api/resource.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
+import type { AgentTools } from '../agent-tools.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { Tell } from '../jobs.ts';
+import type { RecordStore } from '../record-store.ts';
+import type { OpenRemoteSource } from '../transfer/remote-source.ts';
+import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
+import { judgeVolumeCopy } from './judge-volume-copy.ts';
+import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
+import type { VolumeRecord } from './volume-record.ts';
+
+interface VolumeCopiesDeps extends AgentTools {
+  readonly disks: Pick<InstanceDisks, 'limit' | 'receive' | 'remove'>;
+  readonly records: RecordStore<VolumeRecord>;
+  readonly openRemoteSource: OpenRemoteSource;
+  /** Has `tidy` called. */
+  readonly wake: (key: string) => void;
+}
+
+interface Fetch {
+  readonly carrier: Instance;
+  readonly isLast: boolean;
+  readonly tell: Tell;
+}
+
+const lookEveryMs = 100;
+const announceMs = 10_000;
+// No cache of this member hears of a volume that is another's.
+const recheckMs = 1_000;
+
+/** The files that this host has of other members' volumes: those that moves bring here, and those that they leave. */
+export class VolumeCopies {
+  readonly #deps: VolumeCopiesDeps;
+  /** A copy is never judged and removed while the next move writes to it. */
+  readonly #busy = new Set<string>();
+
+  constructor(deps: VolumeCopiesDeps) {
+    this.#deps = deps;
+  }
+
+  /** One pass over each volume that the instance carries. */
+  async receive(fetch: Fetch, signal: AbortSignal): Promise<void> {
+    for (const { name } of fetch.carrier.status?.move?.volumes ?? []) {
+      const volume = await this.#awaitAnnounced(fetch.carrier, name, signal);
+      const id = volumeIdOf(volume);
+      while (this.#busy.has(id)) await this.#deps.clock.sleep(lookEveryMs, signal);
+      this.#busy.add(id);
+      await this.#fetch(volume, fetch, signal).finally(() => {
+        this.#busy.delete(id);
+        this.#deps.wake(keyOf(volume));
+      });
+    }
+  }
+
+  /** Removes the copies of this name that nobody needs any more. */
+  async tidy(key: string, signal: AbortSignal): Promise<WorkResult | undefined> {
+    const ids = (await this.#deps.records.list()).filter((id) => keyOfVolumeId(id) === key);
+    let result: WorkResult | undefined;
+    for (const id of ids) {
+      if (this.#busy.has(id)) continue;
+      this.#busy.add(id);
+      const isSettled = await this.#settle(id, signal).finally(() => this.#busy.delete(id));
+      if (!isSettled) result = { recheckMs };
+    }
+    return result;
+  }
+
+  /** The controller writes the move on the volume a moment after it has begun. */
+  async #awaitAnnounced(
+    { metadata: { namespace = 'default' }, status }: Instance,
+    name: string,
+    signal: AbortSignal,
+  ): Promise<StorageVolume> {
+    const { clock, clusterApi, memberName } = this.#deps;
+    const untilMs = clock.monotonicMs() + announceMs;
+    while (clock.monotonicMs() < untilMs) {
+      const volume = await clusterApi.get(storageVolumes, { namespace, name }, signal);
+      if (volume?.status?.move?.to === memberName && carries(status?.move, volume)) return volume;
+      await clock.sleep(lookEveryMs, signal);
+    }
+    throw new HostError('Unavailable', `fetching volume ${name}: its status does not say that it moves here`);
+  }
+
+  async #fetch(volume: StorageVolume, { carrier, isLast, tell }: Fetch, signal: AbortSignal): Promise<void> {
+    const { disks, memberName, openRemoteSource, records } = this.#deps;
+    const { pool, size } = volume.spec;
+    const { member = '', epoch = 0, restored } = volume.status ?? {};
+    const id = volumeIdOf(volume);
+    using remote = openRemoteSource(member, storageVolumes, volume);
+    const { source } = remote;
+    // First: what an earlier move has left here is given up only when the source has shown that it has the volume.
+    const offer = await readOffer(source, signal);
+    await this.#makeRoom(id, epoch, signal);
+    const record = { pool, epoch: epoch + 1, arrivesWith: carrier.metadata.name, restored };
+    await records.put(id, { ...record, isMade: false });
+    const reception = { volume: id, source, offer, tag: tagReceiver(memberName), isChanging: !isLast };
+    await disks.receive(pool, reception, signal, (progress) =>
+      tell(`volume ${volume.metadata.name}, ${progress}`),
+    );
+    if (!isLast) return;
+    const sizeBytes = size === undefined ? undefined : parseBytes(size);
+    if (sizeBytes !== undefined) await disks.limit(pool, id, sizeBytes, signal);
+    await records.put(id, { ...record, isMade: true, sizeBytes });
+  }
+
+  async #makeRoom(id: string, epoch: number, signal: AbortSignal): Promise<void> {
+    const record = await this.#deps.records.get(id);
+    if (record === undefined) return;
+    if (record.isDiscarded !== true) {
+      if (record.arrivesWith !== undefined) return;
+      if ((record.epoch ?? 0) >= epoch)
+        throw new HostError(
+          'InUse',
+          `its pool ${record.pool} has a copy ${id} that may be newer than the volume`,
+        );
+    }
+    while (!(await this.#discard(id, record, signal))) await this.#deps.clock.sleep(lookEveryMs, signal);
+  }
+
+  /** False when it has to be looked at again. */
+  async #settle(id: string, signal: AbortSignal): Promise<boolean> {
+    const { clusterApi, logger, memberName, records } = this.#deps;
+    const record = await records.get(id);
+    if (record === undefined) return true;
+    const named = parseKey(keyOfVolumeId(id));
+    const { arrivesWith: name, pool } = record;
+    // In this order: a move ends only after its volumes have followed.
+    const carrier =
+      name === undefined ? undefined : await clusterApi.get(instances, { ...named, name }, signal);
+    const found = await clusterApi.get(storageVolumes, named, signal);
+    const volume = found !== undefined && volumeIdOf(found) === id ? found : undefined;
+    const verdict = judgeVolumeCopy(record, volume, carrier?.status?.move, memberName);
+    if (verdict === 'keep') return false;
+    if (verdict === 'unknown') {
+      logger.warn(
+        { volume: id, pool },
+        'the cluster does not know that this member has this volume; it is kept',
+      );
+      return true;
+    }
+    const isGone = await this.#discard(id, record, signal);
+    if (isGone && name !== undefined) await this.#callOff(volume);
+    return isGone;
+  }
+
+  /** Its member has kept what the next pass would have begun with. */
+  async #callOff(volume: StorageVolume | undefined): Promise<void> {
+    if (volume?.status?.member === undefined) return;
+    using remote = this.#deps.openRemoteSource(volume.status.member, storageVolumes, volume);
+    await endTransfer(remote.source, tagReceiver(this.#deps.memberName));
+  }
+
+  /** True once nothing is left of it. */
+  async #discard(id: string, record: VolumeRecord, signal: AbortSignal): Promise<boolean> {
+    const { disks, records } = this.#deps;
+    if (record.isDiscarded !== true) await records.put(id, { ...record, isDiscarded: true });
+    const removal = await disks.remove(id, record.pool, signal);
+    if (removal === 'Unreachable')
+      throw new HostError('Unavailable', `removing the copy ${id}: pool ${record.pool} cannot be reached`);
+    if (removal === 'Done') await records.remove(id);
+    return removal === 'Done';
+  }
+}

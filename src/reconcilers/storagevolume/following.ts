@@ -1,0 +1,35 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { carries, isHandedOver } from '../../api/move.ts';
+import { readyCondition, reportCondition } from '../../api/report-condition.ts';
+import type { Draft } from '../draft.ts';
+import { settled, type Step } from '../step.ts';
+
+export interface FollowingDeps {
+  /** Those that use it. */
+  readonly listInstances: () => readonly Instance[];
+  /** In the namespace of the volume. */
+  readonly getInstance: (name: string) => Instance | undefined;
+  readonly nowMs: () => number;
+}
+
+/** The hand-over of an instance decides for the volumes that it carries; this repeats it on each of them. */
+export const following: Step<Draft<StorageVolume>, FollowingDeps> = {
+  run(draft, { listInstances, getInstance, nowMs }) {
+    const { metadata, status } = draft;
+    // It may have been detached since the hand-over.
+    const known = status.move && getInstance(status.move.instance);
+    const carrier = [known, ...listInstances()].find((one) => carries(one?.status?.move, draft));
+    const move = carrier?.status?.move;
+    delete status.move;
+    if (carrier === undefined || move === undefined) return settled;
+    if (isHandedOver(move)) {
+      status.member = move.to;
+      status.epoch = (status.epoch ?? 0) + 1;
+      // From here on a true one is the word of the target, at which the source deletes its copy.
+      const saying = { status: 'False', reason: 'Moving', message: `moving to member ${move.to}` } as const;
+      reportCondition(metadata, status, readyCondition, saying, nowMs());
+    } else status.move = { instance: carrier.metadata.name, to: move.to };
+    return settled;
+  },
+};
