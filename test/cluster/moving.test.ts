@@ -4,7 +4,14 @@ import { instances, snapshots, storageVolumes } from '../../src/api/generated/re
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { buildInstance, waitUntilReady } from '../support/instances.ts';
-import { findTraces, launchDiarist, prepareMoves, runInside, waitUntilSettled } from '../support/moves.ts';
+import {
+  findTraces,
+  launchDiarist,
+  prepareMoves,
+  runInside,
+  waitUntilSettled,
+  waitUntilVolumeSettled,
+} from '../support/moves.ts';
 import { runMuster } from '../support/run-muster.ts';
 
 describe('cluster: moving, copying, renaming and rebuilding', function () {
@@ -139,8 +146,52 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
 
   it('says why an instance cannot move, and leaves it running', async () => {
     const { status } = await cluster().get(instances, 'twin');
-    await assert.rejects(muster('move twin --target n1'), /n1 does not have volume data/);
+    await assert.rejects(muster('move twin --target n1'), /n1 has another volume data in storage pool fast/);
     await muster('move twin --cancel');
     assert.equal((await waitUntilSettled(cluster(), 'twin', 'n2')).status?.pid, status?.pid);
+  });
+
+  it('keeps an instance where it is while it shares a volume', async () => {
+    await muster('volume detach fast data store');
+    const devices = { back: { type: 'disk', disk: { path: '/b', pool: 'local', volume: 'back' } } } as const;
+    await cluster().apply(buildInstance('reader', { devices, running: false }));
+    await waitUntilReady(cluster(), ['reader', 'store']);
+    await assert.rejects(
+      muster('move store --target n2'),
+      /volume back, which is on n1 and stays there because reader uses it too/,
+    );
+    await muster('move store --cancel');
+    await cluster().kubectl(['delete', 'instance/reader']);
+  });
+
+  it('moves to a group, with the volumes that it alone uses and their snapshots', async () => {
+    await inside('store', 'echo last | tee -a /b/dev/a /c/dev/a');
+    await muster('cluster group create far');
+    await muster('cluster group assign n2 default,far');
+    await muster('move store --target @far');
+    await waitUntilSettled(cluster(), 'store', 'n2');
+    for (const name of ['back', 'past']) await waitUntilVolumeSettled(cluster(), name, 'n2');
+    assert.equal(
+      await inside('store', 'echo $(cat /[bc]/dev/a; stat -c %u /[bc]/dev/a)'),
+      'new last old last 33 33\n',
+    );
+  });
+
+  it('refuses to raise a limit beyond what the member has', async () => {
+    const patch = (what: string, spec: object) =>
+      cluster().kubectl(['patch', what, '--type=merge', '-p', JSON.stringify({ spec })]);
+    const root = (size: string) => ({ devices: { root: { disk: { size } } } });
+    await assert.rejects(change('twin', { resources: { memory: '100Ti' } }), /member n2 lacks .* of memory/);
+    await assert.rejects(
+      patch('profile/default', { resources: { memory: '100Ti' } }),
+      /member n2 lacks .* of memory/,
+    );
+    await patch('storagevolume/past', { size: '600MiB' });
+    await assert.rejects(change('twin', root('600MiB')), /member n2 lacks .* in storage pool fast/);
+    await change('twin', root('300MiB'));
+    await assert.rejects(patch('storagevolume/past', { size: '900MiB' }), /in storage pool fast/);
+    // On a member that is overbooked a limit can still be lowered.
+    await patch('cluster/cluster', { placement: { diskPercent: 50 } });
+    await change('twin', root('200MiB'));
   });
 });

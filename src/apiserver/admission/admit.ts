@@ -18,6 +18,7 @@ import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
 import { admitRename } from './rename.ts';
 import { admitReports } from './reports.ts';
+import { admitRoom } from './room.ts';
 import { admitVolumeSchedule } from './volume-schedule.ts';
 
 /** The settings of the cluster are one object, and without it nobody knows how many voters there should be. */
@@ -47,6 +48,7 @@ const rules: readonly AdmissionRule[] = [
   admitVolumeSchedule,
   admitLimitRange,
   admitQuota,
+  admitRoom,
 ];
 
 /** Runs all rules in order; each sees what the ones before it made of the object. */
