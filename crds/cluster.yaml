@@ -351,6 +351,31 @@ spec:
                           Whether root inside them may be root on the member. Allow it only to whom you would give the member
                           itself.
                         type: boolean
+                cpuBaselines:
+                  description: >-
+                    The processor that virtual machines see, so that they can move live between unlike members. A machine
+                    takes the first entry that fits the member on which it boots, and keeps it until it is stopped. Without
+                    one it sees the processor of that member.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A processor, and the members that offer it.
+                    type: object
+                    required: [model]
+                    properties:
+                      model:
+                        description: A name from "qemu-system-x86_64 -cpu help", such as Skylake-Server-v4 or EPYC-Rome.
+                        type: string
+                        maxLength: 64
+                        pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+                        x-kubernetes-validations:
+                          - rule: "!(self in ['host', 'max', 'help'])"
+                            message: name a model that is the same on every member, such as EPYC-Rome
+                      clusterGroup:
+                        description: Only for the members of this group. By default for all.
+                        type: string
+                        maxLength: 63
                 virtualAddress:
                   description: >-
                     One more address for the API, which is always held by a member that is ready: when that one fails,

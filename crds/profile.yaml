@@ -254,6 +254,21 @@ spec:
                         Whether a virtual machine keeps running while it moves. Default false; containers take no notice.
                         LXD: migration.stateful.
                       type: boolean
+                    bandwidth:
+                      description: >-
+                        How fast a live move may send disk and memory together while the machine runs, such as "500Mbit"
+                        or "2Gbit". Default: no limit.
+                      type: string
+                      maxLength: 16
+                      pattern: ^[1-9][0-9]*[MG]bit$
+                    maxPauseMilliseconds:
+                      description: >-
+                        How long a live move may pause the machine before the hand-over, 100 to 600000; default 10000. After
+                        that the move fails, and the machine goes on where it was.
+                      type: integer
+                      format: int32
+                      minimum: 100
+                      maximum: 600000
                 config:
                   description: >-
                     Further settings by key: "environment." and the name of a variable that everything inside sees,

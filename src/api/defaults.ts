@@ -7,7 +7,7 @@ import { defaultClusterGroup, defaultProfile } from './names.ts';
 
 type PlainSettings = Omit<
   ClusterSpec,
-  'healing' | 'hostAccess' | 'oidc' | 'rebalancing' | 'placement' | 'virtualAddress'
+  'healing' | 'cpuBaselines' | 'hostAccess' | 'oidc' | 'rebalancing' | 'placement' | 'virtualAddress'
 >;
 
 /**

@@ -4,6 +4,7 @@ import type {
   InstanceBoot,
   InstanceCloudInit,
   InstanceDevice,
+  InstanceMigration,
   InstanceReadiness,
   InstanceResources,
   InstanceSecurity,
@@ -14,8 +15,8 @@ import { machineDefaults } from './machines.ts';
 /** What an instance is made of once its profiles are counted in. */
 export interface ExpandedInstance {
   readonly isMachine?: true;
-  /** A virtual machine that keeps running while it moves. */
-  readonly movesLive?: true;
+  /** Of a virtual machine that says anything about it. */
+  readonly migration?: InstanceMigration;
   readonly resources: InstanceResources;
   readonly boot: InstanceBoot;
   readonly cloudInit: InstanceCloudInit;
@@ -49,6 +50,7 @@ export function expandInstance(
   const usual = isMachine
     ? { cpus: machineDefaults.cpus, memory: `${machineDefaults.memoryBytes}` }
     : undefined;
+  const migration = mix(layers.map((layer) => layer.migration));
   const instance: ExpandedInstance = {
     resources: mix<InstanceResources>([usual, ...layers.map((layer) => layer.resources)]),
     boot: mix(layers.map((layer) => layer.boot)),
@@ -58,9 +60,7 @@ export function expandInstance(
     config: mix(layers.map((layer) => layer.config)),
     devices: new Map([...devices].filter(([, device]) => device.type !== 'none')),
     ...(isMachine ? { isMachine } : {}),
-    ...(isMachine && mix(layers.map((layer) => layer.migration)).stateful === true
-      ? { movesLive: true }
-      : {}),
+    ...(isMachine && Object.keys(migration).length > 0 ? { migration } : {}),
   };
   return { kind: 'expanded', instance };
 }

@@ -113,7 +113,7 @@ function depsFor(instance: Instance, world: World, { clock }: ControllerTools): 
     isResolvable: (one) => findProblem(one, referred) === undefined,
     movesLive(one) {
       const expansion = expandInstance(one, referred.profiles.get);
-      return expansion.kind === 'expanded' && expansion.instance.movesLive === true;
+      return expansion.kind === 'expanded' && expansion.instance.migration?.stateful === true;
     },
     listCarried: (one) => listCarriedVolumes(one, world),
     getVolume: (name) => informers.storageVolumes.get(keyBeside(instance, name)),

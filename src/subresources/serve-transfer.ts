@@ -4,6 +4,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { readLiveLimits, type LiveLimits } from '../api/live-move.ts';
 import { musterGroup } from '../api/meta.ts';
 import { membersGroup } from '../api/names.ts';
 import type {
@@ -98,7 +99,14 @@ async function sendMachine(asked: SubresourceRequest, { instances: { memory } }:
   const { live, phase, to = '' } = status?.move ?? {};
   if (memory === undefined || live !== true || phase !== 'Finishing' || user.name !== `system:member:${to}`)
     throw apiError('Forbidden', `instance ${name} is not moving live to ${user.name}`);
-  await answer(asked, () => memory.send(instanceHostName(namespace, name), request, signal));
+  const target = { answers: request, limits: parseLimits(asked.query) };
+  await answer(asked, () => memory.send(instanceHostName(namespace, name), target, signal));
+}
+
+function parseLimits(query: URLSearchParams): LiveLimits {
+  const read = (key: keyof LiveLimits): number =>
+    Number(query.get(key)) > 0 ? Number(query.get(key)) : readLiveLimits()[key];
+  return { bytesPerSecond: read('bytesPerSecond'), pauseMs: read('pauseMs') };
 }
 
 function readCall(query: URLSearchParams): TransferCall {

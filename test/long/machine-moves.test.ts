@@ -40,7 +40,7 @@ describe('long: a virtual machine keeps its memory', function () {
         type: 'virtual-machine',
         image: 'guest',
         resources: { memory: '256MiB' },
-        migration: { stateful: true },
+        migration: { stateful: true, maxPauseMilliseconds: 120_000 },
         placement: { member: 'n1' },
         devices: { trust: { type: 'tpm' } },
       }),

@@ -51,7 +51,7 @@ export interface TestCluster {
   readonly directory: string;
   /** For other programs than the one that `kubectl` runs. */
   readonly kubectlEnv: NodeJS.ProcessEnv;
-  /** When which container ran where, as the kernel has it. */
+  /** When which instance ran where, as the kernel and QEMU have it. */
   readonly runs: RunWatcher;
   openApi(member: number): AsyncDisposable & ClusterApi;
   /** Runs kubectl; a failure is an error with what it printed. */
@@ -114,7 +114,7 @@ export function useTestCluster({ prepare, ...options }: TestClusterOptions): () 
   return get;
 }
 
-async function startTestCluster(options: Omit<TestClusterOptions, 'prepare'>): Promise<TestCluster> {
+export async function startTestCluster(options: Omit<TestClusterOptions, 'prepare'>): Promise<TestCluster> {
   const claim = await claimDirectory(options.name);
   const { runArguments, runtime } = options;
   const lab = createLab({

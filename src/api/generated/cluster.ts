@@ -56,6 +56,12 @@ export interface ClusterSpec {
    * @maxItems 500
    */
   hostAccess?: ClusterHostAcces[] | undefined;
+  /**
+   * The processor that virtual machines see, so that they can move live between unlike members. A machine takes the first entry that fits the member on which it boots, and keeps it until it is stopped. Without one it sees the processor of that member.
+   *
+   * @maxItems 64
+   */
+  cpuBaselines?: ClusterCpuBaseline[] | undefined;
   virtualAddress?: ClusterVirtualAddress | undefined;
   oidc?: ClusterOidc | undefined;
 }
@@ -213,6 +219,19 @@ export interface ClusterHostAcces {
    * Whether root inside them may be root on the member. Allow it only to whom you would give the member itself.
    */
   privileged?: boolean | undefined;
+}
+/**
+ * A processor, and the members that offer it.
+ */
+export interface ClusterCpuBaseline {
+  /**
+   * A name from "qemu-system-x86_64 -cpu help", such as Skylake-Server-v4 or EPYC-Rome.
+   */
+  model: string;
+  /**
+   * Only for the members of this group. By default for all.
+   */
+  clusterGroup?: string | undefined;
 }
 /**
  * One more address for the API, which is always held by a member that is ready: when that one fails, another takes it. Each member that can hold it runs keepalived for it, which has to be installed there; the condition VirtualAddress of the Member says how it stands. It is for clients only.

@@ -523,6 +523,14 @@ export interface InstanceMigration {
    * Whether a virtual machine keeps running while it moves. Default false; containers take no notice. LXD: migration.stateful.
    */
   stateful?: boolean | undefined;
+  /**
+   * How fast a live move may send disk and memory together while the machine runs, such as "500Mbit" or "2Gbit". Default: no limit.
+   */
+  bandwidth?: string | undefined;
+  /**
+   * How long a live move may pause the machine before the hand-over, 100 to 600000; default 10000. After that the move fails, and the machine goes on where it was.
+   */
+  maxPauseMilliseconds?: number | undefined;
 }
 /**
  * One device. What its type needs stands under the field of that name.

@@ -130,6 +130,8 @@ export const profileKeys: KeyTable = {
     'boot.autostart.priority': integer('boot', 'priority'),
     'boot.host_shutdown_timeout': integer('boot', 'stopSeconds'),
     'cluster.evacuate': text('evacuation'),
+    'migration.bandwidth': text('migration', 'bandwidth'),
+    'migration.max_pause_ms': integer('migration', 'maxPauseMilliseconds'),
     'migration.stateful': flag('migration', 'stateful'),
     'security.nesting': flag('security', 'nesting'),
     'security.privileged': flag('security', 'privileged'),

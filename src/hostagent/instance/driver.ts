@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import type { LiveLimits } from '../../api/live-move.ts';
 import type { Attachment, Attachments, DeviceSpec } from '../device/driver.ts';
 import type { Session, TerminalSize } from '../exec/session.ts';
 import type { Tell } from '../jobs.ts';
@@ -79,9 +80,16 @@ export interface MachineMemory {
   /** Does work during which it is paused, and its memory lies in its volume. */
   withSaved(name: string, work: () => Promise<void>, signal: AbortSignal): Promise<void>;
   /** Sends disk and memory while it runs, and leaves it frozen. Only a thaw lets it go on here. */
-  send(name: string, answers: Readable, signal: AbortSignal): AsyncIterable<Buffer>;
+  send(name: string, target: LiveTarget, signal: AbortSignal): AsyncIterable<Buffer>;
+  /** Whether `send` has left it frozen for longer than its limits allow. */
+  isOverdue(name: string): boolean;
   /** Makes a machine that is defined what the source sends, whatever its volume held. It is then frozen, and lacks its network cards. */
   receive(name: string, source: LiveSource, signal: AbortSignal): Promise<void>;
+}
+
+export interface LiveTarget {
+  readonly answers: Readable;
+  readonly limits: LiveLimits;
 }
 
 export interface LiveSource {
@@ -177,6 +185,8 @@ export interface InstanceSpec {
   readonly machine?: { readonly hasSecureBoot: boolean };
   /** A machine that is asked to stop saves its memory instead, and goes on with it at its next start. */
   readonly keepsMemory?: boolean;
+  /** The processor that a machine sees, where that is not the host's. */
+  readonly cpuModel?: string | undefined;
   /** Whether containers can run inside. */
   readonly isNesting?: boolean;
   /** Whether root inside is root of the host. */

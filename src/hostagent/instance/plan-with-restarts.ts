@@ -123,6 +123,7 @@ export function buildSpec({ stored, hostName, rootfs, parts }: Described): Insta
     devices: parts.devices.map(({ spec }) => spec),
     ...(parts.machine === undefined ? {} : { machine: parts.machine }),
     ...(isStopStateful(stored) ? { keepsMemory: true } : {}),
+    ...(parts.cpuModel === undefined ? {} : { cpuModel: parts.cpuModel }),
     ...(parts.isNesting ? { isNesting: true } : {}),
     ...(parts.isPrivileged ? { isPrivileged: true } : {}),
     ...(parts.cloudInit === undefined ? {} : { cloudInit: parts.cloudInit }),

@@ -2,7 +2,12 @@ import { bootSettings } from '../../api/defaults.ts';
 import { isStopStateful } from '../../api/evacuation.ts';
 import { expandInstance, type ExpandedInstance } from '../../api/expand-instance.ts';
 import type { Image } from '../../api/generated/image.ts';
-import type { Instance, InstanceDevice, InstanceReadiness } from '../../api/generated/instance.ts';
+import type {
+  Instance,
+  InstanceDevice,
+  InstanceMigration,
+  InstanceReadiness,
+} from '../../api/generated/instance.ts';
 import { findDenied, sayDenied, type HostAccess } from '../../api/host-access.ts';
 import { isCreatedOn, type HasParts } from '../../api/is-created-on.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -34,6 +39,7 @@ export interface InstanceWorld {
   readonly getVolume: (name: string) => StorageVolume | undefined;
   /** Those that a move is bringing along: their devices are left out. */
   readonly comingVolumes?: readonly string[];
+  readonly cpuModel?: string | undefined;
   /** Of this very instance. */
   readonly hostAccess: HostAccess;
 }
@@ -66,6 +72,8 @@ export interface InstanceParts {
   readonly machine?: { readonly hasSecureBoot: boolean };
   readonly isNesting: boolean;
   readonly isPrivileged: boolean;
+  readonly cpuModel?: string | undefined;
+  readonly migration?: InstanceMigration | undefined;
   /** Absent when nothing is to be said. */
   readonly cloudInit?: Readonly<Record<string, string>>;
   /** What has to be so before it counts as ready. */
@@ -117,6 +125,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
     isPrivileged: expanded.security.privileged ?? false,
     ...(cloudInit === undefined ? {} : { cloudInit }),
     readiness: expanded.readiness,
+    ...readMobility(expanded, world),
     ...(imageDigest === undefined ? {} : { imageDigest }),
   };
   const [first] = missing;
@@ -136,6 +145,13 @@ function readSizes(
     machine: { hasSecureBoot: security.secureBoot ?? false },
     limits: { ...limits, ...(bytes === undefined ? {} : { diskBytes: bytes }) },
   };
+}
+
+function readMobility(
+  { isMachine, migration }: ExpandedInstance,
+  { cpuModel }: InstanceWorld,
+): Pick<InstanceParts, 'cpuModel' | 'migration'> {
+  return isMachine ? { cpuModel, migration } : {};
 }
 
 interface MissingDevice {

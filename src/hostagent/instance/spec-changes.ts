@@ -19,6 +19,7 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
   machine: 'atNextStart',
   isNesting: 'atNextStart',
   isPrivileged: 'atNextStart',
+  cpuModel: 'atNextStart',
   cloudInit: 'atNextStart',
 };
 
@@ -27,6 +28,7 @@ const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
   machine: 'security.secureBoot',
   isNesting: 'security.nesting',
   isPrivileged: 'security.privileged',
+  cpuModel: "the cluster's cpuBaselines",
 };
 
 export interface SpecChanges {

@@ -1,5 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { findHostAccess } from '../../api/host-access.ts';
+import { findCpuBaseline } from '../../api/live-move.ts';
 import { clusterName } from '../../api/names.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
@@ -22,6 +23,7 @@ export function worldOf(
       // One that leaves with another instance is as good as gone: what this one wrote would stay behind.
       return (found?.status?.move?.instance ?? name) === name ? found : undefined;
     },
+    cpuModel: findCpuBaseline(informers.clusters.get(clusterName), informers.members.get(memberName)),
     hostAccess: findHostAccess(informers.clusters.get(clusterName), { namespace, name }),
   };
 }

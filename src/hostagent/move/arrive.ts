@@ -1,6 +1,7 @@
 import { wantsRunning } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
+import { readLiveLimits } from '../../api/live-move.ts';
 import type { Move } from '../../api/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -115,7 +116,12 @@ async function copy(
   await deps.volumeCopies.receive({ carrier: stored, isLast, tell }, signal);
   if (!isLast) return;
   if (isLive)
-    await receiveLive(deps, { stored, hostName, volume, parts }, { open: remote.machine, tell }, signal);
+    await receiveLive(
+      deps,
+      { stored, hostName, volume, parts },
+      { open: remote.machine(readLiveLimits(parts.migration)), tell },
+      signal,
+    );
   if (parts.rootBytes !== undefined) await disks.limit(pool, volume, parts.rootBytes, signal);
   const { imageDigest, restored, rebuilt } = stored.status ?? {};
   await remember({ pool, isMade: true, sizeBytes: parts.rootBytes, imageDigest, restored, rebuilt });

@@ -73,7 +73,10 @@ async function advance(deps: InstanceAgentDeps, held: Held, signal: AbortSignal)
 
 /** The target fetches a running machine, which pauses by itself at the end. Held still, it is not thawed here. */
 async function letRun(deps: InstanceAgentDeps, held: Held, move: Move): Promise<Progress> {
-  if (move.phase !== 'Stopping') return { changes: {} };
+  // The store takes either this failure or the hand-over, never both.
+  if (held.stored.status?.state === 'Running' && deps.driver.memory?.isOverdue(held.hostName) === true)
+    throw new HostError('Unavailable', 'it was not handed over within migration.maxPauseMilliseconds');
+  if (move.phase !== 'Stopping') return { changes: {}, recheckMs };
   return deps.disks.isBusy(held.volume)
     ? { changes: {}, recheckMs }
     : { changes: await release(deps, held, move) };
@@ -155,7 +158,10 @@ async function tell(
   const why =
     status.move === undefined
       ? { reason: 'Renaming', message: `is being renamed to ${status.renamedTo?.name ?? ''}` }
-      : { reason: 'Moving', message: `moving to member ${status.move.to}` };
+      : {
+          reason: 'Moving',
+          message: `moving ${status.move.live === true ? 'live ' : ''}to member ${status.move.to}`,
+        };
   for (const type of status.state === 'Stopped' ? ['Running', 'Ready'] : ['Ready']) {
     say(draft, status, type, { status: 'False', ...why }, deps.clock.now());
   }

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { isApiError } from '../../api/api-error.ts';
+import type { LiveLimits } from '../../api/live-move.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
@@ -22,7 +23,7 @@ export type OpenRemoteSource = (
 export interface RemoteSource extends Disposable {
   readonly source: VolumeSource;
   /** The virtual machine that runs on it. */
-  readonly machine: LiveSource['open'];
+  readonly machine: (limits: LiveLimits) => LiveSource['open'];
 }
 
 /** The trailer of each answer: `complete`, or what went wrong, percent-encoded. */
@@ -67,7 +68,14 @@ export function openRemoteSource(
   };
   return {
     source: (call, signal, input) => fetch({ call: JSON.stringify(call) }, signal, input),
-    machine: (answers, signal) => fetch({ machine: 'true' }, signal, answers),
+    machine:
+      ({ bytesPerSecond, pauseMs }) =>
+      (answers, signal) =>
+        fetch(
+          { machine: 'true', bytesPerSecond: `${bytesPerSecond}`, pauseMs: `${pauseMs}` },
+          signal,
+          answers,
+        ),
     [Symbol.dispose]: () => connection.close(),
   };
 }

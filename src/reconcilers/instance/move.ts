@@ -106,7 +106,7 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
               ...known,
               status: 'False',
               reason: 'Moving',
-              message: `moving to member ${to}`,
+              message: `moving live to member ${to}`,
               lastTransitionTime: formatTimestamp(deps.nowMs()),
             }
           : known,

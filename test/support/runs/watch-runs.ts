@@ -5,6 +5,7 @@ import { parseStartTicks } from '../../../src/hostagent/exec/process-identity.ts
 import { cgroupBaseOf } from '../../../src/hostagent/cgroup/cgroup-places.ts';
 import type { LxcState } from '../../../src/hostagent/instance/lxc/lxc-state.ts';
 import type { Run } from './find-overlaps.ts';
+import { parseMachineRuns } from './parse-machine-runs.ts';
 
 export interface RunWatcher {
   /** Every run so far, in the order of their starts. */
@@ -23,15 +24,21 @@ export function readUptimeMs(): number {
 
 /**
  * Asks the kernel, and no member, when the containers of a lab run: from the start of the first process to the last look that
- * found it. `directory` holds the data directories of the members.
+ * found it. A virtual machine runs while its QEMU says so in its log. `directory` holds the data directories of the members.
  */
 export function watchRuns(directory: string): RunWatcher {
   const runs: Run[] = [];
   const running = new Map<string, Run>();
   const depth = readIds('self').length + 1;
   let others = new Set<string>();
+  const bootedAtMs = Date.now() - readUptimeMs();
+  const ofMachines = new Map<string, Run>();
+  let runningMachines: readonly Run[] = [];
 
   function look(): void {
+    const seen = listMachines(directory).flatMap((machine) => readMachineRuns(machine, bootedAtMs));
+    for (const run of seen) ofMachines.set(`${run.member} ${run.name} ${run.fromMs}`, run);
+    runningMachines = seen.filter(({ isOn }) => isOn);
     const nowMs = readUptimeMs();
     for (const [pid, run] of running) {
       if (readStartMs(pid) === run.fromMs) run.untilMs = nowMs;
@@ -54,14 +61,51 @@ export function watchRuns(directory: string): RunWatcher {
   return {
     list() {
       look();
-      return runs.toSorted((a, b) => a.fromMs - b.fromMs);
+      return [...runs, ...ofMachines.values()].toSorted((a, b) => a.fromMs - b.fromMs);
     },
     listRunning() {
       look();
-      return [...running.values()];
+      return [...running.values(), ...runningMachines];
     },
     stop: () => clearInterval(timer),
   };
+}
+
+interface MachineHome extends Pick<Run, 'member' | 'name'> {
+  readonly home: string;
+}
+
+function listMachines(directory: string): readonly MachineHome[] {
+  const list = (folder: string): readonly string[] => attempt(() => readdirSync(folder)) ?? [];
+  return list(directory).flatMap((member) => {
+    const folder = path.join(directory, member, 'machines');
+    return list(folder).map((name) => ({ member, name, home: path.join(folder, name) }));
+  });
+}
+
+/** A run whose QEMU was killed is left out: it stays as the last look found it. */
+function readMachineRuns(
+  { home, member, name }: MachineHome,
+  bootedAtMs: number,
+): readonly (Run & { readonly isOn: boolean })[] {
+  const nowMs = Date.now();
+  const uid = readUid(home);
+  if (uid === undefined) return [];
+  const pid = /"pid":(\d+)/.exec(read(path.join(home, 'state.json')))?.[1] ?? '';
+  return parseMachineRuns(read(path.join(home, 'qemu.log')))
+    .filter(({ untilMs }) => untilMs !== undefined || read(`/proc/${pid}/cmdline`).includes(name))
+    .map(({ fromMs, untilMs }) => ({
+      uid,
+      name,
+      member,
+      fromMs: fromMs - bootedAtMs,
+      untilMs: (untilMs ?? nowMs) - bootedAtMs,
+      isOn: untilMs === undefined,
+    }));
+}
+
+function readUid(home: string): string | undefined {
+  return attempt(() => (JSON.parse(read(path.join(home, 'state.json'))) as Pick<LxcState, 'spec'>).spec.uid);
 }
 
 /** `pid` is the first process of a namespace. */
@@ -74,8 +118,8 @@ function identify(pid: string, directory: string): Run | 'notYet' | 'other' {
   const folderOf = (member: string): string => path.join(directory, member, 'instances');
   const member = attempt(() => readdirSync(directory))?.find((one) => cgroupBaseOf(folderOf(one)) === base);
   if (member === undefined) return 'other';
-  const state = attempt(() => JSON.parse(read(path.join(folderOf(member), name, 'state.json'))) as LxcState);
-  return state === undefined ? 'notYet' : { uid: state.spec.uid, name, member, fromMs, untilMs: fromMs };
+  const uid = readUid(path.join(folderOf(member), name));
+  return uid === undefined ? 'notYet' : { uid, name, member, fromMs, untilMs: fromMs };
 }
 
 /** Its id in each namespace that it is in, from the outermost. */

@@ -34,11 +34,12 @@ exec truncate --size=">$3" ${machineDiskFile}
 /** Brings up a QEMU that has all its devices and is paused before the guest's first instruction, or waits for memory. Its taps are down. */
 export async function launchMachine(
   tools: MachineTools,
-  { spec, slots }: MachineState,
+  { spec: defined, slots }: MachineState,
   signal: AbortSignal,
   resumed?: Layout,
 ): Promise<MachineStart> {
   const { cgroup, clock, commands, home, host, monitor } = tools;
+  const spec = resumed === undefined ? defined : { ...defined, cpuModel: resumed.cpuModel };
   const lack = findMachineLack();
   if (lack !== undefined)
     throw new HostError('NotSupported', `starting virtual machine ${spec.name}: ${lack}`);

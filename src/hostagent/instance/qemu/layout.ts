@@ -16,6 +16,8 @@ export interface Layout {
   readonly hardware: string;
   /** What the guest may rely on: the accelerator, and under KVM the maker and features of the CPU. */
   readonly features: readonly string[];
+  /** The baseline that it has booted with. */
+  readonly cpuModel?: string | undefined;
   readonly slots: Slots;
   /** The modules of memory that were added while it ran. */
   readonly addedMib: readonly number[];
@@ -31,19 +33,24 @@ export async function readLayout(
   return {
     uid: spec.uid,
     hardware: digestHardware(spec),
-    features: await readFeatures(tools),
+    features: await readFeatures(tools, spec.cpuModel),
+    cpuModel: spec.cpuModel,
     slots,
     addedMib: modules.map(({ data }) => (isRecord(data) ? Number(data['size']) / mebibyte : 0)),
     diskBytes: await readDiskBytes(tools.monitor, signal),
   };
 }
 
-export async function readFeatures({ findAccelerator }: MachineTools): Promise<readonly string[]> {
+/** Those of a `cpuModel` are left out: QEMU itself refuses to start without them. */
+export async function readFeatures(
+  { findAccelerator }: MachineTools,
+  cpuModel?: string,
+): Promise<readonly string[]> {
   const accelerator = await findAccelerator();
   const cpus = accelerator === 'kvm' ? await readText('/proc/cpuinfo') : '';
   return [
     accelerator,
-    ...[/^vendor_id\s*: (.*)$/m, /^flags\s*: (.*)$/m].flatMap(
+    ...[/^vendor_id\s*: (.*)$/m, ...(cpuModel === undefined ? [/^flags\s*: (.*)$/m] : [])].flatMap(
       (line) => line.exec(cpus)?.[1]?.split(' ') ?? [],
     ),
   ];
@@ -78,15 +85,18 @@ export function findMisfit(
 
 /** It may come from a volume, which QEMU writes to. Undefined for what is none. */
 export function parseLayout(text: string): Layout | undefined {
-  const { uid, hardware, features, slots, addedMib, diskBytes } = parseFields(text);
+  const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel } = parseFields(text);
   const isWhole =
     isWord(uid) &&
     isWord(hardware) &&
+    (cpuModel === undefined || isWord(cpuModel)) &&
     isList(features, 1_000, isWord) &&
     isList(slots, mostMachineNics, isWord) &&
     isList(addedMib, liveRoom.memorySlots, isCount) &&
     isCount(diskBytes);
-  return isWhole ? { uid, hardware, features, slots, addedMib, diskBytes } : undefined;
+  return isWhole
+    ? { uid, hardware, features, slots, addedMib, diskBytes, ...(cpuModel === undefined ? {} : { cpuModel }) }
+    : undefined;
 }
 
 function parseFields(text: string): Readonly<Record<string, unknown>> {

@@ -1,11 +1,10 @@
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec } from '../../device/driver.ts';
 import { HostError, hostErrorFrom, isHostError } from '../../exec/host-error.ts';
 import { isAlive } from '../../exec/process-identity.ts';
-import type { InstanceObservation, InstanceSpec, InstanceStep, LiveSource } from '../driver.ts';
+import type { InstanceObservation, InstanceSpec, InstanceStep, LiveSource, LiveTarget } from '../driver.ts';
 import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { findReachable } from '../machine-changes.ts';
 import { refuseDefinition } from '../refuse-definition.ts';
@@ -41,6 +40,8 @@ export class Machine {
   #saving: { readonly atMs: number; readonly ended: Promise<void> } | undefined;
   #savingFailure: Error | undefined;
   #sending = new AbortController();
+  /** When a machine that a move has paused has waited long enough for the hand-over. */
+  #dueMs = Infinity;
 
   constructor(deps: QemuDriverDeps, name: string) {
     const home = join(deps.directory, name);
@@ -131,15 +132,19 @@ export class Machine {
     });
   }
 
-  async *send(answers: Readable, signal: AbortSignal): AsyncGenerator<Buffer> {
+  async *send(target: LiveTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
     // A move that was given up must not pause the machine later on.
     const { signal: resumed } = (this.#sending = new AbortController());
     yield* sendMachine(
       this.tools,
       await this.#requireRun('sending it'),
-      answers,
+      { ...target, onPaused: (dueMs) => (this.#dueMs = Math.min(this.#dueMs, dueMs)) },
       AbortSignal.any([signal, resumed]),
     );
+  }
+
+  isOverdue(): boolean {
+    return this.tools.clock.monotonicMs() > this.#dueMs;
   }
 
   async receive(source: LiveSource, signal: AbortSignal): Promise<void> {
@@ -159,6 +164,7 @@ export class Machine {
     if (unconnected.length > 0 && (await this.pauses.readStatus(signal)) === 'paused') return;
     this.#sending.abort(new HostError('Busy', 'the machine goes on here'));
     await giveUpSending(this.tools);
+    this.#dueMs = Infinity;
     await forgetMemory(this.tools, spec, signal);
   }
 

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { sayBytes } from '../../../api/quantity.ts';
 import { isRecord } from '../../../base/is-record.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { MachineTools } from './machine-tools.ts';
@@ -6,7 +7,8 @@ import type { MachineTools } from './machine-tools.ts';
 export const lookMs = 20;
 // QEMU's own limit is 128 MiB a second.
 const bytesPerSecond = 100 * 1024 ** 3;
-const pauseMs = 300;
+// What QEMU leaves for the pause. The hand-over comes on top of it.
+const pauseMs = 100;
 
 /** Has QEMU write its memory and the state of its devices to the answer. One that runs is slowed down until that catches up, and then waits, paused. */
 export async function beginSending(
@@ -35,18 +37,27 @@ export async function beginReceiving({ monitor }: MachineTools, signal: AbortSig
   return stream.resume();
 }
 
-export async function awaitMigration(
-  { clock, monitor }: MachineTools,
-  wanted: 'completed' | 'pre-switchover',
+export async function awaitMigration(tools: MachineTools, signal: AbortSignal): Promise<void> {
+  while ((await readMigration(tools, signal)).status !== 'completed') await tools.clock.sleep(lookMs, signal);
+}
+
+/** Throws when it has failed. */
+export async function readMigration(
+  { monitor }: MachineTools,
   signal: AbortSignal,
-  tell?: (leftBytes: number) => void,
-): Promise<void> {
-  for (;;) {
-    const { status, ram, 'error-desc': why = status } = await monitor.read('query-migrate', signal);
-    if (status === wanted) return;
-    if (status === 'failed' || status === 'cancelled')
-      throw new HostError('CommandFailed', `copying the memory: ${String(why).slice(0, 500)}`);
-    if (isRecord(ram)) tell?.(Number(ram['remaining']));
-    await clock.sleep(lookMs, signal);
-  }
+): Promise<{ readonly status: unknown; readonly progress: string }> {
+  const {
+    status,
+    ram,
+    'cpu-throttle-percentage': slowed,
+    'error-desc': why = status,
+  } = await monitor.read('query-migrate', signal);
+  if (status === 'failed' || status === 'cancelled')
+    throw new HostError('CommandFailed', `copying the memory: ${String(why).slice(0, 500)}`);
+  if (!isRecord(ram)) return { status, progress: 'beginning with the memory' };
+  const left = `${sayBytes(Number(ram['remaining']))} of memory left in round ${Number(ram['dirty-sync-count'])}`;
+  return {
+    status,
+    progress: slowed === undefined ? left : `${left}, the guest slowed by ${Number(slowed)}%`,
+  };
 }

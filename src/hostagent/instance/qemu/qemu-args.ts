@@ -9,7 +9,7 @@ export type Accelerator = 'kvm' | 'tcg';
 
 export const qemuProgram = '/usr/bin/qemu-system-x86_64';
 export const configDriveFile = 'config.iso';
-export const cpuModels = { kvm: 'host', tcg: 'Westmere' } as const;
+const cpuModels = { kvm: 'host', tcg: 'Westmere' } as const;
 
 /** `variables` is the machine's own copy of `template`, in its volume. */
 export const firmware = {
@@ -60,9 +60,11 @@ export function describeLaunch(
   const words = [
     ...[qemuProgram, '-S', '-nodefaults', '-no-user-config', '-display', 'none', '-vnc', 'none'],
     ...['-name', spec.name, '-uuid', toUuid(spec.uid)],
+    // Each pause and its end go into qemu.log.
+    ...['-msg', 'timestamp=on', '-trace', 'vm_state_notify'],
     ...['-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'],
     ...describeBoard(spec, accelerator),
-    ...describeMemory(sizeOf(spec.limits).memoryMib, addedMib ?? []),
+    ...describeMemory(sizeOf(spec.limits).memoryMib, addedMib ?? [], accelerator),
     ...(addedMib === undefined ? [] : ['-incoming', 'defer']),
     ...Array.from({ length: fixedPorts + slots.length }, (_, port) => describePort(port)).flat(),
     ...ownDevices,
@@ -90,7 +92,9 @@ function describeBoard(spec: InstanceSpec, accelerator: Accelerator): readonly s
   return [
     // Of the oldest QEMU that is served: an upgrade changes nothing that the guest sees.
     ...['-machine', `pc-q35-7.2,sata=off,vmport=off,smm=${isSecure ? 'on' : 'off'}`],
-    ...['-accel', accelerator === 'kvm' ? 'kvm' : 'tcg,tb-size=256', '-cpu', cpuModels[accelerator]],
+    ...['-accel', accelerator === 'kvm' ? 'kvm' : 'tcg,tb-size=256'],
+    // Without `enforce`, QEMU leaves out what the host lacks, also under a guest that is using it.
+    ...['-cpu', spec.cpuModel === undefined ? cpuModels[accelerator] : `${spec.cpuModel},enforce`],
     ...['-smp', `${cpuCount},maxcpus=${mostCpus},sockets=1,cores=${mostCpus},threads=1`],
     ...['-global', 'ICH9-LPC.disable_s3=1', '-global', 'ICH9-LPC.disable_s4=1', '-boot', 'strict=on'],
     ...['-drive', `if=pflash,format=raw,readonly=on,file=${code}`],
@@ -100,12 +104,21 @@ function describeBoard(spec: InstanceSpec, accelerator: Accelerator): readonly s
   ];
 }
 
-function describeMemory(totalMib: number, addedMib: readonly number[]): readonly string[] {
+/** In bytes. Under TCG, QEMU before 9.0 loses writes in a live move if the size is a multiple of 256 KiB: see ADR 100. */
+export function sizeMainMemory(mib: number, accelerator: Accelerator): number {
+  return mib * mebibyte + (accelerator === 'tcg' ? 8192 : 0);
+}
+
+function describeMemory(
+  totalMib: number,
+  addedMib: readonly number[],
+  accelerator: Accelerator,
+): readonly string[] {
   const baseMib = addedMib.reduce((left, mib) => left - mib, totalMib);
   return [
     ...[
       '-m',
-      `${baseMib}M,slots=${liveRoom.memorySlots},maxmem=${baseMib + liveRoom.memoryBytes / mebibyte}M`,
+      `${sizeMainMemory(baseMib, accelerator)}B,slots=${liveRoom.memorySlots},maxmem=${baseMib + liveRoom.memoryBytes / mebibyte}M`,
     ],
     ...addedMib.flatMap((mib, index) => [
       '-object',

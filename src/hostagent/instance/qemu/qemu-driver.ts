@@ -1,4 +1,3 @@
-import type { Readable } from 'node:stream';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { ProcessWatch } from '../../exec/process-watch.ts';
@@ -11,6 +10,7 @@ import type {
   InstanceProgram,
   InstanceStep,
   InstanceUsage,
+  LiveTarget,
   LogOptions,
   MachineMemory,
 } from '../driver.ts';
@@ -49,6 +49,7 @@ class QemuDriver implements MachineDriver {
   readonly memory: MachineMemory = {
     withSaved: async (name, ...rest) => this.#find(name).withMemorySaved(...rest),
     send: (name, ...rest) => this.#send(name, ...rest),
+    isOverdue: (name) => this.#machines.get(name)?.isOverdue() ?? false,
     receive: async (name, ...rest) => this.#find(name).receive(...rest),
   };
 
@@ -167,9 +168,9 @@ class QemuDriver implements MachineDriver {
     for (const onExit of this.#watchers) onExit(name);
   }
 
-  async *#send(name: string, answers: Readable, signal: AbortSignal): AsyncGenerator<Buffer> {
+  async *#send(name: string, target: LiveTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
     try {
-      yield* this.#find(name).send(answers, signal);
+      yield* this.#find(name).send(target, signal);
     } finally {
       // The move may have been cancelled a moment before it paused the machine.
       this.#tell(name);

@@ -44,7 +44,7 @@ export async function receiveMachine(
   }
   streams.memory.end();
   using deadline = createDeadline(clock, lastMs, 'loading the memory', signal);
-  await awaitMigration(tools, 'completed', deadline.signal);
+  await awaitMigration(tools, deadline.signal);
   await monitor.ask('nbd-server-stop', {}, signal);
   return { ...state, start: { ...start, unconnected: nicsOf(spec).map(({ id }) => id) } };
 }

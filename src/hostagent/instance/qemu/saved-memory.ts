@@ -38,7 +38,7 @@ export async function saveMemory(
   } finally {
     stream.destroy();
   }
-  await awaitMigration(tools, 'completed', signal);
+  await awaitMigration(tools, signal);
   await tools.commands.run(
     inJail(jail, ['sh', '-c', 'printf %s "$1" >memory.json && sync memory.json .', 'note', layout]),
     signal,
@@ -76,7 +76,7 @@ export async function loadMemory(
   await pipeline(readCommand(tools.sessions, read, signal), await beginReceiving(tools, signal)).catch(
     () => undefined,
   );
-  await awaitMigration(tools, 'completed', signal);
+  await awaitMigration(tools, signal);
   return { ...state, start };
 }
 

@@ -1,27 +1,36 @@
 import { once } from 'node:events';
-import { PassThrough, type Readable } from 'node:stream';
+import { PassThrough } from 'node:stream';
 import { sayBytes } from '../../../api/quantity.ts';
 import { createDeadline } from '../../../base/deadline.ts';
+import { orAborted } from '../../../base/or-aborted.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Tell } from '../../jobs.ts';
+import type { LiveTarget } from '../driver.ts';
 import { ignoreRefusal } from './change-machine.ts';
 import { readLayout } from './layout.ts';
 import { formatFrame, type Frame } from './live-frames.ts';
 import type { MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
-import { awaitMigration, beginSending, lookMs } from './migration.ts';
+import { awaitMigration, beginSending, lookMs, readMigration } from './migration.ts';
+import { SpeedLimit } from './speed-limit.ts';
 
 const longestMs = 12 * 3_600_000;
-// The guest stands still meanwhile.
-const switchMs = 30_000;
 const tidyMs = 30_000;
 const tellEveryMs = 1_000;
+// What the mirror may have under way. A pause begins by waiting for it.
+const mirrorBytes = 4 * 1024 ** 2;
+const pausing = 'it was paused, as migration.maxPauseMilliseconds asks';
+
+interface Sending extends LiveTarget {
+  /** From now on only a thaw ends the pause, which is due at this monotonic time. */
+  readonly onPaused: (dueMs: number) => void;
+}
 
 /** The source of a live move. When this ends without an error, the target has all and the machine is paused. */
 export async function* sendMachine(
   tools: MachineTools,
   run: Required<MachineState>,
-  answers: Readable,
+  sending: Sending,
   parent: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const over = new AbortController();
@@ -32,7 +41,7 @@ export async function* sendMachine(
     AbortSignal.any([parent, over.signal]),
   );
   const frames = new PassThrough();
-  const sent = send(tools, run, { answers, frames }, deadline.signal).then(
+  const sent = send(tools, run, { ...sending, frames }, deadline.signal).then(
     () => frames.end(),
     (error: unknown) => frames.destroy(error as Error),
   ); // we throw nothing else
@@ -52,14 +61,16 @@ export async function* sendMachine(
 async function send(
   tools: MachineTools,
   run: Required<MachineState>,
-  { answers, frames }: { readonly answers: Readable; readonly frames: PassThrough },
+  { answers, frames, limits, onPaused }: Sending & { readonly frames: PassThrough },
   signal: AbortSignal,
 ): Promise<void> {
   const { clock, monitor } = tools;
   const say = (kind: Frame['kind'], text: string): boolean =>
     frames.write(formatFrame({ kind, bytes: Buffer.from(text) }));
+  const speed = new SpeedLimit(clock, limits.bytesPerSecond);
   const pass = async (kind: Frame['kind'], stream: AsyncIterable<Buffer>): Promise<void> => {
     for await (const bytes of stream) {
+      await speed.take(bytes.length, signal);
       if (!frames.write(formatFrame({ kind, bytes }))) await once(frames, 'drain', { signal });
     }
   };
@@ -71,7 +82,8 @@ async function send(
   };
 
   await giveUpSending(tools);
-  say('layout', JSON.stringify(await readLayout(tools, run, signal)));
+  const layout = await readLayout(tools, run, signal);
+  say('layout', JSON.stringify(layout));
   // QEMU stands still until the server of the disk has greeted it, so it is not asked before that greeting is here.
   await once(answers, 'readable', { signal });
   const disk = answers.pipe(await monitor.openStream('mirror', signal));
@@ -89,27 +101,61 @@ async function send(
   );
   await monitor.ask(
     'blockdev-mirror',
-    { 'job-id': 'mirror', device: 'root', target: 'mirror', sync: 'full', 'auto-dismiss': false },
+    {
+      'job-id': 'mirror',
+      device: 'root',
+      target: 'mirror',
+      sync: 'full',
+      'buf-size': mirrorBytes,
+      'auto-dismiss': false,
+    },
     signal,
   );
   await awaitMirror(tools, 'ready', signal, tell);
 
+  // Modules cannot have the size that `sizeMainMemory` needs.
+  if (layout.addedMib.length > 0 && (await tools.findAccelerator()) === 'tcg') {
+    onPaused(clock.monotonicMs() + limits.pauseMs);
+    speed.lift();
+    await monitor.ask('stop', {}, signal);
+  }
   const memory = await beginSending(tools, true, signal);
-  await Promise.all([pass('memory', memory), switchOver(tools, tell, signal)]);
+  const passed = pass('memory', memory);
+  passed.catch(() => undefined); // heard below
+  const dueMs = (await awaitPause(tools, limits.pauseMs, tell, signal)) + limits.pauseMs;
+  speed.lift();
+  using pause = createDeadline(clock, Math.max(0, Math.round(dueMs - clock.monotonicMs())), pausing, signal);
+  await orAborted(Promise.all([passed, switchOver(tools, pause.signal)]), pause.signal);
+  onPaused(dueMs);
+}
+
+/** Answers when the guest was last known to run. */
+async function awaitPause(
+  tools: MachineTools,
+  mostMs: number,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<number> {
+  for (;;) {
+    const ranMs = tools.clock.monotonicMs();
+    // Having paused the guest, QEMU answers nobody until the mirror's writes are confirmed or their connection is closed.
+    using deadline = createDeadline(tools.clock, mostMs, pausing, signal);
+    await tools.clock.sleep(lookMs, signal);
+    const { status, progress } = await readMigration(tools, deadline.signal);
+    if (status === 'pre-switchover') return ranMs;
+    tell(progress);
+  }
 }
 
 /** The mirror ends while the guest is paused and before the last of its memory goes: so both are of the same moment. */
-async function switchOver(tools: MachineTools, tell: Tell, parent: AbortSignal): Promise<void> {
-  const { clock, monitor } = tools;
-  await awaitMigration(tools, 'pre-switchover', parent, (bytes) => tell(`${sayBytes(bytes)} of memory left`));
-  using deadline = createDeadline(clock, switchMs, 'sending the rest of a paused machine', parent);
-  const { signal } = deadline;
+async function switchOver(tools: MachineTools, signal: AbortSignal): Promise<void> {
+  const { monitor } = tools;
   await monitor.ask('block-job-cancel', { device: 'mirror' }, signal);
   await awaitMirror(tools, 'concluded', signal);
   await monitor.ask('job-dismiss', { id: 'mirror' }, signal);
   await monitor.ask('blockdev-del', { 'node-name': 'mirror' }, signal);
   await monitor.ask('migrate-continue', { state: 'pre-switchover' }, signal);
-  await awaitMigration(tools, 'completed', signal);
+  await awaitMigration(tools, signal);
 }
 
 async function awaitMirror(

@@ -1,0 +1,186 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { sendSignal } from '../../scripts/lab/processes.ts';
+import { tryCommand } from '../../scripts/lab/run-command.ts';
+import type { LabMember } from '../../scripts/lab/spec.ts';
+import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
+import type { InstanceMigration } from '../../src/api/generated/instance.ts';
+import { instances } from '../../src/api/generated/resources.ts';
+import type { Move } from '../../src/api/move.ts';
+import { launchBusyMachine } from '../support/busy-machine.ts';
+import { kubectlPath, useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { runningOn } from '../support/healing.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
+import { prepareMoves, waitUntilSettled } from '../support/moves.ts';
+import { runMuster } from '../support/run-muster.ts';
+
+const waitMs = 90_000;
+
+interface Moment {
+  readonly name: string;
+  readonly isReached: (move: Move) => boolean;
+  /** Makes the moment last. */
+  readonly bandwidth?: string;
+}
+
+const inPhase = (name: string): Moment => ({ name, isReached: ({ phase }) => phase === name });
+const pause: Moment = { ...inPhase('Finishing'), name: 'the pause' };
+const moments: readonly Moment[] = [
+  inPhase('Stopping'),
+  {
+    name: 'the copy of the disk',
+    isReached: ({ message = '' }) => message.includes('disk left'),
+    bandwidth: '20Mbit',
+  },
+  {
+    name: 'the copy of the memory',
+    isReached: ({ message = '' }) => message.includes('memory left'),
+    bandwidth: '150Mbit',
+  },
+  pause,
+  inPhase('Copied'),
+  inPhase('Starting'),
+];
+
+// It moves between n2 and n3, and n1 leads. The cluster of the tests itself fails if it ever ran on both.
+describe('long: live moves between btrfs pools', function () {
+  this.timeout(2 * bootMs);
+  const cluster = useTestCluster({ name: 'vmfault', subnet: 191, members: 3, prepare: prepareMoves });
+  const { patch, sh, until } = driveMachine(cluster, 'vm');
+  const merge = (object: string, spec: object) =>
+    cluster().kubectl(['patch', object, '--type=merge', '-p', JSON.stringify({ spec })]);
+  let assertWhole: () => Promise<void>;
+
+  before(async () => {
+    await importMachineImage(cluster());
+    await merge('member/n1', { scheduling: 'manual' });
+    await merge('cluster/cluster', { cpuBaselines: [{ clusterGroup: 'default', model: 'Nehalem' }] });
+    assertWhole = await launchBusyMachine(cluster(), { member: 'n2', pool: 'fast', restSeconds: 0.5 });
+  });
+
+  async function findSides(): Promise<{ readonly source: LabMember; readonly target: LabMember }> {
+    const index = (await cluster().get(instances, 'vm')).status?.member === 'n2' ? 2 : 3;
+    return { source: cluster().lab.member(index), target: cluster().lab.member(5 - index) };
+  }
+
+  async function moveUntil(target: LabMember, moment: Moment, more: InstanceMigration = {}): Promise<void> {
+    await using api = cluster().openApi(1);
+    const signal = AbortSignal.timeout(waitMs);
+    const migration = { bandwidth: moment.bandwidth ?? null, maxPauseMilliseconds: null, ...more };
+    const { resourceVersion } = await api.list(instances, {}, signal);
+    const reach = async (): Promise<void> => {
+      for await (const event of api.watch(instances, { resourceVersion }, signal)) {
+        const move = event.type === 'MODIFIED' ? event.object.status?.move : undefined;
+        if (move !== undefined && moment.isReached(move)) return;
+        assert.notEqual(move?.phase, 'Failed', move?.message);
+      }
+      assert.fail(`the move has not reached ${moment.name}`);
+    };
+    await Promise.all([reach(), patch({ placement: { member: target.name }, migration })]);
+    while (moment === pause && runningOn(cluster(), 'vm').some((name) => name !== target.name))
+      await delay(10, undefined, { signal });
+  }
+
+  const untilItRuns = (): Promise<string> =>
+    eventually('run on exactly one side', waitMs, () => {
+      const [member = assert.fail('it is paused'), ...others] = runningOn(cluster(), 'vm');
+      assert.deepEqual(others, []);
+      return Promise.resolve(member);
+    });
+
+  /** Calls off what is left of the move. */
+  async function keepWhereItRuns(): Promise<string> {
+    const member = await untilItRuns();
+    await patch({ placement: { member }, migration: { bandwidth: null } });
+    return member;
+  }
+
+  async function assertAloneOn(member: string): Promise<void> {
+    const { metadata, status } = await waitUntilSettled(cluster(), 'vm', member);
+    const { stdout } = await tryCommand('pgrep', ['-f', `uuid ${metadata.uid ?? ''}`]);
+    assert.equal(stdout.trim().split('\n').length, 2, 'one QEMU and its supervisor');
+    assert.match(await readFile(`/proc/${status?.pid ?? 0}/cmdline`, 'utf8'), /Nehalem/);
+    await assertWhole();
+    assert.deepEqual(runningOn(cluster(), 'vm'), [member]);
+  }
+
+  it('show in kubectl get -w during an evacuation, and keep the snapshots and the processor that it booted with', async () => {
+    const { source, target } = await findSides();
+    await runMuster(cluster(), ['snapshot', 'vm', 'before']);
+    await merge('cluster/cluster', { cpuBaselines: null });
+    const watch = spawn(kubectlPath, ['get', 'instances', '-w', '-o', 'wide'], { env: cluster().kubectlEnv });
+    using _ = { [Symbol.dispose]: () => void watch.kill() };
+    let seen = '';
+    watch.stdout.on('data', (chunk: Buffer) => (seen += chunk.toString()));
+    const untilSeen = (text: string) =>
+      eventually(text, waitMs, () => {
+        assert.match(seen, new RegExp(text));
+        return Promise.resolve();
+      });
+    await untilSeen(`Running +${source.name}`);
+    await runMuster(cluster(), ['cluster', 'evacuate', source.name, '-y']);
+    await untilSeen(
+      `Running +${source.name} .*moving live to member ${target.name}[^]*Running +${target.name} .* True`,
+    );
+    assert.doesNotMatch(seen, /Stopp|Starting|Frozen/);
+    await assertAloneOn(target.name);
+    await runMuster(cluster(), ['cluster', 'restore', source.name, '-y']);
+    await assertAloneOn(source.name);
+    assert.match(await sh('cat /proc/cpuinfo'), /Nehalem/);
+    await runMuster(cluster(), ['delete', 'vm/before']);
+  });
+
+  it('fail when the pause is too long', async () => {
+    const { source, target } = await findSides();
+    const daemon = await cluster().pidOf(target);
+    await moveUntil(target, pause, { maxPauseMilliseconds: 2_000 });
+    await sendSignal(daemon, 'SIGSTOP');
+    assert.equal(await untilItRuns().finally(() => sendSignal(daemon, 'SIGCONT')), source.name);
+    const { status } = await until('has given up', ({ move }) => move === undefined);
+    assert.match(status?.lastMove?.message ?? '', /maxPauseMilliseconds/);
+    await assertAloneOn(await keepWhereItRuns());
+  });
+
+  for (const moment of moments) {
+    it(`leave it on one side when the path between the two is cut in ${moment.name}`, async () => {
+      const { source, target } = await findSides();
+      const route = (verb: string) =>
+        Promise.all(
+          (
+            [
+              [source, target],
+              [target, source],
+            ] as const
+          ).map(async ([from, to]) => {
+            const { code, stderr } = await cluster().onHost(from, [
+              'ip',
+              'route',
+              verb,
+              'blackhole',
+              to.ipAddress,
+            ]);
+            assert.equal(code, 0, stderr);
+          }),
+        );
+      await moveUntil(target, moment);
+      await route('add');
+      const member = await keepWhereItRuns();
+      await assertAloneOn(member).finally(() => route('del'));
+    });
+
+    for (const victim of ['source', 'target'] as const) {
+      it(`leave it on one side when the ${victim} is killed in ${moment.name}`, async () => {
+        const sides = await findSides();
+        await moveUntil(sides.target, moment);
+        await cluster().kill(sides[victim]);
+        await cluster().lab.start(sides[victim]);
+        await waitUntilServing(sides[victim]);
+        await assertAloneOn(await keepWhereItRuns());
+      });
+    }
+  }
+});
