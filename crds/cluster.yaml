@@ -318,6 +318,15 @@ spec:
                           description: A PCI address such as "0000:01:00.0", or "*" for all.
                           type: string
                           pattern: ^(\*|[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7])$
+                      pci:
+                        description: PCI devices of the members that virtual machines may take.
+                        type: array
+                        maxItems: 100
+                        x-kubernetes-list-type: set
+                        items:
+                          description: A PCI address such as "0000:01:00.0".
+                          type: string
+                          pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                       usb:
                         description: USB devices of the members that they may use.
                         type: array

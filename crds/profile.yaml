@@ -130,6 +130,11 @@ spec:
                       type: string
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                    hugePages:
+                      description: >-
+                        Whether the memory of a virtual machine is taken from the huge pages of its member. Default false;
+                        containers take no notice. LXD: limits.memory.hugepages.
+                      type: boolean
                     swap:
                       description: >-
                         How much swap it may use besides its memory, written as that is; 0 for none. Default: as much as
@@ -311,24 +316,25 @@ spec:
                             tpm,
                             pci,
                           ]
-                        x-muster-served: [none, disk, nic, unix-char, unix-block, usb, gpu, proxy, tpm]
+                        x-muster-served: [none, disk, nic, unix-char, unix-block, usb, gpu, proxy, tpm, pci]
                       disk:
                         description: For type disk. Every instance needs one with path "/", its root disk.
                         type: object
-                        required: [path]
                         x-kubernetes-validations:
-                          - rule: "self.path == '/' ? !has(self.source) && !has(self.volume) : has(self.source) != has(self.volume)"
+                          - rule: has(self.path) || has(self.volume)
+                            message: a disk needs a path, unless it is a volume of the content type block or iso
+                          - rule: "self.?path.orValue('') == '/' ? !has(self.source) && !has(self.volume) : has(self.source) != has(self.volume)"
                             message: every disk but the root disk, whose path is "/", needs a source or a volume; the root disk has neither
-                          - rule: "has(self.source) && self.source == 'tmpfs:' ? has(self.size) : !has(self.size) || self.path == '/'"
+                          - rule: "has(self.source) && self.source == 'tmpfs:' ? has(self.size) : !has(self.size) || self.?path.orValue('') == '/'"
                             message: a tmpfs needs a size, the root disk can have one, and other disks have none
                           - rule: "self.?propagation.orValue('private') == 'private' || self.?source.orValue('').startsWith('/') && !self.?readOnly.orValue(false) && !self.?shifted.orValue(false)"
                             message: rslave needs a folder of the member that is neither readOnly nor shifted, because later mounts would be neither
-                          - rule: self.path == '/' || !(has(self.readLimit) || has(self.writeLimit))
+                          - rule: self.?path.orValue('') == '/' || !(has(self.readLimit) || has(self.writeLimit))
                             message: only the root disk has limits for reading and writing
                         properties:
                           path:
                             description: >-
-                              Where it is mounted inside. "/" is the root disk. LXD: path.
+                              Where it is mounted inside. "/" is the root disk. A block or iso volume has none. LXD: path.
                             type: string
                             maxLength: 4096
                             pattern: ^/
@@ -356,6 +362,14 @@ spec:
                             type: string
                             maxLength: 32
                             pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                          bootPriority:
+                            description: >-
+                              A virtual machine tries its root disk and its block and iso volumes from the highest down, and among
+                              equals the root disk first. Default 0; containers take no notice. LXD: boot.priority.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 1000
                           readLimit:
                             description: >-
                               How much the instance may read from the root disk in a second: bytes, written as its memory, or
@@ -513,6 +527,17 @@ spec:
                             format: int32
                             minimum: 0
                             maximum: 65535
+                      pci:
+                        description: >-
+                          For type pci: a device of its member that is bound to vfio-pci, for a virtual machine alone. The
+                          hostAccess of the Cluster has to allow it.
+                        type: object
+                        required: [address]
+                        properties:
+                          address:
+                            description: 'Such as "0000:01:00.0". LXD: address.'
+                            type: string
+                            pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                       tpm:
                         description: >-
                           For type tpm: an emulated TPM 2.0, whose state is kept with the root disk. For a container the

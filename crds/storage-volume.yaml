@@ -80,6 +80,16 @@ spec:
               description: The volume that you want.
               type: object
               required: [pool]
+              x-kubernetes-validations:
+                - rule: self.?contentType.orValue('filesystem') == oldSelf.?contentType.orValue('filesystem')
+                  fieldPath: .contentType
+                  message: the content type of a volume cannot be changed; make another volume
+                - rule: self.?contentType.orValue('') != 'block' || has(self.size)
+                  fieldPath: .size
+                  message: a block volume needs a size
+                - rule: self.?contentType.orValue('') != 'iso' || has(self.from) && !has(self.size)
+                  fieldPath: .contentType
+                  message: an iso volume begins with something and has no size; "muster volume import" makes one
               properties:
                 pool:
                   description: The StoragePool that keeps it. Cannot be changed.
@@ -103,10 +113,21 @@ spec:
                   type: string
                   maxLength: 63
                   pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
+                contentType:
+                  description: >-
+                    filesystem: files, for any instance. block: a disk, and iso: a CD, both for virtual machines. Default
+                    filesystem. Cannot be changed. LXD: --type.
+                  type: string
+                  enum: [filesystem, block, iso]
+                shared:
+                  description: >-
+                    Whether several machines may have a block volume while one of them can write to it, which ruins an ordinary
+                    file system. It counts when a machine gets the volume. Default false. LXD: security.shared.
+                  type: boolean
                 size:
                   description: >-
                     How much it may hold, such as 20GiB, on btrfs or with project quotas. It can be changed while it is used. Default as much as
-                    the pool has. LXD: size.
+                    the pool has. A block volume needs one, in any pool, and only grows. LXD: size.
                   type: string
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
@@ -199,6 +220,10 @@ spec:
                     to:
                       description: The member that it goes to.
                       type: string
+                diskBytes:
+                  description: The size that a block volume has been given.
+                  type: integer
+                  format: int64
                 restored:
                   description: What spec.restore said when that was last carried out.
                   type: object

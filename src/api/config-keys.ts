@@ -53,6 +53,7 @@ export const fieldOfConfigKey: ReadonlyMap<string, string> = new Map([
   ['limits.cpu.priority', 'spec.resources.cpuPriority'],
   ['limits.memory', 'spec.resources.memory'],
   ['limits.memory.enforce', 'spec.resources.softMemory'],
+  ['limits.memory.hugepages', 'spec.resources.hugePages'],
   ['limits.memory.swap', 'spec.resources.swap'],
   ['limits.processes', 'spec.resources.processes'],
   ['migration.stateful', 'spec.migration.stateful'],

@@ -10,6 +10,7 @@ export interface HostAccess {
   readonly nodes: readonly string[];
   readonly addresses: readonly string[];
   readonly gpus: readonly string[];
+  readonly pci: readonly string[];
   readonly usb: readonly string[];
   readonly tpm: boolean;
   readonly nesting: boolean;
@@ -24,6 +25,7 @@ export function findHostAccess(cluster: Cluster | undefined, instance: ObjectNam
     nodes: own.flatMap(({ nodes = [] }) => nodes),
     addresses: own.flatMap(({ addresses = [] }) => addresses),
     gpus: own.flatMap(({ gpus = [] }) => gpus),
+    pci: own.flatMap(({ pci = [] }) => pci),
     usb: own.flatMap(({ usb = [] }) => usb),
     tpm: own.some(({ tpm }) => tpm === true),
     nesting: own.some(({ nesting }) => nesting === true),
@@ -83,7 +85,7 @@ export function findDenied(
   { devices, isMachine, security }: ExpandedInstance,
   access: HostAccess,
 ): readonly string[] {
-  const ofDevices = [...devices.values()].flatMap(({ disk, proxy, unixDevice }) => {
+  const ofDevices = [...devices.values()].flatMap(({ disk, pci, proxy, unixDevice }) => {
     const source = disk?.source;
     const address = proxy && hostAddressOf(proxy);
     return [
@@ -93,6 +95,7 @@ export function findDenied(
       ...(unixDevice === undefined || access.nodes.includes(unixDevice.source)
         ? []
         : [`the node ${unixDevice.source}`]),
+      ...(pci === undefined || access.pci.includes(pci.address) ? [] : [`the PCI device ${pci.address}`]),
       ...(address === undefined || access.addresses.some((granted) => coversAddress(granted, address))
         ? []
         : [`the address ${address}`]),

@@ -22,9 +22,10 @@ export function findUnservedForMachine({ devices, resources, security }: Asked):
     ...(['nesting', 'privileged'] as const)
       .filter((key) => security[key] === true)
       .map((key) => `security.${key}`),
-    ...[...devices]
-      .filter(([, device]) => !isServed(device))
-      .map(([name, { type }]) => `the ${type} device "${name}"`),
+    ...[...devices].flatMap(([name, device]) => {
+      const fault = findFault(device);
+      return fault === undefined ? [] : [`the ${device.type} device "${name}" (${fault})`];
+    }),
     ...[...devices]
       .filter(([, { nic }]) => nic?.hostName !== undefined)
       .map(([name]) => `the hostName of "${name}"`),
@@ -34,12 +35,28 @@ export function findUnservedForMachine({ devices, resources, security }: Asked):
   ];
 }
 
-export function sayUnserved(unserved: readonly string[]): string {
-  return `not served for a virtual machine: ${unserved.join(', ')}; it can have a root disk, network cards and a TPM`;
+/** Undefined when an instance of its type can have all that it asks for. */
+export function sayUnserved(asked: Asked & { readonly isMachine?: true }): string | undefined {
+  if (!asked.isMachine) {
+    const card = [...asked.devices].find(([, { type, pci }]) => type === 'pci' || pci !== undefined);
+    return card && `not served for a container: the pci device "${card[0]}"`;
+  }
+  const unserved = findUnservedForMachine(asked);
+  return unserved.length === 0 ? undefined : `not served for a virtual machine: ${unserved.join(', ')}`;
 }
 
-function isServed({ type, disk, proxy, unixDevice }: InstanceDevice): boolean {
-  const hasOthers =
-    proxy !== undefined || unixDevice !== undefined || (disk !== undefined && disk.path !== '/');
-  return ['disk', 'nic', 'tpm'].includes(type) && !hasOthers;
+/** What to add to the name of a device that is not served. */
+function findFault({ type, disk = {}, pci, proxy, unixDevice }: InstanceDevice): string | undefined {
+  const faults = [
+    [disk.source === 'tmpfs:', 'a tmpfs is for the guest to make'],
+    [disk.propagation === 'rslave', 'it follows no later mounts'],
+    [proxy !== undefined && proxy.nat !== true, 'it needs nat'],
+    [type === 'gpu', 'give it the card as a pci device'],
+    [type === 'pci' && pci === undefined, 'it needs an address'],
+    [
+      type === 'unix-char' || (unixDevice !== undefined && type !== 'unix-block'),
+      'it takes only block devices',
+    ],
+  ] as const;
+  return faults.find(([isSo]) => isSo)?.[1];
 }

@@ -55,7 +55,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           // Of one that is placed, how far the image has spread since is nothing to it.
           concerns: (instance, change) =>
             (isUnsettled(instance) || isOtherSpec(change)) &&
-            change.key === keyBeside(instance, instance.spec.image),
+            change.key === keyBeside(instance, instance.spec.image ?? ''),
         }),
         onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isBeside }),
         onRelief(storagePools, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),

@@ -20,7 +20,7 @@ import { runMuster } from '../support/run-muster.ts';
 describe('cluster: a virtual machine', function () {
   this.timeout(2 * bootMs);
   const cluster = useTestCluster({ name: 'vms', subnet: 157, members: 1, prepare: importMachineImage });
-  const { patch, sh, until, untilReady, untilTold } = driveMachine(cluster, 'vm');
+  const { patch, sh, until, untilReady, untilTold, untilTrue } = driveMachine(cluster, 'vm');
   const muster = (line: string, input = '') => runMuster(cluster(), line.split(' '), { input });
   const startMuster = (...words: readonly string[]) => {
     const [program, ...first] = musterProgram();
@@ -133,6 +133,21 @@ ip address del $other/32 dev eth0`;
     );
     await patch({ devices: { eth1: null } });
     await sh('while [ -e /sys/class/net/eth1 ]; do sleep 0.2; done');
+  });
+
+  it('gets a block volume and a folder while it runs, and loses them', async () => {
+    await muster('volume create local data size=8MiB --type block');
+    await muster('volume create local files');
+    await patch({
+      devices: {
+        data: { type: 'disk', disk: { volume: 'data' } },
+        files: { type: 'disk', disk: { volume: 'files', path: '/srv' } },
+      },
+    });
+    await untilTrue('test -b /dev/sda && grep -q /srv /proc/mounts');
+    assert.equal(await sh('tail -c +5 /sys/block/sda/device/vpd_pg80 >/srv/serial; cat /srv/serial'), 'data');
+    await patch({ devices: { data: null, files: null } });
+    await untilTrue('[ ! -e /dev/sda -a ! -e /srv/serial ]');
   });
 
   it('gets CPUs, memory and disk while it runs, and says what has to wait', async () => {

@@ -107,10 +107,10 @@ describe('cluster: a directory of manifests', function () {
 
   it('tells of an object that the API refuses, and applies its neighbours', async () => {
     await write('mixed.yaml', [
-      { ...buildInstance('bad'), spec: { image: 'busybox', devices: { card: { type: 'pci' } } } },
+      { ...buildInstance('bad'), spec: { image: 'busybox', devices: { card: { type: 'infiniband' } } } },
       buildInstance('good'),
     ]);
-    await waitForWarning(/^mixed\.yaml:1: Instance default\/bad: .*"pci": not served/);
+    await waitForWarning(/^mixed\.yaml:1: Instance default\/bad: .*"infiniband": not served/);
     await waitForNames(['good', 'more', 'web-1']);
   });
 

@@ -52,8 +52,8 @@ describe('cluster: refusals', function () {
     },
     {
       name: 'a PCI device',
-      document: instance({ devices: { card: { type: 'pci' } } }),
-      want: /"pci": not served by this release; served: "none"/,
+      document: instance({ devices: { card: { type: 'infiniband' } } }),
+      want: /"infiniband": not served by this release; served: "none"/,
     },
     {
       name: 'a namespace that does not exist',

@@ -37,6 +37,11 @@ export function driveMachine(cluster: () => TestCluster, name: string) {
       until(`says ${text.source}`, ({ conditions }) => text.test(JSON.stringify(conditions))),
     patch: (spec: object) =>
       cluster().kubectl(['patch', 'instance', name, '--type=merge', '-p', JSON.stringify({ spec })]),
+    /** Tries a command inside until it succeeds. */
+    untilTrue: (command: string) =>
+      cluster().kubectl(['exec', name, '--', 'sh', '-c', `until ${command}; do sleep 0.5; done`], {
+        timeoutMs: 60_000,
+      }),
     sh: async (script: string) =>
       (await cluster().kubectl(['exec', name, '--', 'sh', '-c', script], { timeoutMs: bootMs })).trim(),
   };

@@ -196,6 +196,12 @@ export interface ClusterHostAcces {
    */
   gpus?: string[] | undefined;
   /**
+   * PCI devices of the members that virtual machines may take.
+   *
+   * @maxItems 100
+   */
+  pci?: string[] | undefined;
+  /**
    * USB devices of the members that they may use.
    *
    * @maxItems 100

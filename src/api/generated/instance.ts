@@ -20,9 +20,9 @@ export interface InstanceSpec {
    */
   type?: ('container' | 'virtual-machine') | undefined;
   /**
-   * The name of an Image in the same namespace. Used once, when the instance is made; afterwards it can be changed only together with rebuild.
+   * The name of an Image in the same namespace. Used once, when the instance is made; afterwards it can be changed only together with rebuild. A virtual machine without one begins with an empty disk.
    */
-  image: string;
+  image?: string | undefined;
   /**
    * The Profiles of the same namespace that it builds on, in order; a later one wins over an earlier one and the instance's own settings over all. Default: the profile "default"; an empty list for none.
    *
@@ -432,6 +432,10 @@ export interface InstanceResources {
    */
   softMemory?: string | undefined;
   /**
+   * Whether the memory of a virtual machine is taken from the huge pages of its member. Default false; containers take no notice. LXD: limits.memory.hugepages.
+   */
+  hugePages?: boolean | undefined;
+  /**
    * How much swap it may use besides its memory, written as that is; 0 for none. Default: as much as its member has. It takes a limit of the memory as well. LXD: limits.memory.swap, where false is 0.
    */
   swap?: string | undefined;
@@ -556,6 +560,7 @@ export interface InstanceDevice {
   proxy?: InstanceDeviceProxy | undefined;
   gpu?: InstanceDeviceGpu | undefined;
   usb?: InstanceDeviceUsb | undefined;
+  pci?: InstanceDevicePci | undefined;
   tpm?: InstanceDeviceTpm | undefined;
   unixDevice?: InstanceDeviceUnixDevice | undefined;
   nic?: InstanceDeviceNic | undefined;
@@ -565,9 +570,9 @@ export interface InstanceDevice {
  */
 export interface InstanceDeviceDisk {
   /**
-   * Where it is mounted inside. "/" is the root disk. LXD: path.
+   * Where it is mounted inside. "/" is the root disk. A block or iso volume has none. LXD: path.
    */
-  path: string;
+  path?: string | undefined;
   /**
    * A folder of its member, as far as the hostAccess of the Cluster allows it, or "tmpfs:" for one in memory that is empty at each start. Every disk but the root disk needs one. LXD: source.
    */
@@ -580,6 +585,10 @@ export interface InstanceDeviceDisk {
    * How much it may hold, written as the memory of an instance is, also while it runs. A tmpfs needs one, which counts as memory. The root disk can have one on btrfs or with project quotas, and the image counts as well; default as much as there is. That of a virtual machine can have one in any pool, default 10GiB, and only grows. LXD: size.
    */
   size?: string | undefined;
+  /**
+   * A virtual machine tries its root disk and its block and iso volumes from the highest down, and among equals the root disk first. Default 0; containers take no notice. LXD: boot.priority.
+   */
+  bootPriority?: number | undefined;
   /**
    * How much the instance may read from the root disk in a second: bytes, written as its memory, or "200iops". LXD: limits.read.
    */
@@ -703,6 +712,15 @@ export interface InstanceDeviceUsb {
    * The group that its nodes belong to inside. Default 0. LXD: gid.
    */
   gid?: number | undefined;
+}
+/**
+ * For type pci: a device of its member that is bound to vfio-pci, for a virtual machine alone. The hostAccess of the Cluster has to allow it.
+ */
+export interface InstanceDevicePci {
+  /**
+   * Such as "0000:01:00.0". LXD: address.
+   */
+  address: string;
 }
 /**
  * For type tpm: an emulated TPM 2.0, whose state is kept with the root disk. For a container the hostAccess of the Cluster has to allow it.
@@ -883,7 +901,7 @@ export interface InstanceStatus {
   addresses?: InstanceStatusAddress[] | undefined;
   evacuation?: InstanceStatusEvacuation | undefined;
   /**
-   * The digest of the image that it was really made from.
+   * The digest of the image that it was really made from; "none" for a machine that began empty.
    */
   imageDigest?: string | undefined;
   restored?: InstanceStatusRestored | undefined;

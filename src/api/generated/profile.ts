@@ -77,6 +77,10 @@ export interface ProfileResources {
    */
   softMemory?: string | undefined;
   /**
+   * Whether the memory of a virtual machine is taken from the huge pages of its member. Default false; containers take no notice. LXD: limits.memory.hugepages.
+   */
+  hugePages?: boolean | undefined;
+  /**
    * How much swap it may use besides its memory, written as that is; 0 for none. Default: as much as its member has. It takes a limit of the memory as well. LXD: limits.memory.swap, where false is 0.
    */
   swap?: string | undefined;
@@ -201,6 +205,7 @@ export interface ProfileDevice {
   proxy?: ProfileDeviceProxy | undefined;
   gpu?: ProfileDeviceGpu | undefined;
   usb?: ProfileDeviceUsb | undefined;
+  pci?: ProfileDevicePci | undefined;
   tpm?: ProfileDeviceTpm | undefined;
   unixDevice?: ProfileDeviceUnixDevice | undefined;
   nic?: ProfileDeviceNic | undefined;
@@ -210,9 +215,9 @@ export interface ProfileDevice {
  */
 export interface ProfileDeviceDisk {
   /**
-   * Where it is mounted inside. "/" is the root disk. LXD: path.
+   * Where it is mounted inside. "/" is the root disk. A block or iso volume has none. LXD: path.
    */
-  path: string;
+  path?: string | undefined;
   /**
    * A folder of its member, as far as the hostAccess of the Cluster allows it, or "tmpfs:" for one in memory that is empty at each start. Every disk but the root disk needs one. LXD: source.
    */
@@ -225,6 +230,10 @@ export interface ProfileDeviceDisk {
    * How much it may hold, written as the memory of an instance is, also while it runs. A tmpfs needs one, which counts as memory. The root disk can have one on btrfs or with project quotas, and the image counts as well; default as much as there is. That of a virtual machine can have one in any pool, default 10GiB, and only grows. LXD: size.
    */
   size?: string | undefined;
+  /**
+   * A virtual machine tries its root disk and its block and iso volumes from the highest down, and among equals the root disk first. Default 0; containers take no notice. LXD: boot.priority.
+   */
+  bootPriority?: number | undefined;
   /**
    * How much the instance may read from the root disk in a second: bytes, written as its memory, or "200iops". LXD: limits.read.
    */
@@ -348,6 +357,15 @@ export interface ProfileDeviceUsb {
    * The group that its nodes belong to inside. Default 0. LXD: gid.
    */
   gid?: number | undefined;
+}
+/**
+ * For type pci: a device of its member that is bound to vfio-pci, for a virtual machine alone. The hostAccess of the Cluster has to allow it.
+ */
+export interface ProfileDevicePci {
+  /**
+   * Such as "0000:01:00.0". LXD: address.
+   */
+  address: string;
 }
 /**
  * For type tpm: an emulated TPM 2.0, whose state is kept with the root disk. For a container the hostAccess of the Cluster has to allow it.

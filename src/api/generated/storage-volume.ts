@@ -28,7 +28,15 @@ export interface StorageVolumeSpec {
    */
   volumeName?: string | undefined;
   /**
-   * How much it may hold, such as 20GiB, on btrfs or with project quotas. It can be changed while it is used. Default as much as the pool has. LXD: size.
+   * filesystem: files, for any instance. block: a disk, and iso: a CD, both for virtual machines. Default filesystem. Cannot be changed. LXD: --type.
+   */
+  contentType?: ('filesystem' | 'block' | 'iso') | undefined;
+  /**
+   * Whether several machines may have a block volume while one of them can write to it, which ruins an ordinary file system. It counts when a machine gets the volume. Default false. LXD: security.shared.
+   */
+  shared?: boolean | undefined;
+  /**
+   * How much it may hold, such as 20GiB, on btrfs or with project quotas. It can be changed while it is used. Default as much as the pool has. A block volume needs one, in any pool, and only grows. LXD: size.
    */
   size?: string | undefined;
   from?: StorageVolumeFrom | undefined;
@@ -95,6 +103,9 @@ export interface StorageVolumeStatus {
    */
   epoch?: number | undefined;
   move?: StorageVolumeStatusMove | undefined;
+   * The size that a block volume has been given.
+   */
+  diskBytes?: number | undefined;
   restored?: StorageVolumeStatusRestored | undefined;
   /**
    * Where its files are on that member. Absent until it is made.

@@ -87,6 +87,7 @@ export async function rebuildInstance(
   if (status?.pid !== undefined && force !== true)
     throw new UsageError(`${name} runs; stop it first, or pass --force`);
   const word = second === undefined ? spec.image : first;
+  if (word === undefined) throw new UsageError(`${name} was made without an image; name one before it`);
   const remote = parseRemoteWord(word);
   const image = remote === undefined ? word : await requireRemoteImage(connection, remote);
   await requireExisting(connection, namespace, [['image', images, [image]]]);

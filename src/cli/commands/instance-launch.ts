@@ -22,6 +22,7 @@ import { parseRemoteWord, requireRemoteImage } from '../images/fetch-image.ts';
 import { judgeProgress } from '../instances/progress.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import type { WaitFlags } from '../program/flags.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Makes an instance and waits until it runs. */
 export async function launchInstance(
@@ -32,15 +33,15 @@ export async function launchInstance(
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   await requireNamespace(connection, namespace);
-  const remote = parseRemoteWord(word);
-  const image =
-    remote === undefined ? word : await requireRemoteImage(connection, { ...remote, vm: wishes.vm });
+  if (wishes.empty === true && (wishes.vm !== true || given !== undefined))
+    throw new UsageError('--empty needs --vm, and a name without an image');
+  const image = await findImage(connection, word, wishes);
   await requireExisting(connection, namespace, namedIn(image, wishes));
   const devices = await readProfileDevices(connection, image, wishes);
   const spec = buildLaunchSpec(image, wishes, (device) => devices.get(device));
   const all = new Map([...devices, ...Object.entries(spec.devices ?? {})]);
   await requireExisting(connection, namespace, namedByDevices([...all.values()]));
-  const name = given ?? makeName(image);
+  const name = image === undefined ? word : (given ?? makeName(image));
   const { apiVersion, kind } = instances;
   const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };
   const created = await clusterApi.create(instances, wanted, signal);
@@ -53,11 +54,21 @@ export async function launchInstance(
   console.error(`${name} runs on ${status?.member ?? ''}${address === undefined ? '' : ` at ${address}`}`);
 }
 
-function namedIn(image: string, { profile, target }: LaunchWishes): readonly Named[] {
+async function findImage(
+  connection: ClusterConnection,
+  word: string,
+  { empty, vm }: LaunchWishes,
+): Promise<string | undefined> {
+  if (empty === true) return undefined;
+  const remote = parseRemoteWord(word);
+  return remote === undefined ? word : requireRemoteImage(connection, { ...remote, vm });
+}
+
+function namedIn(image: string | undefined, { profile, target }: LaunchWishes): readonly Named[] {
   const group = target?.startsWith('@') === true ? [target.slice(1)] : [];
   const member = target === undefined || group.length > 0 ? [] : [target];
   return [
-    ['image', images, [image]],
+    ['image', images, image === undefined ? [] : [image]],
     ['profile', profiles, profile],
     ['member', members, member],
     ['group', clusterGroups, group],
@@ -74,7 +85,7 @@ function namedByDevices(devices: readonly InstanceDevice[]): readonly Named[] {
 
 async function readProfileDevices(
   connection: ClusterConnection,
-  image: string,
+  image: string | undefined,
   wishes: LaunchWishes,
 ): Promise<ReadonlyMap<string, InstanceDevice>> {
   const items = await listIfAllowed(connection, profiles, connection.namespace);

@@ -27,6 +27,7 @@ const columns: readonly Column<StorageVolume>[] = [
   { title: 'MEMBER', cell: ({ status }) => status?.member },
   { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
   { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+  { title: 'CONTENT', cell: ({ spec }) => spec.contentType ?? 'filesystem' },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
 
@@ -45,11 +46,11 @@ export async function createVolume(
   pool: string,
   name: string,
   words: readonly string[],
-  { target }: { readonly target?: string },
+  { target, type }: TargetFlags & { readonly type?: 'block' | 'filesystem' },
 ): Promise<void> {
-  const size = readSize(words);
+  const { size = type === 'block' ? '10GiB' : undefined, shared } = readSettings(words);
   const spec = {
-    ...{ pool, ...(size === undefined ? {} : { size }) },
+    ...{ pool, size, shared, contentType: type },
     ...(target === undefined ? {} : { member: target }),
   };
   const created = await makeVolume(connection, name, spec);
@@ -66,7 +67,7 @@ export async function resizeVolume(
   flags: TargetFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const spec = { size: readSize(words) };
+  const spec = readSettings(words);
   const { name } = (await getVolume(connection, pool, volume, flags)).metadata;
   const changed = await clusterApi.mergePatch(storageVolumes, { namespace, name }, { spec }, {}, signal);
   if (changed.status?.member === undefined) return;
@@ -78,11 +79,14 @@ export async function resizeVolume(
   );
 }
 
-function readSize(words: readonly string[]): string | undefined {
-  const { size, ...others } = Object.fromEntries(readKeyValues(words));
+function readSettings(words: readonly string[]): Pick<StorageVolume['spec'], 'shared' | 'size'> {
+  const { size, 'security.shared': shared, ...others } = Object.fromEntries(readKeyValues(words));
   const [unknown] = Object.keys(others);
-  if (unknown !== undefined) throw new UsageError(`a volume has no setting "${unknown}"; there is size`);
-  return size;
+  if (unknown !== undefined)
+    throw new UsageError(`a volume has no setting "${unknown}"; there is size, and security.shared`);
+  if (![undefined, 'true', 'false'].includes(shared))
+    throw new UsageError('security.shared is true or false');
+  return { size, shared: shared === undefined ? undefined : shared === 'true' };
 }
 
 export async function deleteVolume(
@@ -132,17 +136,28 @@ export async function attachVolume(
   instance: string,
   place: readonly string[],
 ): Promise<void> {
-  const [path, device = volume] = place.toReversed();
-  if (path?.startsWith('/') !== true || place.length > 2)
-    throw new UsageError('say where it is mounted inside, such as /srv');
   const {
     spec: { devices = {} },
     status,
   } = await getInstance(connection, instance);
-  const { metadata } = await getVolume(connection, pool, volume, { target: status?.member });
+  const { metadata, spec } = await getVolume(connection, pool, volume, { target: status?.member });
+  const { path, device = volume } = readPlace(spec, place);
   if (devices[device] !== undefined) throw new UsageError(`${instance} has a device ${device} already`);
   const disk = { path, volume: metadata.name };
   await tellHindrance(connection, await changeDevice(connection, instance, device, { type: 'disk', disk }));
+}
+
+function readPlace(
+  { contentType = 'filesystem' }: StorageVolume['spec'],
+  place: readonly string[],
+): { readonly path?: string; readonly device: string | undefined } {
+  const [last, device] = place.toReversed();
+  if (contentType === 'filesystem') {
+    if (last?.startsWith('/') === true && place.length <= 2) return { path: last, device };
+    throw new UsageError('say where it is mounted inside, such as /srv');
+  }
+  if (last?.startsWith('/') !== true && place.length <= 1) return { device: last };
+  throw new UsageError(`a volume of the content type ${contentType} has no path: the guest mounts it`);
 }
 
 export async function detachVolume(

@@ -15,6 +15,7 @@ import { waitUntilReady } from '../wait-until-ready.ts';
 import { writeExport } from './instance-export.ts';
 import { bringSnapshot, openExport, readIndex, withImage } from './instance-import.ts';
 import { removeSnapshot } from './instance-snapshots.ts';
+import { indexIso, openIso } from '../export/iso-export.ts';
 
 /** `POOL/VOLUME` or `POOL/VOLUME/SNAPSHOT`, and where it goes: `POOL/VOLUME`. */
 export async function copyVolume(
@@ -35,7 +36,8 @@ export async function copyVolume(
     ? takePassing(connection, volume, 'copy')
     : getSnapshot(connection, volume, snapshot.join('/')));
   const from = { kind: 'Snapshot', name: taken.metadata.name } as const;
-  const created = await makeVolume(connection, name, { pool, member, from, size: volume.spec.size });
+  const { contentType, size } = volume.spec;
+  const created = await makeVolume(connection, name, { pool, member, from, contentType, size });
   await waitUntilReady(connection, storageVolumes, created);
   if (isPassing) await removeSnapshot(connection, taken);
   console.error(`${target} holds what ${source} does`);
@@ -62,16 +64,18 @@ export async function importVolume(
   pool: string,
   file: string,
   given: string | undefined,
-  { target }: TargetFlags,
+  { target, type = /\.iso$/i.test(file) ? 'iso' : 'backup' }: TargetFlags & { readonly type?: string },
 ): Promise<void> {
-  await using archive = await openExport(file);
-  const { volume, disk, snapshots } = await readIndex(archive, file);
+  await using archive = await (type === 'iso' ? openIso(file) : openExport(file));
+  const { volume, disk, snapshots } = await (type === 'iso'
+    ? indexIso(archive, file, pool)
+    : readIndex(archive, file));
   if (volume === undefined)
     throw new UsageError(`${file} holds an instance; for that there is "muster import"`);
   await requirePlace(connection, pool, target);
   const name = given ?? volume.name;
   const member = target ?? (await chooseMember(connection));
-  const { size, description, snapshots: schedule } = volume.spec;
+  const { contentType, shared, size, description, snapshots: schedule } = volume.spec;
   const { metadata } = await withImage(
     connection,
     { archive, entry: diskEntry, disk, member },
@@ -82,6 +86,8 @@ export async function importVolume(
         member,
         from,
         size,
+        contentType,
+        shared,
         description,
         snapshots: schedule,
       });

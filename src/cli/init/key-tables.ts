@@ -117,6 +117,7 @@ export const profileKeys: KeyTable = {
     'limits.cpu.allowance': matching(/^\d+(%|ms\/\d+ms)$/, 'resources', 'cpuAllowance'),
     'limits.cpu.priority': integer('resources', 'cpuPriority'),
     'limits.memory': { path: ['resources', 'memory'], read: readMemory, expects: 'a size such as 512MiB' },
+    'limits.memory.hugepages': flag('resources', 'hugePages'),
     'limits.memory.swap': {
       path: ['resources', 'swap'],
       read: (value) => (flags.get(value.toLowerCase()) === false ? '0' : readMemory(value)),

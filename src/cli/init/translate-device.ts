@@ -12,6 +12,7 @@ const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
   [
     'disk',
     {
+      'boot.priority': 'bootPriority',
       'limits.read': 'readLimit',
       'limits.write': 'writeLimit',
       path: 'path',
@@ -47,6 +48,7 @@ const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
     },
   ],
   ['none', {}],
+  ['pci', { address: 'address' }],
   [
     'proxy',
     {
@@ -63,7 +65,14 @@ const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
   ['unix-char', unixFields],
   ['usb', { ...hardwareFields, required: 'required', serial: 'serial' }],
 ]);
-const numbers: ReadonlySet<string> = new Set(['gid', 'mtu', 'priority', 'queueLength', 'uid']);
+const numbers: ReadonlySet<string> = new Set([
+  'bootPriority',
+  'gid',
+  'mtu',
+  'priority',
+  'queueLength',
+  'uid',
+]);
 const lists: ReadonlySet<string> = new Set(['ipv4Routes', 'ipv6Routes']);
 const flags: ReadonlySet<string> = new Set([
   'isolated',

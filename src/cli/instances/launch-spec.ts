@@ -15,12 +15,13 @@ export interface LaunchWishes {
   readonly storage?: string;
   readonly placementGroup?: string;
   readonly target?: string;
+  readonly empty?: boolean;
   readonly vm?: boolean;
 }
 
 /** `findDevice` knows the devices that the profiles bring: one that is only changed here keeps the rest of itself. */
 export function buildLaunchSpec(
-  image: string,
+  image: string | undefined,
   wishes: LaunchWishes,
   findDevice: (name: string) => InstanceDevice | undefined,
 ): InstanceSpec {

@@ -69,6 +69,7 @@ function addLaunchCommand(program: Command): void {
     .option('--target <member>', 'where it goes; @GROUP is one of a group of members')
     .option('--placement-group <name>', 'the PlacementGroup that keeps it apart from others, or with them')
     .option('--vm', 'a virtual machine')
+    .option('--empty', 'a virtual machine without an image, to be installed from an ISO: give only its name')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .addHelpText('after', '\nThe flags that can be given more than once: --config, --device, --profile.')

@@ -54,6 +54,9 @@ function addVolumeCommands(parent: Command): void {
   volume
     .command('create <pool> <volume> [settings...]')
     .description('make a volume, such as with size=20GiB')
+    .addOption(
+      new Option('--type <type>', 'block is a disk for virtual machines').choices(['filesystem', 'block']),
+    )
     .option('--target <member>', 'where; by default with the first instance that uses it')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).createVolume, instanceCommandMs));
@@ -70,8 +73,10 @@ function addVolumeCommands(parent: Command): void {
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteVolume));
   volume
-    .command('attach <pool> <volume> <instance> <place...>')
-    .description('mount a volume in an instance, also while it runs: [DEVICE] PATH')
+    .command('attach <pool> <volume> <instance> [place...]')
+    .description(
+      'mount a volume in an instance, also while it runs: [DEVICE] PATH, or [DEVICE] for a block or iso volume',
+    )
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).attachVolume));
   volume
@@ -114,7 +119,10 @@ function addVolumeCopyCommands(volume: Command): void {
     .action(doesInCluster(async () => (await load()).exportVolume, longestMs));
   volume
     .command('import <pool> <file> [name]')
-    .description('make a volume from such a file')
+    .description('make a volume from such a file, or from an ISO image')
+    .addOption(
+      new Option('--type <type>', 'by default iso for a name that ends with .iso').choices(['backup', 'iso']),
+    )
     .option('--target <member>', 'where; by default on any member')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).importVolume, longestMs));

@@ -97,7 +97,7 @@ function viewWorld(
         isHealingOn: settings().thresholdMs > 0,
         devices: references.devicesOf(instance),
         evacuation: evacuationMode(instance, (profile) => profiles.get(keyBeside(instance, profile))),
-        hasImage: images.get(keyBeside(instance, instance.spec.image)) !== undefined,
+        hasImage: images.get(keyBeside(instance, instance.spec.image ?? '')) !== undefined,
         hasSnapshots: indexes.snapshotsBySource
           .of(keyOf(instance))
           .some(({ spec }) => spec.of.kind === 'Instance'),

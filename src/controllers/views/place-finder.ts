@@ -71,7 +71,7 @@ function findNeed(
   carried: readonly StorageVolume[],
   sources: Sources,
 ): Need {
-  const { architecture, image, placement } = instance.spec;
+  const { architecture, image = '', placement } = instance.spec;
   const madeFor = sources.informers.images.get(keyBeside(instance, image))?.status?.architecture;
   return {
     isNamed: false,

@@ -66,7 +66,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
     const { image, placement: { clusterGroup, placementGroup } = {} } = instance.spec;
     const devices = devicesOf(instance);
     return [
-      referenceTo(images, { namespace, name: image }),
+      ...(image === undefined ? [] : [referenceTo(images, { namespace, name: image })]),
       ...instanceProfiles(instance.spec).map((name) => referenceTo(profileResource, { namespace, name })),
       ...(placementGroup === undefined
         ? []

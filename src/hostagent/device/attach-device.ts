@@ -26,6 +26,8 @@ export function attachDevice(
   switch (device.type) {
     case 'disk':
       return drivers.disk.attach(device, signal);
+    case 'machine':
+      return Promise.resolve([]);
     case 'nic':
       return drivers.nic.attach(device, signal);
     case 'node':

@@ -6,7 +6,16 @@ import type { DeviceDriver, DirectorySpec, ResolvedDisk } from './driver.ts';
 /** A disk that is no volume of a pool. Undefined where the member's folder is not granted. */
 export function resolveDisk(
   id: string,
-  { path, source = '', size = '0', propagation, readOnly, recursive, required, shifted }: InstanceDeviceDisk,
+  {
+    path = '',
+    source = '',
+    size = '0',
+    propagation,
+    readOnly,
+    recursive,
+    required,
+    shifted,
+  }: InstanceDeviceDisk,
   access: HostAccess,
 ): ResolvedDisk | undefined {
   if (source === 'tmpfs:')

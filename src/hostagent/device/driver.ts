@@ -17,7 +17,8 @@ export interface DeviceTrouble {
 }
 
 /** What an instance's definition says of a device. Kept on the host's disk and compared there: plain values, defaults left out. */
-export type DeviceSpec = DirectorySpec | NicSpec | NodeSpec | ProxySpec | TmpfsSpec | TpmSpec;
+export type DeviceSpec =
+  DirectorySpec | DriveSpec | NicSpec | NodeSpec | PciSpec | ProxySpec | TmpfsSpec | TpmSpec;
 
 export interface NicSpec {
   readonly type: 'nic';
@@ -56,6 +57,27 @@ export interface DirectorySpec {
   readonly followsMounts?: boolean;
   /** Left out where the host lacks it. */
   readonly isOptional?: boolean;
+}
+
+/** A volume that a virtual machine sees as a disk or a CD. */
+export interface DriveSpec {
+  readonly type: 'drive';
+  readonly id: string;
+  /** Of the device; the guest sees it as the serial number. */
+  readonly name: string;
+  /** The folder of the volume. */
+  readonly base: string;
+  readonly medium: 'block' | 'iso';
+  readonly isReadOnly: boolean;
+  /** Other machines may write to it too. */
+  readonly isShared: boolean;
+  readonly sizeBytes?: number;
+}
+
+export interface PciSpec {
+  readonly type: 'pci';
+  readonly id: string;
+  readonly address: string;
 }
 
 export interface TmpfsSpec {
@@ -104,7 +126,14 @@ export interface TpmSpec {
 }
 
 /** With the objects that it names. */
-export type ResolvedDevice = ResolvedDisk | ResolvedNic | ResolvedNode | ResolvedProxy | ResolvedTpm;
+export type ResolvedDevice =
+  ResolvedDisk | ResolvedForMachine | ResolvedNic | ResolvedNode | ResolvedProxy | ResolvedTpm;
+
+/** Whatever runs the machine opens it. */
+export interface ResolvedForMachine {
+  readonly type: 'machine';
+  readonly spec: DriveSpec | PciSpec;
+}
 
 export interface ResolvedTpm {
   readonly type: 'tpm';

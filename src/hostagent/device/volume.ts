@@ -1,14 +1,15 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import type { DeviceTrouble, ResolvedDisk } from './driver.ts';
+import type { DeviceTrouble, DriveSpec, ResolvedDisk, ResolvedForMachine } from './driver.ts';
 
 /** A disk that is a volume of this member. */
 export function resolveVolume(
   id: string,
-  { path, readOnly, volume: name = '' }: InstanceDeviceDisk,
+  { path = '', readOnly, volume: name = '' }: InstanceDeviceDisk,
   volume: StorageVolume | undefined,
-): ResolvedDisk | (DeviceTrouble & { readonly kind: 'blocked' }) {
+  device = name,
+): ResolvedDisk | ResolvedForMachine | (DeviceTrouble & { readonly kind: 'blocked' }) {
   const base = volume?.status?.path;
   const ready = findCondition(volume?.status, 'Ready');
   if (base === undefined || ready?.status !== 'True') {
@@ -16,10 +17,40 @@ export function resolveVolume(
     const message = `volume ${name} is not ready on this member${why}`;
     return { kind: 'blocked', reason: 'VolumeNotReady', message };
   }
+  if (volume !== undefined && path === '') return resolveDrive({ id, name: device, base }, volume, readOnly);
   const access = readOnly === true ? ({ isReadOnly: true } as const) : {};
   // Its files are stored with the ids inside.
   return {
     type: 'disk',
     spec: { type: 'directory', id, path, base, source: '.', isShifted: true, ...access },
   };
+}
+
+function resolveDrive(
+  place: Pick<DriveSpec, 'base' | 'id' | 'name'>,
+  { spec: { contentType, shared = false }, status }: StorageVolume,
+  readOnly = false,
+): ResolvedForMachine {
+  const medium = contentType === 'iso' ? 'iso' : 'block';
+  const size = status?.diskBytes === undefined ? {} : { sizeBytes: status.diskBytes };
+  const access = { isReadOnly: readOnly || medium === 'iso', isShared: shared };
+  return { type: 'machine', spec: { type: 'drive', medium, ...place, ...access, ...size } };
+}
+
+/** Why this instance cannot have the volume in this way. */
+export function findVolumeMisuse(
+  { path }: InstanceDeviceDisk,
+  volume: StorageVolume | undefined,
+  isMachine: boolean,
+): DeviceTrouble | undefined {
+  if (volume === undefined) return undefined;
+  const { contentType = 'filesystem' } = volume.spec;
+  const refuse = (rule: string): DeviceTrouble => ({
+    reason: 'WrongContentType',
+    message: `volume ${volume.metadata.name} has the content type ${contentType}: ${rule}`,
+  });
+  if (contentType === 'filesystem')
+    return path === undefined ? refuse('its disk device needs a path') : undefined;
+  if (!isMachine) return refuse('only a virtual machine can have it');
+  return path === undefined ? undefined : refuse('the guest mounts it, so its disk device has no path');
 }

@@ -77,6 +77,6 @@ function findOrigin(
   { spec }: Snapshot,
 ): Image['status'] {
   const instance = instances.get(formatKey({ namespace, name: spec.of.name }));
-  const image = instance && images.get(formatKey({ namespace, name: instance.spec.image }));
+  const image = instance && images.get(formatKey({ namespace, name: instance.spec.image ?? '' }));
   return image?.status;
 }

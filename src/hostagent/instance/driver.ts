@@ -182,7 +182,7 @@ export interface InstanceSpec {
   readonly limits: InstanceLimits;
   readonly devices: readonly DeviceSpec[];
   /** Present for a virtual machine, whose disk is a file in `rootfs`. */
-  readonly machine?: { readonly hasSecureBoot: boolean };
+  readonly machine?: MachineSpec;
   /** A machine that is asked to stop saves its memory instead, and goes on with it at its next start. */
   readonly keepsMemory?: boolean;
   /** The processor that a machine sees, where that is not the host's. */
@@ -193,6 +193,15 @@ export interface InstanceSpec {
   readonly isPrivileged?: boolean;
   /** What cloud-init inside finds, by the names of its files. */
   readonly cloudInit?: Readonly<Record<string, string>>;
+}
+
+export interface MachineSpec {
+  readonly hasSecureBoot: boolean;
+  readonly hasHugePages?: true;
+  /** `root` and the ids of drives. Those that are left out follow, by their slots. */
+  readonly bootOrder?: readonly string[];
+  /** No image has brought a disk. */
+  readonly beginsEmpty?: true;
 }
 
 export interface InstanceLimits {

@@ -37,6 +37,8 @@ export interface InstanceDisks {
   /** Whether any job works on it. */
   isBusy(volume: string): boolean;
   limit(pool: string, volume: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
+  /** Of a block volume. */
+  grow(pool: string, volume: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
   /** Also gives up its making. `pool` says in which one it is, where that is known. */
   remove(volume: string, pool: string | undefined, signal: AbortSignal): Promise<DiskRemoval>;
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
@@ -207,6 +209,11 @@ export function createInstanceDisks({
       const place = await requirePlace(pool);
       const size = sizeBytes === undefined ? {} : { sizeBytes };
       await place.driver.apply(place.pool, { action: 'limitVolume', name: volume, ...size }, signal);
+    },
+
+    async grow(pool, name, sizeBytes, signal) {
+      const place = await requirePlace(pool);
+      await place.driver.apply(place.pool, { action: 'growDisk', name, sizeBytes }, signal);
     },
 
     async hasSnapshot(pool, { volume, snapshot }, signal) {

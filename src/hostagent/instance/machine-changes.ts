@@ -22,7 +22,7 @@ export function findReachable(
   const waits = {
     cpus: cpus < cpuCount || cpus > Math.max(cpuCount, liveRoom.cpuCount),
     memory: added < 0 || added % memoryBlockBytes !== 0 || added > liveRoom.memoryBytes,
-    'devices other than network cards': !isDeepStrictEqual(
+    'the TPM and PCI devices': !isDeepStrictEqual(
       runsWith.devices.filter(isFixed),
       wanted.devices.filter(isFixed),
     ),
@@ -43,5 +43,5 @@ export function findReachable(
 }
 
 function isFixed({ type }: DeviceSpec): boolean {
-  return type !== 'nic';
+  return type === 'pci' || type === 'tpm';
 }

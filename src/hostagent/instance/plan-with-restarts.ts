@@ -8,6 +8,7 @@ import type { InstanceObservation, InstanceSpec } from './driver.ts';
 import { planInstance, type InstancePlan, type InstanceWish } from './plan.ts';
 import type { InstanceParts, Resolution } from './resolve-instance.ts';
 import type { Restart, RestartPolicy } from './restart-policy.ts';
+import { withoutTiedMemory } from './memory-ties.ts';
 
 interface PlanDeps {
   readonly clock: Clock;
@@ -38,7 +39,7 @@ export function planWithRestarts(
       : (isUp && buildMeanwhile({ stored, hostName }, resolution, observed)) || observed?.spec;
   if (spec === undefined) return { steps: [] };
   const wish: InstanceWish = {
-    spec,
+    spec: isUp && !isAskedToStop(stored) ? withoutTiedMemory(spec) : spec,
     // Nothing is started whose parts are not there; what runs goes on.
     isRunning: wantsRunning(stored.spec) && !isHeld(stored) && (isUp || resolution.kind === 'resolved'),
     isFrozen: wantsFrozen(stored.spec),
@@ -46,6 +47,10 @@ export function planWithRestarts(
     startNotBeforeMs: noteExit({ clock, restarts }, observed)?.notBeforeMs ?? 0,
   };
   return planInstance(wish, observed, clock.now());
+}
+
+function isAskedToStop(stored: Instance): boolean {
+  return (!wantsRunning(stored.spec) || isHeld(stored)) && !isStopForced(stored);
 }
 
 /** For people, and without numbers that change with every look. */

@@ -18,6 +18,9 @@ import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
 import type { InstanceParts, Resolution } from './resolve-instance.ts';
 import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
 
+// That the status has a digest tells everybody that the disk was made.
+const noImageDigest = 'none';
+
 export interface PrepareDiskDeps extends RestoreDeps, SnapshotOriginDeps {
   readonly disks: InstanceDisks;
   readonly records: InstanceRecords;
@@ -84,9 +87,7 @@ export async function prepareDisk(
     };
     await remember(disk);
     if (known?.isMade === false && stored.spec.renamedFrom === undefined) {
-      const { from, image } = stored.spec;
-      const origin = from === undefined ? `image ${image}` : `snapshot ${from.name}`;
-      deps.events.record(stored, 'Normal', 'Created', `made its root disk from ${origin}`);
+      deps.events.record(stored, 'Normal', 'Created', `made its root disk from ${sayOrigin(stored.spec)}`);
     }
     return { kind: 'ready', rootfs, disk };
   }
@@ -97,6 +98,11 @@ export async function prepareDisk(
   // Its files belong to root itself.
   const progress = disks.create(poolName, volume, origin.from, isPrivileged ? true : undefined);
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
+}
+
+function sayOrigin({ from, image }: Instance['spec']): string {
+  if (from !== undefined) return `snapshot ${from.name}`;
+  return image === undefined ? 'nothing' : `image ${image}`;
 }
 
 interface FoundOrigin {
@@ -121,6 +127,7 @@ async function findOrigin(
     };
   }
   if (spec.from === undefined) {
+    if (spec.image === undefined) return { kind: 'found', from: { kind: 'nothing' }, digest: noImageDigest };
     const image = imageDigest === undefined ? undefined : await disks.findImage(imageDigest);
     if (image !== undefined) {
       const { digest, file } = image;

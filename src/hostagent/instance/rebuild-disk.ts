@@ -31,7 +31,7 @@ export async function rebuildDisk(
 ): Promise<Blocked | { readonly kind: 'preparing'; readonly progress: string }> {
   const { disks, events, wake } = deps;
   const { stored, hostName, volume, known, parts, remember } = order;
-  const { image: name, rebuild } = stored.spec;
+  const { image: name = '', rebuild } = stored.spec;
   if (parts.isProtectedFromDeletion === true) {
     const message =
       'its security.protectedFromDeletion keeps it from being rebuilt: take that away, or spec.rebuild';

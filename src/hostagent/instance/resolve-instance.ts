@@ -17,17 +17,18 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../api/quantity.ts';
 import type { DeviceTrouble, ResolvedDevice } from '../device/driver.ts';
 import { resolveDisk } from '../device/disk.ts';
-import { resolveVolume } from '../device/volume.ts';
+import { findVolumeMisuse, resolveVolume } from '../device/volume.ts';
 import { resolveNic } from '../device/nic.ts';
 import { resolveNode } from '../device/node.ts';
 import { resolveProxy } from '../device/proxy.ts';
 import { deviceId } from './names.ts';
 import { readLimits } from './read-limits.ts';
-import type { InstanceLimits } from './driver.ts';
+import type { InstanceLimits, MachineSpec } from './driver.ts';
 import { followsHost } from '../device/find-nodes.ts';
 import { resolveTpm } from '../device/tpm.ts';
-import { findUnservedForMachine, sayUnserved } from '../../api/machines.ts';
+import { sayUnserved } from '../../api/machines.ts';
 import { buildCloudSeed } from './build-cloud-seed.ts';
+import { resolveMachine } from './resolve-machine.ts';
 
 /** The objects that an instance refers to, as the cache has them. */
 export interface InstanceWorld {
@@ -69,7 +70,7 @@ export interface InstanceParts {
   readonly stopGraceMs: number;
   readonly isProtectedFromStart: boolean;
   readonly isProtectedFromDeletion?: true;
-  readonly machine?: { readonly hasSecureBoot: boolean };
+  readonly machine?: MachineSpec;
   readonly isNesting: boolean;
   readonly isPrivileged: boolean;
   readonly cpuModel?: string | undefined;
@@ -101,12 +102,12 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   if (pool === undefined || !isCreatedOn(pool, world.memberName)) {
     return blocked('PoolNotReady', sayNotReady(`pool ${root.pool}`, pool, world.memberName));
   }
-  const unserved = expanded.isMachine ? findUnservedForMachine(expanded) : [];
-  if (unserved.length > 0) return blocked('NotServed', sayUnserved(unserved));
+  const unserved = sayUnserved(expanded);
+  if (unserved !== undefined) return blocked('NotServed', unserved);
   const denied = findDenied(expanded, world.hostAccess);
   if (denied.length > 0) return blocked('NotAllowed', sayDenied(denied, instance.metadata));
   const { devices, missing } = resolveDevices(instance, expanded, world);
-  const imageDigest = world.getImage(instance.spec.image)?.status?.digest;
+  const imageDigest = world.getImage(instance.spec.image ?? '')?.status?.digest;
   const cloudInit =
     Object.keys(expanded.cloudInit).length === 0
       ? undefined
@@ -116,7 +117,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
     pool,
     devices,
     ...(followed.size === 0 ? {} : { followed }),
-    ...readSizes(expanded, root),
+    ...readSizes(instance, expanded, root),
     environment: environmentOf(expanded),
     stopGraceMs: isStopStateful(instance) ? savingGraceMs : bootSettings(expanded.boot).stopSeconds * 1_000,
     isProtectedFromStart: expanded.security.protectedFromStart ?? false,
@@ -134,15 +135,16 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
 }
 
 function readSizes(
-  { isMachine, resources, security }: ExpandedInstance,
+  instance: Instance,
+  expanded: ExpandedInstance,
   root: NonNullable<InstanceDevice['disk']>,
 ): Pick<InstanceParts, 'limits' | 'machine' | 'rootBytes'> {
-  const limits = readLimits(resources, root);
+  const limits = readLimits(expanded.resources, root);
   const bytes = root.size === undefined ? undefined : parseBytes(root.size);
-  if (!isMachine) return { limits, ...(bytes === undefined ? {} : { rootBytes: bytes }) };
+  if (!expanded.isMachine) return { limits, ...(bytes === undefined ? {} : { rootBytes: bytes }) };
 
   return {
-    machine: { hasSecureBoot: security.secureBoot ?? false },
+    machine: resolveMachine(instance, expanded),
     limits: { ...limits, ...(bytes === undefined ? {} : { diskBytes: bytes }) },
   };
 }
@@ -191,12 +193,19 @@ function targetOf({ spec }: ResolvedDevice): string {
 function resolveDevice(
   instance: Instance,
   name: string,
-  { type, disk, nic, tpm, unixDevice }: InstanceDevice,
+  { type, disk, nic, pci, tpm, unixDevice }: InstanceDevice,
   world: InstanceWorld,
 ): DeviceTrouble | ResolvedDevice | undefined {
   const id = deviceId(instance.metadata.uid ?? '', name);
   if (type === 'tpm') return resolveTpm(id, name, tpm);
-  if (disk?.volume !== undefined) return resolveVolume(id, disk, world.getVolume(disk.volume));
+  if (disk?.volume !== undefined) {
+    const volume = world.getVolume(disk.volume);
+    return (
+      findVolumeMisuse(disk, volume, instance.spec.type === 'virtual-machine') ??
+      resolveVolume(id, disk, volume, name)
+    );
+  }
+  if (pci !== undefined) return { type: 'machine', spec: { type: 'pci', id, address: pci.address } };
   if (disk?.source !== undefined) return resolveDisk(id, disk, world.hostAccess);
   if (unixDevice !== undefined) return resolveNode(id, type, unixDevice);
   if (nic === undefined) return undefined;

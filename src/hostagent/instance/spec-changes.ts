@@ -25,7 +25,7 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
 
 /** What people call a field, where that is not its name here. */
 const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
-  machine: 'security.secureBoot',
+  machine: 'Secure Boot, huge pages or boot order',
   isNesting: 'security.nesting',
   isPrivileged: 'security.privileged',
   cpuModel: "the cluster's cpuBaselines",
@@ -47,13 +47,26 @@ export function findChanges(runsWith: InstanceSpec, defined: InstanceSpec): Spec
   const fields = Object.keys(effects) as (keyof InstanceSpec)[]; // what the type above allows
   return {
     hasOtherLimits: isChanged('limits'),
-    unplugged: without(runsWith.devices, wanted.devices),
+    unplugged: without(runsWith.devices, wanted.devices).filter(
+      (device) => !staysPlugged(device, wanted.devices),
+    ),
     plugged: without(wanted.devices, runsWith.devices),
     atNextStart: fields
       .filter((field) => effects[field] === 'atNextStart' && isChanged(field))
       .map((field) => apiNames[field] ?? field)
       .concat(waiting),
   };
+}
+
+/** A disk that has grown is only plugged in again: the guest has it mounted. */
+function staysPlugged(had: DeviceSpec, wanted: readonly DeviceSpec[]): boolean {
+  const now = wanted.find(({ id }) => id === had.id);
+  return (
+    had.type === 'drive' &&
+    now?.type === 'drive' &&
+    had.base === now.base &&
+    had.isReadOnly === now.isReadOnly
+  );
 }
 
 function without(devices: readonly DeviceSpec[], others: readonly DeviceSpec[]): readonly DeviceSpec[] {

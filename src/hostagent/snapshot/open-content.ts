@@ -26,7 +26,10 @@ export async function openSnapshotContent(
   const records = createRecordStore<InstanceRecord>(join(places.records, 'instances'));
   const { namespace = 'default', name } = snapshot.metadata;
   const instance = await clusterApi.get(instances, { namespace, name: snapshot.spec.of.name }, signal);
-  const image = instance && (await clusterApi.get(images, { namespace, name: instance.spec.image }, signal));
+  const image =
+    instance?.spec.image === undefined
+      ? undefined
+      : await clusterApi.get(images, { namespace, name: instance.spec.image }, signal);
   const disks = {
     findImage: (digest: string) => imageStore.find(digest),
     async packSnapshot(pool: string, place: Parameters<PackSnapshot>[1], until: AbortSignal) {

@@ -22,7 +22,7 @@ import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
-import { HostError } from '../exec/host-error.ts';
+import { HostError, isHostError } from '../exec/host-error.ts';
 
 export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps {
   /** Those that are on this member. */
@@ -55,7 +55,17 @@ export function createSnapshotAgent(deps: SnapshotAgentDeps): Reconcile {
       return await (isDeleted ? remove : keep)(deps, { stored, place, wake }, signal);
     } catch (error) {
       signal.throwIfAborted();
-      await tell(deps, stored, { status: 'False', reason: 'Failed', message: describeError(error) }, signal);
+      await tell(
+        deps,
+        stored,
+        {
+          status: 'False',
+          reason: 'Failed',
+          message: describeError(error),
+          isStalled: isHostError(error, 'NotSupported'),
+        },
+        signal,
+      );
       throw error;
     }
   };

@@ -66,6 +66,8 @@ export type StorageStep =
   | { readonly action: 'renameVolume'; readonly volume: string; readonly to: string }
   /** How much it may hold, what it began with counted in; without a size as much as there is. Also while it is used. */
   | { readonly action: 'limitVolume'; readonly name: string; readonly sizeBytes?: number }
+  /** Gives a block volume its disk, or a larger one. Also while it is used. */
+  | { readonly action: 'growDisk'; readonly name: string; readonly sizeBytes: number }
   /** Together with its snapshots, and with what transfers have of it. */
   | { readonly action: 'deleteVolume'; readonly name: string }
   /** As the volume is at this moment, also while an instance writes to it. */

@@ -34,6 +34,7 @@ import {
 } from './tree-entries.ts';
 import { giveTo, readIds, readOwned, sharedIds } from './tree-owners.ts';
 import type { TreeDriverDeps, TreeDriver } from './trees.ts';
+import { growDisk } from './grow-disk.ts';
 
 /** A pool in a folder: a volume is a folder in it with the root file system, which belongs to the container's own ids. */
 export function createTreeDriver(
@@ -84,6 +85,8 @@ async function applyStep(
       await deps.trees.limit(findEntry(pool, entries, step.name), step.sizeBytes, signal);
       return;
     }
+    case 'growDisk':
+      return growDisk(deps.files, pool, step, signal);
     case 'deleteVolume':
       await deleteVolume(deps, pool, step.name, signal);
       return;

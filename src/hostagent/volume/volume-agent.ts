@@ -17,13 +17,15 @@ import { findVolumeRestore, lastRestoreOf, restoreVolume, type RestoreVolumeDeps
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
+import { diskBytesOf, sizeVolume } from './size-volume.ts';
+import { isHostError } from '../exec/host-error.ts';
 
 export interface VolumeAgentDeps extends AgentTools, RestoreVolumeDeps, SnapshotOriginDeps {
   readonly images: Pick<Informer<Image>, 'get'>;
   readonly copies: Pick<VolumeCopies, 'tidy'>;
   readonly disks: Pick<
     InstanceDisks,
-    'changeSnapshot' | 'create' | 'find' | 'findImage' | 'limit' | 'remove'
+    'changeSnapshot' | 'create' | 'find' | 'findImage' | 'grow' | 'limit' | 'remove'
   >;
   /** Looks at a volume again. */
   readonly wake: (key: string) => void;
@@ -45,7 +47,17 @@ export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
       return await (mayGo ? remove : keep)(deps, stored, signal);
     } catch (error) {
       signal.throwIfAborted();
-      await tell(deps, stored, { status: 'False', reason: 'Failed', message: describeError(error) }, signal);
+      await tell(
+        deps,
+        stored,
+        {
+          status: 'False',
+          reason: 'Failed',
+          message: describeError(error),
+          isStalled: isHostError(error, 'NotSupported'),
+        },
+        signal,
+      );
       throw error;
     }
   };
@@ -68,7 +80,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   }
   if (path !== undefined) {
     const { restored } = await keepRecord(deps, stored, record, signal);
-    await tell(deps, stored, { status: 'True', reason: 'Made', message: '' }, signal, { path, restored });
+    await tell(deps, stored, { status: 'True', reason: 'Made', message: '' }, signal, { path, restored, diskBytes: diskBytesOf(stored.spec) });
     return { recheckMs: resyncMs };
   }
   if (record?.isMade === true || stored.status?.path !== undefined) {
@@ -99,7 +111,7 @@ async function keepRecord(
   const { pool, isMade } = before;
   const id = volumeIdOf(stored);
   const sizeBytes = spec.size === undefined ? undefined : parseBytes(spec.size);
-  if (before.sizeBytes !== sizeBytes) await deps.disks.limit(pool, id, sizeBytes, signal);
+  if (before.sizeBytes !== sizeBytes) await sizeVolume(deps.disks, pool, id, stored, signal);
   const record = {
     pool,
     isMade: true,
@@ -174,7 +186,7 @@ async function tell(
   stored: StorageVolume,
   ready: Saying,
   signal: AbortSignal,
-  made?: Pick<NonNullable<StorageVolume['status']>, 'path' | 'restored'>,
+  made?: Pick<NonNullable<StorageVolume['status']>, 'diskBytes' | 'path' | 'restored'>,
 ): Promise<void> {
   const { clock, events } = deps;
   const draft = structuredClone(stored);

@@ -12,7 +12,7 @@ export async function listVolumeUsers(
     .filter((seen) => seen !== undefined)
     .filter(({ state, runsWith }) => {
       const devices = state === 'Stopped' ? [] : (runsWith?.devices ?? []);
-      return devices.some((device) => device.type === 'directory' && device.base === path);
+      return devices.some((device) => 'base' in device && device.base === path);
     })
     .map(({ name }) => name);
 }

@@ -33,6 +33,7 @@ function findObstacle(
   if (spec.renamedFrom !== undefined)
     return ['Renaming', 'remove spec.renamedFrom, once it is renamed, to have it healed'];
   if (spec.from !== undefined) return ['NoImage', 'it began as a copy, so no image can make it anew'];
+  if (spec.image === undefined) return ['NoImage', 'it was made without an image'];
   if (!hasImage) return ['NoImage', `image ${spec.image} does not exist any more`];
   if (hasSnapshots)
     return ['HasSnapshots', 'its snapshots would be lost with its disk: delete them to have it healed'];

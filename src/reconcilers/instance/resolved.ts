@@ -14,7 +14,7 @@ import { enumerate } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
 import { findRootDisk, networksOf, poolsOf, reservationsOf, volumesOf } from './devices.ts';
 import { findTakenAddress, type Claimants } from './taken-address.ts';
-import { findUnservedForMachine, sayUnserved } from '../../api/machines.ts';
+import { sayUnserved } from '../../api/machines.ts';
 
 export interface ResolvedDeps {
   readonly images: Lookup<Image>;
@@ -74,6 +74,7 @@ function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Block
       ? firstMissing(draft, 'snapshot', [from.name], snapshots)
       : undefined;
   }
+  if (name === undefined) return undefined;
   const type = instanceType(draft.spec);
   const missing = firstMissing(draft, 'image', [name], images);
   const image = images.get(name);
@@ -107,8 +108,8 @@ function checkExpanded(
   const { config, devices } = expanded;
   const problems = findConfigProblems(config, instanceConfigPrefixes);
   if (problems.length > 0) return blocked('ConfigNotServed', problems.join('; '));
-  const unserved = expanded.isMachine ? findUnservedForMachine(expanded) : [];
-  if (unserved.length > 0) return blocked('NotServed', sayUnserved(unserved));
+  const unserved = sayUnserved(expanded);
+  if (unserved !== undefined) return blocked('NotServed', unserved);
   const denied = findDenied(expanded, hostAccess);
   if (denied.length > 0) return blocked('NotAllowed', sayDenied(denied, instance.metadata));
   const root = findRootDisk(devices);

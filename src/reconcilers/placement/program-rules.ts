@@ -24,7 +24,7 @@ export function compileProgram(
       name: metadata.name,
       project,
       type: instanceType(spec),
-      image: spec.image,
+      image: spec.image ?? '',
       labels,
       cpus,
       memoryBytes,

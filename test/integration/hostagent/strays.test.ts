@@ -49,6 +49,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       create: () => assert.fail('nothing is made here'),
       receive: () => assert.fail('nothing moves here'),
       isBusy: () => false,
+      grow: () => Promise.resolve(),
       limit: () => Promise.resolve(),
       hasSnapshot: () => Promise.resolve(false),
       packSnapshot: () => Promise.reject(new Error('no snapshots')),

@@ -66,7 +66,7 @@ export const podKind = builtInKind({
 
 function showPod(instance: Instance): JsonObject {
   const { metadata, spec, status = {} } = instance;
-  const container = { name: 'instance', image: spec.image };
+  const container = { name: 'instance', image: spec.image ?? '' };
   // A Pod never changes its node. `kubectl drain` waits until there is another of that name, elsewhere or nowhere.
   const isOff = isParked(instance);
   const incarnation = 2 * Math.max(0, (status.epoch ?? 0) - 1) + Number(isOff);

@@ -8,10 +8,12 @@
 #include <grp.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -28,6 +30,26 @@ static void copy_node(const char *path)
 
 	must(stat(path, &node), "looking at", path);
 	must(mknod(path + 1, S_IFCHR | 0666, node.st_rdev), "making", path);
+}
+
+/* Of sysfs QEMU needs only the number of the card's IOMMU group, which it finds under /ADDRESS. */
+static void show_card(const char *address)
+{
+	char path[300], group[256] = "";
+
+	snprintf(path, sizeof path, "/sys/bus/pci/devices/%s/iommu_group", address);
+	must(readlink(path, group, sizeof group - 1), "finding the IOMMU group of PCI device", address);
+	must(mkdir(address, 0755), "showing", address);
+	snprintf(path, sizeof path, "%s/iommu_group", address);
+	must(symlink(group, path), "showing", address);
+	snprintf(path, sizeof path, "/dev/vfio/%s", basename(group));
+	must(access(path, F_OK), "looking for the driver vfio-pci at", address);
+	if (mkdir("dev/vfio", 0755) == 0)
+		copy_node("/dev/vfio/vfio");
+	if (access(path + 1, F_OK) < 0)
+		copy_node(path);
+	/* The card may write anywhere in the guest's memory at any time. */
+	must(setrlimit(RLIMIT_MEMLOCK, &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY }), "locking memory for", address);
 }
 
 void enter_jail(const struct options *options)
@@ -51,6 +73,8 @@ void enter_jail(const struct options *options)
 	copy_node("/dev/urandom");
 	if (options->has_kvm)
 		copy_node("/dev/kvm");
+	for (unsigned index = 0; index < options->cards.count; index++)
+		show_card(options->cards.items[index]);
 	for (unsigned index = 0; index < options->shown.count; index++) {
 		const char *file = options->shown.items[index];
 		must(mknod(basename(file), S_IFREG, 0), "showing", file);

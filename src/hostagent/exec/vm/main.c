@@ -7,8 +7,12 @@
  *   muster-vm end   --home=FOLDER          kills what runs for that folder, and waits until it is gone
  *   muster-vm hand  --home=FOLDER --tap=NAME | --socket=NAME | --connect=NAME
  *                                          makes it or connects to it, and gives it to the running QEMU under that name
+ *   muster-vm lend  --home=FOLDER --file=PATH --flags=LETTERS --name=NUMBER -- COMMAND
+ *                                          has QEMU do a command that opens the file as /dev/fdset/NUMBER: see descriptors.c
+ *   muster-vm help  --home=FOLDER --name=NAME --qemu=PID [--cgroup=FOLDER]... WHAT
+ *                                          serves a device of that QEMU until "end" with the same --name: see helper.c
  *
- * JAIL is --user=ID [--disk=FOLDER] [--show=FILE]... [--kvm]: see jail.c.
+ * JAIL is --user=ID [--disk=FOLDER] [--show=FILE]... [--kvm] [--pci=ADDRESS]...: see jail.c.
  *
  * QEMU opens no socket and no interface itself. It inherits the serial line as descriptor 100, the TPM as 101, and from 102 on
  * the sockets and then the taps. So it cannot put a link where root connects, and its interfaces end with it.
@@ -28,6 +32,11 @@ int must(int result, const char *doing, const char *what)
 		return result;
 	fprintf(stderr, "%s %s: %m\n", doing, what);
 	exit(EXIT_FAILURE);
+}
+
+bool has_flag(const struct options *options, char letter)
+{
+	return options->flags != NULL && strchr(options->flags, letter) != NULL;
 }
 
 static _Noreturn void refuse(void)
@@ -51,6 +60,10 @@ static void read_options(int count, char **words, struct options *options)
 		{ "cgroup", required_argument, NULL, 'c' }, { "socket", required_argument, NULL, 's' },
 		{ "tap", required_argument, NULL, 'n' },    { "kvm", no_argument, NULL, 'k' },
 		{ "tpm", no_argument, NULL, 't' },          { "connect", required_argument, NULL, 'p' },
+		{ "name", required_argument, NULL, 'N' },   { "flags", required_argument, NULL, 'L' },
+		{ "below", required_argument, NULL, 'B' },  { "file", required_argument, NULL, 'F' },
+		{ "rules", required_argument, NULL, 'R' },  { "qemu", required_argument, NULL, 'Q' },
+		{ "pci", required_argument, NULL, 'P' },
 		{ NULL, 0, NULL, 0 },
 	};
 
@@ -67,9 +80,22 @@ static void read_options(int count, char **words, struct options *options)
 		case 'n': add(&options->taps, optarg); break;
 		case 'k': options->has_kvm = true; break;
 		case 't': options->has_tpm = true; break;
+		case 'N': options->name = optarg; break;
+		case 'L': options->flags = optarg; break;
+		case 'B': options->below = optarg; break;
+		case 'F': options->file = optarg; break;
+		case 'R': options->rules = optarg; break;
+		case 'Q': options->qemu = atoi(optarg); break;
+		case 'P': add(&options->cards, optarg); break;
 		default: refuse();
 		}
 	}
+}
+
+static void end_machine(void)
+{
+	end_holders("lock");
+	end_holders(HELPERS_LOCK);
 }
 
 int main(int count, char **words)
@@ -91,6 +117,12 @@ int main(int count, char **words)
 	must(chdir(options.home), "entering", options.home);
 	if (strcmp(words[1], "start") == 0 && can_run)
 		start_machine(&options, words + optind);
+	else if (strcmp(words[1], "help") == 0 && options.name != NULL && (can_run || options.rules != NULL))
+		start_helper(&options, words + optind);
+	else if (strcmp(words[1], "lend") == 0 && options.name != NULL && options.file != NULL && optind < count)
+		lend(open_device(&options), options.name, words[optind]);
+	else if (strcmp(words[1], "end") == 0 && options.name != NULL)
+		end_helper(options.name);
 	else if (strcmp(words[1], "end") == 0)
 		end_machine();
 	else if (strcmp(words[1], "hand") == 0 && options.taps.count == 1)

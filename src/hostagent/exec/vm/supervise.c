@@ -16,7 +16,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define FIRST_DESCRIPTOR 100
 #define LOG_BYTES (1024 * 1024)
 #define SLOW_READER_BYTES (4 * 1024 * 1024)
 
@@ -24,16 +23,16 @@ struct watched {
 	int signals, serial, complaints, console, console_log, qemu_log;
 };
 
-static int open_own(const char *name, int flags)
+int open_own(const char *name, int flags)
 {
 	return must(open(name, O_RDWR | O_CREAT | O_CLOEXEC | flags, 0600), "opening", name);
 }
 
 /* Leaves the lock with this process. It tells who holds it, whatever has become of process ids since. */
-void end_machine(void)
+int end_holders(const char *name)
 {
 	const struct flock wanted = { .l_type = F_WRLCK };
-	int lock = open_own("lock", 0);
+	int lock = open_own(name, 0);
 
 	while (fcntl(lock, F_SETLK, &wanted) < 0) {
 		struct flock held = wanted;
@@ -42,9 +41,10 @@ void end_machine(void)
 			kill(held.l_pid, SIGTERM);
 		usleep(5000);
 	}
+	return lock;
 }
 
-static void join_cgroup(const char *folder)
+void join_cgroup(const char *folder)
 {
 	char path[PATH_MAX];
 
@@ -121,7 +121,7 @@ static void serve(const struct watched *own)
 	}
 }
 
-static int make_pair(int *other)
+int make_pair(int *other)
 {
 	int pair[2];
 

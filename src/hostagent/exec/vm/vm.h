@@ -7,6 +7,7 @@
 #include <sys/types.h>
 
 #define LIST_MAX 32
+#define FIRST_DESCRIPTOR 100
 
 struct list {
 	unsigned count;
@@ -15,13 +16,15 @@ struct list {
 
 struct options {
 	uid_t user;
-	const char *disk, *home, *peer;
+	const char *disk, *home, *peer, *name, *flags, *below, *file, *rules;
+	pid_t qemu;
 	bool has_kvm, has_tpm;
-	struct list shown, cgroups, sockets, taps;
+	struct list shown, cgroups, sockets, taps, cards;
 };
 
 /* Ends this process with a sentence where the result is negative. */
 int must(int result, const char *doing, const char *what);
+bool has_flag(const struct options *options, char letter);
 
 /* jail.c */
 void enter_jail(const struct options *options);
@@ -32,9 +35,22 @@ int listen_at(const char *name);
 int connect_to(const char *name);
 int open_tap(const char *name);
 void hand_over(int descriptor, const char *name);
+int open_device(const struct options *options);
+void lend(int descriptor, const char *set, const char *command);
 
 /* supervise.c */
 void start_machine(const struct options *options, char **words);
-void end_machine(void);
+int open_own(const char *name, int flags);
+int end_holders(const char *name);
+void join_cgroup(const char *folder);
+int make_pair(int *other);
+
+/* helper.c */
+#define HELPERS_LOCK "helpers.lock"
+void start_helper(const struct options *options, char **words);
+void end_helper(const char *name);
+
+/* folder.c */
+pid_t serve_folder(const struct options *options, char **words, int complaints);
 
 #endif

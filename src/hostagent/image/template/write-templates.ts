@@ -43,7 +43,7 @@ export async function writeTemplates(
     metadata: { namespace = defaultNamespace },
     spec,
   } = stored;
-  const origin = informers.images.get(formatKey({ namespace, name: spec.image }));
+  const origin = informers.images.get(formatKey({ namespace, name: spec.image ?? '' }));
   const { digest, templates: paths } = origin?.status ?? {};
   if (digest === undefined || paths === undefined || driver.files === undefined) return undefined;
   // The host never opens the file system of a guest.
@@ -60,7 +60,7 @@ export async function writeTemplates(
   if (image === undefined && found !== mark) {
     return {
       reason: 'ImageNotHere',
-      message: `image ${spec.image}, which has its templates, is on its way to this member`,
+      message: `image ${spec.image ?? ''}, which has its templates, is on its way to this member`,
     };
   }
   const warn = (path: string) => (error: unknown) => {

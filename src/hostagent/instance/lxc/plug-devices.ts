@@ -5,6 +5,7 @@ import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { buildLeaseCheck, leaseFolderOf } from '../../lease/lease-folder.ts';
 import { countBootsLines } from './count-boots.ts';
+import { formatFlags } from '../../exec/format-flags.ts';
 
 /** The compiled `muster-plug`; `device/native/muster-plug.c` describes it. */
 const plugProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-plug');
@@ -72,14 +73,6 @@ function listNicWords(nic: NicAttachment, ports: string): readonly string[] {
   if (isIsolated === true || queueLength !== undefined || altName !== undefined)
     words.push(formatFlags({ i: isIsolated }), `${queueLength ?? 0}`);
   return altName === undefined ? words : [...words, altName];
-}
-
-function formatFlags(flags: Readonly<Record<string, boolean | undefined>>): string {
-  return (
-    Object.keys(flags)
-      .filter((letter) => flags[letter] === true)
-      .join('') || '-'
-  );
 }
 
 /** Of what is no network card. */

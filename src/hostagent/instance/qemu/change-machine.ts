@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import { isRecord } from '../../../base/is-record.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import type { DiskRate, InstanceLimits } from '../driver.ts';
+import type { DiskRate, InstanceLimits, InstanceSpec } from '../driver.ts';
 import { mebibyte, sizeOf, type Slots } from './machine-shape.ts';
 import type { MachineTools } from './machine-tools.ts';
 import type { Monitor } from './monitor.ts';
-import { describeNic } from './qemu-args.ts';
+import { describeBackend, describeNic } from './qemu-args.ts';
 
 // Linux looks at a lost carrier once a second.
 const cableMs = 1_100;
@@ -16,13 +16,13 @@ const releaseCheckMs = 100;
 /** Each part asks QEMU what is there first: a change that was cut off is simply made again. */
 export async function applyLimits(
   monitor: Monitor,
-  limits: InstanceLimits,
+  { limits, machine }: InstanceSpec,
   signal: AbortSignal,
 ): Promise<void> {
   const { cpuCount, memoryMib } = sizeOf(limits);
   await throttleDisk(monitor, limits, signal);
   await addCpus(monitor, cpuCount, signal);
-  await addMemory(monitor, memoryMib * mebibyte, signal);
+  await addMemory(monitor, machine, memoryMib * mebibyte, signal);
   if (limits.diskBytes !== undefined) await growDisk(monitor, limits.diskBytes, signal);
 }
 
@@ -50,7 +50,12 @@ async function addCpus(monitor: Monitor, count: number, signal: AbortSignal): Pr
   }
 }
 
-async function addMemory(monitor: Monitor, bytes: number, signal: AbortSignal): Promise<void> {
+async function addMemory(
+  monitor: Monitor,
+  machine: InstanceSpec['machine'],
+  bytes: number,
+  signal: AbortSignal,
+): Promise<void> {
   const { 'base-memory': base, 'plugged-memory': plugged = 0 } = await monitor.read(
     'query-memory-size-summary',
     signal,
@@ -59,7 +64,7 @@ async function addMemory(monitor: Monitor, bytes: number, signal: AbortSignal): 
   if (size <= 0) return;
   const id = `memory${(await monitor.list('query-memory-devices', {}, signal)).length}`;
   if (await has(monitor, '/objects', id, signal)) await monitor.ask('object-del', { id }, signal);
-  await monitor.ask('object-add', { 'qom-type': 'memory-backend-ram', id, size }, signal);
+  await monitor.ask('object-add', describeBackend(machine, id, size), signal);
   await monitor.ask('device_add', { driver: 'pc-dimm', memdev: id }, signal);
 }
 
@@ -157,6 +162,6 @@ export function ignoreRefusal(error: unknown): void {
   if (!isHostError(error, 'CommandFailed', 'NotFound')) throw error;
 }
 
-async function has(monitor: Monitor, path: string, id: string, signal: AbortSignal): Promise<boolean> {
+export async function has(monitor: Monitor, path: string, id: string, signal: AbortSignal): Promise<boolean> {
   return (await monitor.list('qom-list', { path }, signal)).some(({ name }) => name === id);
 }

@@ -17,6 +17,8 @@ const mostTableBytes = 256 * 1024;
 
 /** What can be asked of the agent in one machine, if it has one. */
 export class GuestAgent {
+  /** Called when an agent answers: after each boot, and each start of musterd. */
+  onUp: (() => void) | undefined;
   readonly #clock: Clock;
   readonly #home: string;
   #link: Promise<GuestLink | undefined> = Promise.resolve(undefined);
@@ -80,7 +82,7 @@ export class GuestAgent {
     this.#link = this.#link.then(async (known) => {
       if (known?.isClosed === false) return known;
       const socket = await connectIn(this.#home, 'agent').catch(() => undefined);
-      return socket && new GuestLink(socket.unref(), this.#clock);
+      return socket && new GuestLink(socket.unref(), this.#clock, this.onUp);
     });
     return this.#link;
   }

@@ -31,6 +31,7 @@ const pauseMs = 1_000;
 export class GuestLink {
   readonly #socket: Duplex;
   readonly #clock: Clock;
+  readonly #onUp: (() => void) | undefined;
   readonly #listeners = new Map<number, GuestListener>();
   #lastId = randomInt(2 ** 30);
   #helloId = 0;
@@ -38,7 +39,8 @@ export class GuestLink {
   #rest = '';
   #junkCount = 0;
 
-  constructor(socket: Duplex, clock: Clock) {
+  constructor(socket: Duplex, clock: Clock, onUp?: () => void) {
+    this.#onUp = onUp;
     this.#socket = socket;
     this.#clock = clock;
     socket.on('data', (chunk: Buffer) => this.#read(chunk));
@@ -100,7 +102,10 @@ export class GuestLink {
       this.#failAll('the guest or its agent has restarted');
       this.#greet();
     }
-    if (type === 'H' && id === this.#helloId) this.#isUp = true;
+    if (type === 'H' && id === this.#helloId) {
+      this.#isUp = true;
+      this.#onUp?.();
+    }
     return this.#listeners.get(id)?.hear(type, Buffer.from(line.slice(head.length, -1), 'base64')) ?? false;
   }
 

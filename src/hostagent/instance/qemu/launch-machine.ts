@@ -26,7 +26,7 @@ const longestComplaint = 1_000;
 
 // In the jail: a volume may come from a tenant's backup, with links in place of these files.
 const prepareScript = `
-[ -f ${machineDiskFile} ] || { echo 'its volume has no disk: the image is not one of a virtual machine' >&2; exit 1; }
+[ -f ${machineDiskFile} ] || [ "$4" = true ] || { echo 'its volume has no disk: the image is not one of a virtual machine' >&2; exit 1; }
 [ -s "$2" ] || { cp "$1" "$2.new" && sync "$2.new" && mv "$2.new" "$2"; } || exit
 exec truncate --size=">$3" ${machineDiskFile}
 `;
@@ -48,7 +48,16 @@ export async function launchMachine(
   const leastBytes =
     resumed === undefined && spec.limits.diskBytes === undefined ? machineDefaults.diskBytes : 0;
   await commands.run(
-    inJail(jail, ['sh', '-c', prepareScript, 'prepare', template, variables, `${leastBytes}`]),
+    inJail(jail, [
+      'sh',
+      '-c',
+      prepareScript,
+      'prepare',
+      template,
+      variables,
+      `${leastBytes}`,
+      `${spec.machine?.beginsEmpty === true}`,
+    ]),
     signal,
   );
   const drive = await writeConfigDrive(commands, home, spec, signal);
@@ -64,7 +73,9 @@ export async function launchMachine(
     const process = await identifyProcess(pid);
     if (process === undefined) throw new HostError('CommandFailed', 'QEMU ended at once');
     await refuseEndedLease(cgroup.of(spec.name));
-    await (resumed === undefined ? applyLimits : throttleDisk)(monitor, spec.limits, signal);
+    await (resumed === undefined
+      ? applyLimits(monitor, spec, signal)
+      : throttleDisk(monitor, spec.limits, signal));
     await monitor.hand('socket', 'screen', signal);
     await monitor.ask('display-update', { type: 'vnc', addresses: [{ type: 'fd', str: 'screen' }] }, signal);
     // The size of the disk may have been changed meanwhile: the next look finds it missing, and sees to it.

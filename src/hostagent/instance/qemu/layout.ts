@@ -8,6 +8,7 @@ import { readDiskBytes } from './change-machine.ts';
 import { mebibyte, nicsOf, sizeOf, type Slots } from './machine-shape.ts';
 import type { MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
+import { listTies } from '../memory-ties.ts';
 
 /** What a QEMU has to know, besides the definition, to take over the memory of another. */
 export interface Layout {
@@ -65,6 +66,8 @@ export function digestHardware(spec: InstanceSpec): string {
     nics,
     spec.machine?.hasSecureBoot,
     spec.devices.some(({ type }) => type === 'tpm'),
+    ...listTies(spec),
+    ...(spec.machine?.hasHugePages === true ? ['huge pages'] : []),
   ];
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex');
 }

@@ -19,16 +19,21 @@ export function sizeOf({
   return { cpuCount, memoryMib: Math.ceil(memoryBytes / mebibyte) };
 }
 
-/** A card stays where it was; new ones take the free slots in the order of their names. */
-export function assignSlots(before: Slots, nics: readonly Pick<NicSpec, 'id' | 'name'>[]): Slots {
-  const waiting = nics
+/** A device stays where it was; new ones take the free slots in the order of their names. */
+export function assignSlots(
+  before: Slots,
+  devices: readonly Pick<NicSpec, 'id' | 'name'>[],
+  count = mostMachineNics,
+  what = 'a network card',
+): Slots {
+  const waiting = devices
     .filter(({ id }) => !before.includes(id))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const slots = Array.from(
-    { length: mostMachineNics },
-    (_, slot) => (nics.find(({ id }) => id === before[slot]) ?? waiting.shift())?.id ?? '',
+    { length: count },
+    (_, slot) => (devices.find(({ id }) => id === before[slot]) ?? waiting.shift())?.id ?? '',
   );
   if (waiting.length > 0)
-    throw new HostError('NoSpace', `finding a slot for a network card: all ${mostMachineNics} are taken`);
+    throw new HostError('NoSpace', `finding a slot for ${what}: all ${count} are taken`);
   return slots;
 }

@@ -26,6 +26,9 @@ import { receiveMachine } from './receive-machine.ts';
 import { forgetMemory, loadMemory, saveMemory } from './saved-memory.ts';
 import { giveUpSending, sendMachine } from './send-machine.ts';
 import { withRevert } from '../../exec/revert.ts';
+import { GuestMounts } from './guest-mounts.ts';
+import { isOfMember, plugAtStart, plugMemberDevice, unplugMemberDevice } from './member-devices.ts';
+import { refuseTies } from '../memory-ties.ts';
 
 const snapshotMs = 2 * 3_600_000;
 
@@ -35,6 +38,7 @@ export class Machine {
   readonly pauses: Pauses;
   readonly tools: MachineTools;
   readonly #name: string;
+  readonly #mounts: GuestMounts;
   #state: MachineState | undefined;
   /** A stop that keeps the memory. Not written down until it is done: the next musterd is asked anew. */
   #saving: { readonly atMs: number; readonly ended: Promise<void> } | undefined;
@@ -48,6 +52,8 @@ export class Machine {
     this.#name = name;
     this.tools = { ...deps, home, monitor: new Monitor(deps, home) };
     this.agent = new GuestAgent(deps.clock, home);
+    this.#mounts = new GuestMounts(deps.clock, this.agent, () => this.#state?.start?.spec.devices ?? []);
+    this.agent.onUp = () => void this.#mounts.mountAll();
     this.pauses = new Pauses(deps.clock, this.tools.monitor, (signal) => this.#beforeRun(signal));
   }
 
@@ -124,6 +130,7 @@ export class Machine {
   /** See `MachineMemory`. */
   async withMemorySaved(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const run = await this.#requireRun('saving its memory');
+    refuseTies(run.start.spec, 'saving its memory');
     await this.pauses.whileStill(snapshotMs, async () => {
       using _ = this.pauses.hold('being saved for a snapshot');
       await this.tools.monitor.ask('stop', {}, signal);
@@ -135,9 +142,11 @@ export class Machine {
   async *send(target: LiveTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
     // A move that was given up must not pause the machine later on.
     const { signal: resumed } = (this.#sending = new AbortController());
+    const run = await this.#requireRun('sending it');
+    refuseTies(run.start.spec, 'moving it live');
     yield* sendMachine(
       this.tools,
-      await this.#requireRun('sending it'),
+      run,
       { ...target, onPaused: (dueMs) => (this.#dueMs = Math.min(this.#dueMs, dueMs)) },
       AbortSignal.any([signal, resumed]),
     );
@@ -187,6 +196,7 @@ export class Machine {
       };
       await withRevert(async (revert) => {
         revert.add(() => endMachine(this.tools, signal));
+        await plugAtStart(this.tools, run.start, signal);
         for (const nic of nicsOf(run.spec)) await connectTap(this.tools, nic, signal);
         await this.#save(run);
       });
@@ -229,30 +239,33 @@ export class Machine {
     await enterSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
     // The mirror of a move that ended with an earlier musterd would keep the disk from growing.
     await giveUpSending(this.tools);
-    await applyLimits(monitor, limits, signal);
+    await applyLimits(monitor, { ...spec, limits }, signal);
     await this.#note(run, { spec: { ...spec, limits } });
   }
 
   async #plug(device: DeviceSpec, signal: AbortSignal): Promise<void> {
-    const run = await this.findRun();
-    if (run === undefined || device.type !== 'nic')
-      throw new HostError(
-        'Busy',
-        `giving a device to ${this.#name}: only network cards can be added, and only while it runs`,
-      );
+    const run = await this.#requireRun('giving it a device');
     const devices = [...run.start.spec.devices.filter(({ id }) => id !== device.id), device];
     const slots = assignSlots(run.slots, nicsOf({ devices }));
-    await plugNic(this.tools, device, slots, signal);
-    if (run.start.unconnected?.includes(device.id) === true) await replugCable(this.tools, device.id, signal);
+    const spec = { ...run.start.spec, devices };
+    if (isOfMember(device)) await plugMemberDevice(this.tools, { ...run.start, spec }, device, signal);
+    if (device.type === 'nic') {
+      await plugNic(this.tools, device, slots, signal);
+      if (run.start.unconnected?.includes(device.id) === true)
+        await replugCable(this.tools, device.id, signal);
+    }
     const unconnected = run.start.unconnected?.filter((id) => id !== device.id) ?? [];
-    await this.#note({ ...run, slots }, { spec: { ...run.start.spec, devices }, unconnected });
+    await this.#note({ ...run, slots }, { spec, unconnected });
+    if (device.type === 'directory') await this.#mounts.mountAll();
   }
 
-  async #unplug({ id }: DeviceSpec, signal: AbortSignal): Promise<void> {
+  async #unplug(device: DeviceSpec, signal: AbortSignal): Promise<void> {
     const run = await this.findRun();
     if (run === undefined) return;
-    await unplugNic(this.tools, id, signal);
-    const devices = run.start.spec.devices.filter((device) => device.id !== id);
+    if (device.type === 'directory') await this.#mounts.unmount(device);
+    if (isOfMember(device)) await unplugMemberDevice(this.tools, device, signal);
+    else await unplugNic(this.tools, device.id, signal);
+    const devices = run.start.spec.devices.filter(({ id }) => id !== device.id);
     await this.#note(run, { spec: { ...run.start.spec, devices } });
   }
 
@@ -264,6 +277,7 @@ export class Machine {
     const run = await this.findRun();
     if (run === undefined) return;
     if (run.spec.keepsMemory === true) {
+      refuseTies(run.start.spec, 'stopping it');
       this.#beginSaving(run);
       return;
     }

@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import type { Clock } from '../../../base/clock.ts';
@@ -59,6 +60,27 @@ export class Monitor {
   /** Makes an interface or a listening socket, which the next command can name as a descriptor. */
   async hand(kind: 'connect' | 'socket' | 'tap', name: string, signal: AbortSignal): Promise<void> {
     const args = ['hand', `--home=${this.#home}`, `--${kind}=${name}`];
+    await this.#inTurn(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
+  }
+
+  /** Has QEMU do a command with a file that it could not open itself. `flags` are those of `exec/vm/descriptors.c`. */
+  async lend(
+    { file, flags }: { readonly file: string; readonly flags: string },
+    execute: string,
+    describe: (path: string) => object,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const set = randomInt(2 ** 31);
+    const command = JSON.stringify({ execute, arguments: describe(`/dev/fdset/${set}`) });
+    const args = [
+      'lend',
+      `--home=${this.#home}`,
+      `--file=${file}`,
+      `--flags=${flags}`,
+      `--name=${set}`,
+      '--',
+      command,
+    ];
     await this.#inTurn(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
   }
 

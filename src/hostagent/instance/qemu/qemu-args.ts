@@ -4,6 +4,7 @@ import { machineDiskFile } from '../../storage/unpack-disk.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { liveRoom } from '../machine-changes.ts';
 import { mebibyte, nicsOf, sizeOf, type Slots } from './machine-shape.ts';
+import { bayCounts, bootIndexOf } from './bays.ts';
 
 export type Accelerator = 'kvm' | 'tcg';
 
@@ -55,6 +56,7 @@ export function describeLaunch(
   const options = [
     ...['--socket=monitor', '--socket=agent', ...nics.map(({ id }) => `--tap=${id}`)],
     ...(accelerator === 'kvm' ? ['--kvm'] : []),
+    ...spec.devices.flatMap((device) => (device.type === 'pci' ? [`--pci=${device.address}`] : [])),
     ...(hasTpm ? ['--tpm'] : []),
   ];
   const words = [
@@ -64,10 +66,15 @@ export function describeLaunch(
     ...['-msg', 'timestamp=on', '-trace', 'vm_state_notify'],
     ...['-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'],
     ...describeBoard(spec, accelerator),
-    ...describeMemory(sizeOf(spec.limits).memoryMib, addedMib ?? [], accelerator),
+    ...describeMemory(spec, addedMib ?? [], accelerator),
     ...(addedMib === undefined ? [] : ['-incoming', 'defer']),
     ...Array.from({ length: fixedPorts + slots.length }, (_, port) => describePort(port)).flat(),
     ...ownDevices,
+    ...[
+      '-device',
+      `virtio-blk-pci,bus=port0,drive=root,serial=root,bootindex=${bootIndexOf(spec, 'root')},num-queues=1`,
+    ],
+    ...emptyBays,
     ...nics.flatMap((nic, index) => [
       '-netdev',
       `tap,id=${nic.id},fd=${descriptors.firstTap + index}`,
@@ -109,20 +116,31 @@ export function sizeMainMemory(mib: number, accelerator: Accelerator): number {
   return mib * mebibyte + (accelerator === 'tcg' ? 8192 : 0);
 }
 
+/** Shared, because virtiofsd works in the guest's memory, and a folder can be added at any time. */
+export function describeBackend(machine: InstanceSpec['machine'], id: string, size: number): object {
+  const pages = machine?.hasHugePages === true ? { hugetlb: true } : {};
+  return { 'qom-type': 'memory-backend-memfd', id, size, share: true, ...pages };
+}
+
 function describeMemory(
-  totalMib: number,
+  spec: InstanceSpec,
   addedMib: readonly number[],
   accelerator: Accelerator,
 ): readonly string[] {
-  const baseMib = addedMib.reduce((left, mib) => left - mib, totalMib);
+  const baseMib = addedMib.reduce((left, mib) => left - mib, sizeOf(spec.limits).memoryMib);
+  const baseBytes =
+    spec.machine?.hasHugePages === true ? baseMib * mebibyte : sizeMainMemory(baseMib, accelerator);
+  const backend = (id: string, bytes: number): string =>
+    JSON.stringify(describeBackend(spec.machine, id, bytes));
   return [
+    ...['-object', backend('pc.ram', baseBytes), '-machine', 'memory-backend=pc.ram'],
     ...[
       '-m',
-      `${sizeMainMemory(baseMib, accelerator)}B,slots=${liveRoom.memorySlots},maxmem=${baseMib + liveRoom.memoryBytes / mebibyte}M`,
+      `${baseBytes}B,slots=${liveRoom.memorySlots},maxmem=${baseMib + liveRoom.memoryBytes / mebibyte}M`,
     ],
     ...addedMib.flatMap((mib, index) => [
       '-object',
-      `memory-backend-ram,id=memory${index},size=${mib}M`,
+      backend(`memory${index}`, mib * mebibyte),
       '-device',
       `pc-dimm,memdev=memory${index}`,
     ]),
@@ -147,7 +165,6 @@ const ownDevices = [
   ],
   // Always raw: a guest could write the header of another format to its own disk.
   ...['-drive', `if=none,id=root,node-name=root-disk,format=raw,discard=unmap,file=${machineDiskFile}`],
-  ...['-device', 'virtio-blk-pci,bus=port0,drive=root,serial=root,bootindex=0,num-queues=1'],
   ...['-drive', `if=none,id=config,format=raw,readonly=on,file=/${configDriveFile}`],
   ...['-device', 'virtio-blk-pci,bus=port1,drive=config,serial=config,num-queues=1'],
   ...['-chardev', `socket,id=agent,fd=${descriptors.agent},server=on,wait=off`],
@@ -160,6 +177,15 @@ const ownDevices = [
   ...['-device', 'virtio-rng-pci,bus=port3'],
   ...['-device', 'VGA,addr=1,romfile=,xres=800,yres=600', '-device', 'virtio-tablet-pci,addr=4'],
 ];
+
+const emptyBays = [
+  'virtio-scsi-pci,id=scsi,addr=5,num_queues=1',
+  ...Array.from(
+    { length: bayCounts.cards },
+    (_, port) =>
+      `pcie-root-port,id=card${port},chassis=${100 + port},addr=6.${port},multifunction=on,io-reserve=0`,
+  ),
+].flatMap((device) => ['-device', device]);
 
 const tpm = [
   '-chardev',

@@ -9,7 +9,6 @@ import { connectIn } from './connect-in.ts';
 import { findJail, launchMachine } from './launch-machine.ts';
 import { findMisfit, parseLayout, readFeatures, type Layout } from './layout.ts';
 import { readFrames, type Frame } from './live-frames.ts';
-import { nicsOf } from './machine-shape.ts';
 import type { MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
 import { awaitMigration, beginReceiving } from './migration.ts';
@@ -46,7 +45,10 @@ export async function receiveMachine(
   using deadline = createDeadline(clock, lastMs, 'loading the memory', signal);
   await awaitMigration(tools, deadline.signal);
   await monitor.ask('nbd-server-stop', {}, signal);
-  return { ...state, start: { ...start, unconnected: nicsOf(spec).map(({ id }) => id) } };
+  const unconnected = spec.devices
+    .filter(({ type }) => type === 'nic' || type === 'proxy')
+    .map(({ id }) => id);
+  return { ...state, start: { ...start, unconnected } };
 }
 
 async function checkLayout(

@@ -6,6 +6,7 @@ import type { CommandRunner } from '../../exec/command.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { configDriveFile } from './qemu-args.ts';
 import { buildCloudSeed } from '../build-cloud-seed.ts';
+import { describeMounts } from './guest-mounts.ts';
 
 const agentProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-guest');
 
@@ -19,6 +20,7 @@ mkdir -p /run/muster
 mount -t tmpfs -o mode=700,size=8m muster /run/muster
 cp "$(dirname "$0")/agent" /run/muster/agent
 chmod 700 /run/muster/agent
+sh "$(dirname "$0")/mount-folders" || true
 cd /
 if [ -d /run/systemd/system ]; then
   systemd-run --no-block --unit=muster-guest -p DefaultDependencies=no -p Restart=always -p KillMode=process /run/muster/agent
@@ -52,6 +54,7 @@ export async function writeConfigDrive(
     ...cloudInit,
     'vendor-data': vendorData,
     'start-agent': startAgent,
+    'mount-folders': describeMounts(spec.devices, 1),
   }))
     await writeFile(join(folder, name), text);
   const args = [

@@ -13,6 +13,8 @@
  *       Makes the folder, as a project of its own where the file system has project quotas: see project.c.
  *   muster-disk limit FOLDER BYTES
  *       How much such a folder may hold; 0 for no limit. Prints "no-quotas" or "no-project" where it cannot have one.
+ *   muster-disk grow FILE BYTES
+ *       Makes a sparse file, or makes it larger; a link is refused. Prints the size that it had.
  *   muster-disk map FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
  *       Runs the program. To it, and to nobody else, what belongs to the ids from FROM on in the directory belongs to
  *       those from TO on; what it makes there is stored the same way back.
@@ -96,6 +98,15 @@ static void map_ids(char **ids, const char *directory, unsigned flags)
 		fail("mounting", directory);
 }
 
+static void grow(const char *path, off_t bytes)
+{
+	int file = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0600);
+	off_t had = file < 0 ? -1 : lseek(file, 0, SEEK_END);
+	if (had < 0 || (had < bytes && ftruncate(file, bytes) < 0) || fsync(file) < 0)
+		fail("sizing", path);
+	printf("%lld\n", (long long)had);
+}
+
 int main(int argc, char **argv)
 {
 	if (argc == 4 && strcmp(argv[1], "look") == 0) {
@@ -121,6 +132,10 @@ int main(int argc, char **argv)
 	}
 	if (argc == 4 && strcmp(argv[1], "limit") == 0) {
 		limit_project(argv[2], argv[3]);
+		return 0;
+	}
+	if (argc == 4 && strcmp(argv[1], "grow") == 0) {
+		grow(argv[2], atoll(argv[3]));
 		return 0;
 	}
 	if (argc > 6 && (strcmp(argv[1], "map") == 0 || strcmp(argv[1], "confine") == 0)) {

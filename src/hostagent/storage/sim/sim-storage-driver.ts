@@ -123,6 +123,7 @@ async function applyStep(
       });
       return;
     case 'deleteImage':
+    case 'growDisk':
     case 'limitVolume':
     case 'openPool':
     case 'removeLeftovers':

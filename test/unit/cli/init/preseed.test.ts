@@ -204,8 +204,8 @@ cluster:
     ],
     ['networks: [{name: n, project: web}]', /networks\[0\].project "web" is not served/],
     [
-      'profiles: [{name: p, devices: {gpu: {type: pci}}}]',
-      /devices.gpu: the device type "pci" is not served/,
+      'profiles: [{name: p, devices: {gpu: {type: infiniband}}}]',
+      /devices.gpu: the device type "infiniband" is not served/,
     ],
     ['profiles: [{name: p, devices: {e: {type: nic, nictype: macvlan}}}]', /devices.e: the key "nictype"/],
     [

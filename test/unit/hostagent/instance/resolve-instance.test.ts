@@ -65,6 +65,7 @@ function world(more: Partial<InstanceWorld> = {}): InstanceWorld {
       nodes: ['/dev/null'],
       addresses: [],
       gpus: [],
+      pci: [],
       usb: [],
       tpm: false,
       nesting: false,

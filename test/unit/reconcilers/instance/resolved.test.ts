@@ -191,6 +191,7 @@ describe('reconcilers/instance/resolved', () => {
           nodes: [],
           addresses: [],
           gpus: [],
+          pci: [],
           usb: [],
           tpm: false,
           nesting: false,

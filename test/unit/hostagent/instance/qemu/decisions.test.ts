@@ -34,8 +34,8 @@ describe('virtual machines', () => {
     [{ limits: { cpuCount: 17, memoryBytes: gibibyte / 2 } }, false, ['cpus', 'memory']],
     [{ limits: { cpuCount: 2, memoryBytes: 2e9 } }, false, ['memory']],
     [{ devices: [nic('eth1')] }, true, []],
-    [{ devices: [resolveTpm('t', 't').spec] }, false, ['devices other than network cards']],
-    [{ machine: { hasSecureBoot: true } }, false, ['security.secureBoot']],
+    [{ devices: [resolveTpm('t', 't').spec] }, false, ['the TPM and PCI devices']],
+    [{ machine: { hasSecureBoot: true } }, false, ['Secure Boot, huge pages or boot order']],
   ];
   for (const [change, now, later] of changes) {
     it(`while it runs: ${JSON.stringify(change)}`, () => {

@@ -1,0 +1,104 @@
+/*
+ * virtiofsd in a jail whose /disk is PATH below BASE, on the way to which no link is followed. It has to make files for every user
+ * of the guest, so it is root of a user namespace with the machine's ids: it can do there what a container could.
+ * It listens at NAME, as descriptor 100.
+ *
+ * Flags: r read-only; i files belong inside to the same ids as on disk; b with the mounts below it; o where PATH is not there,
+ * "missing" is printed and nothing started.
+ */
+#include "vm.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define ID_COUNT 65536
+
+static int open_of(pid_t pid, const char *name, int flags)
+{
+	char path[64];
+
+	snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
+	return must(open(path, flags | O_CLOEXEC), "opening", path);
+}
+
+static int make_users(uid_t root)
+{
+	pid_t pid = must(syscall(SYS_clone, CLONE_NEWUSER | SIGCHLD, NULL, NULL, NULL, NULL), "making", "a user namespace");
+
+	if (pid == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+		_exit(pause());
+	}
+	must(dprintf(open_of(pid, "uid_map", O_WRONLY), "0 %u %u", root, ID_COUNT), "mapping", "users");
+	must(dprintf(open_of(pid, "gid_map", O_WRONLY), "0 %u %u", root, ID_COUNT), "mapping", "groups");
+	int users = open_of(pid, "ns/user", O_RDONLY);
+	kill(pid, SIGKILL);
+	waitpid(pid, NULL, 0);
+	return users;
+}
+
+static int take_tree(const struct options *options, int users)
+{
+	struct open_how how = { .flags = O_PATH | O_DIRECTORY | O_CLOEXEC, .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS };
+	struct mount_attr wanted = { .attr_set = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID, .propagation = MS_PRIVATE };
+	int base = open(options->file, O_PATH | O_CLOEXEC);
+	int found = base < 0 ? -1 : syscall(SYS_openat2, base, options->below, &how, sizeof how);
+
+	if (found < 0 && errno == ENOENT && has_flag(options, 'o'))
+		exit(puts("missing") < 0);
+	must(base, "opening", options->file);
+	must(found, "opening, through no link,", options->below);
+	unsigned depth = has_flag(options, 'b') ? AT_RECURSIVE : 0;
+	int tree = must(open_tree(found, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | depth), "taking", options->below);
+	if (has_flag(options, 'r'))
+		wanted.attr_set |= MOUNT_ATTR_RDONLY;
+	if (has_flag(options, 'i')) {
+		wanted.attr_set |= MOUNT_ATTR_IDMAP;
+		wanted.userns_fd = users;
+	}
+	must(mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &wanted, sizeof wanted), "preparing", options->below);
+	close(base);
+	close(found);
+	return tree;
+}
+
+pid_t serve_folder(const struct options *options, char **words, int complaints)
+{
+	int users = make_users(options->user), tree = take_tree(options, users), listener = listen_at(options->name);
+	struct rlimit files;
+
+	must(unshare(CLONE_NEWPID), "making", "a jail");
+	pid_t pid = must(fork(), "starting", words[0]);
+	if (pid != 0) {
+		close(tree);
+		close(listener);
+		close(complaints);
+		return pid;
+	}
+	setsid();
+	for (int standard = 0; standard < 3; standard++)
+		dup2(complaints, standard);
+	must(dup2(listener, FIRST_DESCRIPTOR), "starting", words[0]);
+	/* It has a descriptor for each file that the guest remembers. */
+	getrlimit(RLIMIT_NOFILE, &files);
+	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max });
+	enter_jail(options);
+	must(move_mount(tree, "", AT_FDCWD, "/disk", MOVE_MOUNT_F_EMPTY_PATH), "mounting", options->below);
+	/* It opens files by way of /proc/self/fd, and is the only process there. */
+	must(mkdir("/proc", 0755), "making", "/proc");
+	must(mount("proc", "/proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL), "mounting", "/proc");
+	must(setns(users, CLONE_NEWUSER), "giving up", "root");
+	run_as(0, words);
+}

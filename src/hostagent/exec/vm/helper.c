@@ -1,0 +1,113 @@
+/*
+ * A process that serves one device beside QEMU, also while musterd does not run, and ends with QEMU. WHAT is one of
+ *
+ *   --rules=TEXT                                                         keeps a table of nft that has an owner
+ *   --user=ID --file=BASE --below=PATH --flags=LETTERS -- VIRTIOFSD...   see folder.c
+ *
+ * It holds NAME.lock, and keeps the first complaints in NAME.log.
+ */
+#include "vm.h"
+
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/signalfd.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define LOG_BYTES 4096
+
+static const char *file_of(const char *name, const char *ending)
+{
+	static char path[128];
+
+	snprintf(path, sizeof path, "%s.%s", name, ending);
+	return path;
+}
+
+void end_helper(const char *name)
+{
+	end_holders(file_of(name, "lock"));
+	unlink(file_of(name, "lock"));
+	unlink(file_of(name, "log"));
+	unlink(name);
+}
+
+/* They last as long as the socket that they came through, which the library keeps open. */
+static void hold_rules(const char *rules)
+{
+	void *library = dlopen("libnftables.so.1", RTLD_NOW);
+
+	must(library == NULL ? -1 : 0, "loading", "libnftables");
+	void *(*open_context)(unsigned) = dlsym(library, "nft_ctx_new");
+	int (*run)(void *, const char *) = dlsym(library, "nft_run_cmd_from_buffer");
+	if (run(open_context(0), rules) != 0)
+		exit(EXIT_FAILURE);
+}
+
+/* True when the program that complains has ended. */
+static bool watch(int signals, int qemu, int complaints, int log)
+{
+	char bytes[LOG_BYTES];
+	struct pollfd seen[] = { { signals, POLLIN, 0 }, { qemu, POLLIN, 0 }, { complaints, POLLIN, 0 } };
+
+	while (poll(seen, 3, -1) > 0 && seen[0].revents == 0 && seen[1].revents == 0) {
+		ssize_t length = read(complaints, bytes, sizeof bytes);
+		if (length <= 0)
+			return true;
+		if (lseek(log, 0, SEEK_END) < LOG_BYTES)
+			(void)!write(log, bytes, length);
+	}
+	return false;
+}
+
+static void help(const struct options *options, char **words, int report)
+{
+	int qemu = must(syscall(SYS_pidfd_open, options->qemu, 0), "looking at", "QEMU");
+	int theirs, complaints = make_pair(&theirs), status = 0;
+	sigset_t ending;
+
+	end_holders(file_of(options->name, "lock"));
+	must(fcntl(open_own(HELPERS_LOCK, 0), F_SETLK, &(struct flock){ .l_type = F_RDLCK }), "locking", options->home);
+	int log = open_own(file_of(options->name, "log"), O_TRUNC);
+	for (unsigned index = 0; index < options->cgroups.count; index++)
+		join_cgroup(options->cgroups.items[index]);
+	if (options->rules != NULL)
+		hold_rules(options->rules);
+	pid_t server = options->rules == NULL ? serve_folder(options, words, theirs) : 0;
+	setsid();
+	sigemptyset(&ending);
+	sigaddset(&ending, SIGTERM);
+	sigprocmask(SIG_BLOCK, &ending, NULL);
+	int signals = must(signalfd(-1, &ending, 0), "watching", "signals");
+	for (int standard = 0; standard < 3; standard++)
+		dup2(log, standard);
+	bool has_ended = write(report, "", 1) == 1 && watch(signals, qemu, complaints, log);
+	if (server == 0)
+		return;
+	kill(server, SIGKILL);
+	waitpid(server, &status, 0);
+	/* No other can take over the files that the guest has open: it would wait for them for ever. */
+	if (has_ended && WIFSIGNALED(status))
+		syscall(SYS_pidfd_send_signal, qemu, SIGKILL, NULL, 0);
+}
+
+void start_helper(const struct options *options, char **words)
+{
+	int report, heard = make_pair(&report), status;
+	char sign;
+
+	if (must(fork(), "starting", "a helper") == 0) {
+		close(heard);
+		help(options, words, report);
+		return;
+	}
+	close(report);
+	/* The child has said what was wrong. */
+	if (read(heard, &sign, 1) != 1)
+		exit(wait(&status) < 0 || status != 0);
+}

@@ -1,0 +1,27 @@
+import { join } from 'node:path';
+import { sayBytes } from '../../api/quantity.ts';
+import { HostError } from '../exec/host-error.ts';
+import { diskProgram } from './disk-program.ts';
+import type { PoolRef, StorageStep } from './driver.ts';
+import type { PoolFiles } from './pool-files.ts';
+import { findEntry, lookInto } from './tree-entries.ts';
+import { machineDiskFile } from './unpack-disk.ts';
+
+// It waits for what a guest has written.
+const growMs = 120_000;
+
+export async function growDisk(
+  files: PoolFiles,
+  pool: PoolRef,
+  { name, sizeBytes }: Extract<StorageStep, { action: 'growDisk' }>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { entries } = await lookInto(files, pool, signal);
+  const disk = join(findEntry(pool, entries, name), 'rootfs', machineDiskFile);
+  const had = Number(await files.run(diskProgram, ['grow', disk, `${sizeBytes}`], signal, growMs));
+  if (had > sizeBytes)
+    throw new HostError(
+      'NotSupported',
+      `sizing a block volume: it has ${sayBytes(had)} and cannot shrink; give it at least that size`,
+    );
+}

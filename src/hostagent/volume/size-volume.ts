@@ -1,0 +1,23 @@
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { parseBytes } from '../../api/quantity.ts';
+import type { InstanceDisks } from '../instance/instance-disks.ts';
+
+const mebibyte = 1024 ** 2;
+
+/** Of a block volume, in whole MiB. */
+export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']): number | undefined {
+  return contentType === 'block' ? Math.max(1, Math.ceil(parseBytes(size) / mebibyte)) * mebibyte : undefined;
+}
+
+/** The size of files is a limit, and that of a disk its length. */
+export function sizeVolume(
+  disks: Pick<InstanceDisks, 'grow' | 'limit'>,
+  pool: string,
+  id: string,
+  { spec }: StorageVolume,
+  signal: AbortSignal,
+): Promise<void> {
+  const diskBytes = diskBytesOf(spec);
+  if (diskBytes !== undefined) return disks.grow(pool, id, diskBytes, signal);
+  return disks.limit(pool, id, spec.size === undefined ? undefined : parseBytes(spec.size), signal);
+}

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { expandInstance } from '../../../../../src/api/expand-instance.ts';
+import type { InstanceDevice } from '../../../../../src/api/generated/instance.ts';
+import { findDenied, findHostAccess } from '../../../../../src/api/host-access.ts';
+import { sayUnserved } from '../../../../../src/api/machines.ts';
+import type { DriveSpec } from '../../../../../src/hostagent/device/driver.ts';
+import { assignBays } from '../../../../../src/hostagent/instance/qemu/bays.ts';
+import { tagOf } from '../../../../../src/hostagent/instance/qemu/guest-mounts.ts';
+import { findChanges } from '../../../../../src/hostagent/instance/spec-changes.ts';
+import { buildInstance } from '../../../../support/instances.ts';
+
+const drive = (id: string): DriveSpec => ({
+  type: 'drive',
+  id,
+  name: id,
+  base: '/a',
+  medium: 'block',
+  isReadOnly: false,
+  isShared: false,
+});
+const machineWith = (device: DriveSpec) => ({
+  name: 'a_b',
+  uid: 'u',
+  epoch: 1,
+  hostname: 'b',
+  rootfs: '/',
+  environment: {},
+  limits: {},
+  devices: [device],
+  machine: { hasSecureBoot: false },
+});
+
+function expand(one: InstanceDevice, type: 'container' | 'virtual-machine' = 'virtual-machine') {
+  const expansion = expandInstance(
+    buildInstance('vm', { type, profiles: [], devices: { one } }),
+    () => undefined,
+  );
+  assert(expansion.kind === 'expanded');
+  return expansion.instance;
+}
+
+describe('devices of virtual machines', () => {
+  for (const [change, pulledCount] of [
+    [{ sizeBytes: 1 }, 0],
+    [{ isShared: true }, 0],
+    [{ isReadOnly: true }, 1],
+    [{ base: '/b' }, 1],
+  ] as const) {
+    it(`pulls ${pulledCount} disks for ${JSON.stringify(change)}`, () => {
+      const { plugged, unplugged } = findChanges(
+        machineWith(drive('a')),
+        machineWith({ ...drive('a'), ...change }),
+      );
+      assert.deepEqual([unplugged.length, plugged.length], [pulledCount, 1]);
+    });
+  }
+
+  it('says when all slots are taken', () => {
+    const drives = Array.from({ length: 33 }, (_, index) => drive(`d${index}`));
+    assert.throws(() => assignBays(undefined, drives), /a disk: all 32 are taken/);
+  });
+
+  it('has a short, harmless tag of its own for each path', () => {
+    const tags = ['/srv/www', '/srv.www', "/it's $(here)", `/${'x'.repeat(99)}`].map(tagOf);
+    assert.equal(tags[0], 'muster.srv.www');
+    assert.equal(new Set(tags.filter((tag) => /^[\w.-]{1,35}$/.test(tag))).size, 4);
+  });
+
+  it('gives a PCI device only to a machine, and only where it is granted', () => {
+    const card = { type: 'pci', pci: { address: '0000:01:00.0' } } as const;
+    const none = findHostAccess(undefined, { name: 'vm' });
+    assert.deepEqual(findDenied(expand(card), { ...none, gpus: ['*'] }), ['the PCI device 0000:01:00.0']);
+    assert.deepEqual(findDenied(expand(card), { ...none, pci: [card.pci.address] }), []);
+    assert.equal(sayUnserved(expand(card)), undefined);
+    assert.match(sayUnserved(expand(card, 'container')) ?? '', /not served for a container/);
+  });
+
+  it('refuses a proxy without nat', () => {
+    const proxy = { listen: 'tcp:0.0.0.0:80', connect: 'tcp:10.0.0.2:80' };
+    assert.match(sayUnserved(expand({ type: 'proxy', proxy })) ?? '', /it needs nat/);
+  });
+});
