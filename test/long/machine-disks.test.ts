@@ -273,10 +273,26 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await untilLogs('vm', /installer sees/);
   });
 
+  it('takes its block and iso volumes along when it is moved by a restart', async () => {
+    await vm.patch({ migration: { stateful: true } });
+    await assert.rejects(muster('move vm --target n2'), /its volumes .* cannot go with its memory/);
+    await vm.patch({ placement: { member: 'n1' } });
+    await muster('stop vm --force');
+    await vm.patch({ devices: { late: null } });
+    await muster('move vm --target n2');
+    await eventually('the disk on n2', 60_000, async () => {
+      const folder = await folderOf('data');
+      assert(folder.startsWith(cluster().lab.member(2).dataDirectory));
+      assert.match(await readFile(`${folder}/root.img`, 'latin1'), /^first/);
+    });
+    await vm.patch({ running: true });
+    await vm.until('runs', ({ state }) => state === 'Running');
+  });
+
   it('is deleted with all its devices, also if it would keep its memory', async () => {
     await vm.patch({ statefulStop: true });
     await muster('delete vm --force');
-    const member = cluster().lab.member(1);
+    const member = cluster().lab.member(2);
     assert.deepEqual(await readdir(path.join(member.dataDirectory, 'machines')), []);
     assert.doesNotMatch((await cluster().onHost(member, ['nft', 'list', 'ruleset'])).stdout, /8080/);
   });

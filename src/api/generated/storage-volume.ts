@@ -103,6 +103,7 @@ export interface StorageVolumeStatus {
    */
   epoch?: number | undefined;
   move?: StorageVolumeStatusMove | undefined;
+  /**
    * The size that a block volume has been given.
    */
   diskBytes?: number | undefined;

@@ -15,9 +15,10 @@ import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer
 import { judgeVolumeCopy } from './judge-volume-copy.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
+import { sizeVolume } from './size-volume.ts';
 
 interface VolumeCopiesDeps extends AgentTools {
-  readonly disks: Pick<InstanceDisks, 'limit' | 'receive' | 'remove'>;
+  readonly disks: Pick<InstanceDisks, 'grow' | 'limit' | 'receive' | 'remove'>;
   readonly records: RecordStore<VolumeRecord>;
   readonly openRemoteSource: OpenRemoteSource;
   /** Has `tidy` called. */
@@ -106,7 +107,7 @@ export class VolumeCopies {
     );
     if (!isLast) return;
     const sizeBytes = size === undefined ? undefined : parseBytes(size);
-    if (sizeBytes !== undefined) await disks.limit(pool, id, sizeBytes, signal);
+    if (sizeBytes !== undefined) await sizeVolume(disks, pool, id, volume, signal);
     await records.put(id, { ...record, isMade: true, sizeBytes });
   }
 

@@ -151,14 +151,18 @@ function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined
   return { result: 'Failed', message: `it was sent on to ${next} before it had started` };
 }
 
-function begin(draft: Draft<Instance>, asked: Move, { listCarried, movesLive, nowMs }: MoveDeps): void {
+function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
+  const { listCarried, movesLive, nowMs } = deps;
   const { metadata, status } = draft;
   const volumes = listCarried(draft).map(toCarried);
   const isLive =
-    volumes.length === 0 &&
-    asked.cold !== true &&
-    (status.state === 'Running' || status.state === 'Frozen') &&
-    movesLive(draft);
+    asked.cold !== true && (status.state === 'Running' || status.state === 'Frozen') && movesLive(draft);
+  if (isLive && volumes.length > 0) {
+    const names = volumes.map(({ name }) => name).join(', ');
+    const message = `its volumes (${names}) cannot go with its memory; without migration.stateful it moves by a restart`;
+    end(draft, asked, { result: 'Failed', message }, deps);
+    return;
+  }
   const { live: _before, volumes: _carried, ...wish } = asked;
   status.move = {
     ...wish,
