@@ -33,9 +33,7 @@ export async function launchInstance(
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   await requireNamespace(connection, namespace);
-  if (wishes.empty === true && (wishes.vm !== true || given !== undefined))
-    throw new UsageError('--empty needs --vm, and a name without an image');
-  const image = await findImage(connection, word, wishes);
+  const image = await findImage(connection, word, given, wishes);
   await requireExisting(connection, namespace, namedIn(image, wishes));
   const devices = await readProfileDevices(connection, image, wishes);
   const spec = buildLaunchSpec(image, wishes, (device) => devices.get(device));
@@ -57,8 +55,11 @@ export async function launchInstance(
 async function findImage(
   connection: ClusterConnection,
   word: string,
+  given: string | undefined,
   { empty, vm }: LaunchWishes,
 ): Promise<string | undefined> {
+  if (empty === true && (vm !== true || given !== undefined))
+    throw new UsageError('--empty needs --vm, and a name without an image');
   if (empty === true) return undefined;
   const remote = parseRemoteWord(word);
   return remote === undefined ? word : requireRemoteImage(connection, { ...remote, vm });

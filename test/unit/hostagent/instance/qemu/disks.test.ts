@@ -7,7 +7,6 @@ import type { DriveSpec } from '../../../../../src/hostagent/device/driver.ts';
 import { assignBays } from '../../../../../src/hostagent/instance/qemu/bays.ts';
 import { tagOf } from '../../../../../src/hostagent/instance/qemu/guest-mounts.ts';
 import { findChanges } from '../../../../../src/hostagent/instance/spec-changes.ts';
-import { buildInstance } from '../../../../support/instances.ts';
 
 const drive = (id: string): DriveSpec => ({
   type: 'drive',
@@ -32,7 +31,12 @@ const machineWith = (device: DriveSpec) => ({
 
 function expand(one: InstanceDevice, type: 'container' | 'virtual-machine' = 'virtual-machine') {
   const expansion = expandInstance(
-    buildInstance('vm', { type, profiles: [], devices: { one } }),
+    {
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Instance',
+      metadata: { name: 'vm' },
+      spec: { type, profiles: [], devices: { one } },
+    },
     () => undefined,
   );
   assert(expansion.kind === 'expanded');
