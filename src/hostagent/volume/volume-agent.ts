@@ -80,7 +80,11 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   }
   if (path !== undefined) {
     const { restored } = await keepRecord(deps, stored, record, signal);
-    await tell(deps, stored, { status: 'True', reason: 'Made', message: '' }, signal, { path, restored, diskBytes: diskBytesOf(stored.spec) });
+    await tell(deps, stored, { status: 'True', reason: 'Made', message: '' }, signal, {
+      path,
+      restored,
+      diskBytes: diskBytesOf(stored.spec),
+    });
     return { recheckMs: resyncMs };
   }
   if (record?.isMade === true || stored.status?.path !== undefined) {

@@ -60,7 +60,8 @@ async function addMemory(
     'query-memory-size-summary',
     signal,
   );
-  const size = bytes - Number(base) - Number(plugged);
+  // Main memory may be a little larger than asked: see `sizeMainMemory`.
+  const size = Math.round((bytes - Number(base) - Number(plugged)) / mebibyte) * mebibyte;
   if (size <= 0) return;
   const id = `memory${(await monitor.list('query-memory-devices', {}, signal)).length}`;
   if (await has(monitor, '/objects', id, signal)) await monitor.ask('object-del', { id }, signal);

@@ -113,8 +113,9 @@ async function send(
   );
   await awaitMirror(tools, 'ready', signal, tell);
 
-  // Modules cannot have the size that `sizeMainMemory` needs.
-  if (layout.addedMib.length > 0 && (await tools.findAccelerator()) === 'tcg') {
+  // Modules and huge pages cannot have the size that `sizeMainMemory` needs.
+  const isEven = layout.addedMib.length > 0 || run.start.spec.machine?.hasHugePages === true;
+  if (isEven && (await tools.findAccelerator()) === 'tcg') {
     onPaused(clock.monotonicMs() + limits.pauseMs);
     speed.lift();
     await monitor.ask('stop', {}, signal);
