@@ -5,6 +5,7 @@ import { UsageError } from '../usage-error.ts';
 interface BuildFlags {
   readonly package: readonly string[];
   readonly mirror?: string;
+  readonly vm?: boolean;
 }
 
 const suites: ReadonlyMap<string, string> = new Map([
@@ -21,16 +22,20 @@ export async function buildImage(
   const [, release] = /^debian\/([a-z0-9]+)$/.exec(system) ?? [];
   if (release === undefined)
     throw new UsageError(`"${system}" cannot be built: say debian/12, debian/13 or debian/SUITE`);
-  const file = given ?? `debian-${release}.tar.gz`;
+  const isMachine = flags.vm === true;
+  const file = given ?? `debian-${release}.${isMachine ? 'qcow2' : 'tar.gz'}`;
   const image = {
     suite: suites.get(release) ?? release,
     packages: flags.package,
     mirror: flags.mirror,
+    isMachine,
     nowMs: systemClock.now(),
   };
   // Hundreds of megabytes have to be removed before this ends.
   const stop = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => stop.abort());
   await buildDebianImage(image, file, console.error, stop.signal);
-  console.error(`${file} is built; "muster image import ${file}" brings it into the cluster`);
+  console.error(
+    `${file} is built; "muster image import ${isMachine ? '--vm ' : ''}${file}" brings it into the cluster`,
+  );
 }

@@ -5,6 +5,7 @@ import { machine } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { UsageError } from '../usage-error.ts';
+import { diskTools, finishingMachine, machinePackages, packingDisk } from './debian-machine.ts';
 
 export interface DebianImage {
   /** Such as bookworm. */
@@ -13,6 +14,7 @@ export interface DebianImage {
   readonly packages: readonly string[];
   /** Where the packages come from, now and inside; else where debootstrap looks. */
   readonly mirror?: string | undefined;
+  readonly isMachine: boolean;
   readonly nowMs: number;
 }
 
@@ -57,11 +59,17 @@ chroot . apt-get install --yes --no-install-recommends -o Dpkg::Options::=--forc
 rm usr/sbin/policy-rc.d etc/hosts
 `;
 
-/** Runs inside the new system. The units that it masks need what only the host's root may do. */
+/** These units need what only the host's root may do. */
+const finishingContainer = `
+systemctl mask systemd-journald-audit.socket systemd-modules-load.service dev-hugepages.mount \\
+  sys-kernel-config.mount sys-kernel-debug.mount sys-kernel-tracing.mount
+`;
+
+/** Runs inside the new system. */
 const finishing = `
 cat > /etc/systemd/network/80-instance.network <<END
 [Match]
-Name=eth*
+Name=eth* enp*
 
 [Network]
 DHCP=yes
@@ -72,8 +80,6 @@ UseDomains=yes
 UseMTU=yes
 END
 systemctl enable systemd-networkd systemd-resolved
-systemctl mask systemd-journald-audit.socket systemd-modules-load.service dev-hugepages.mount \\
-  sys-kernel-config.mount sys-kernel-debug.mount sys-kernel-tracing.mount
 ln -sf ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
 : > /etc/machine-id
 # Without one, cloud-init fails to generate en_US.
@@ -87,19 +93,30 @@ if [ -x /usr/sbin/sshd ]; then
 fi
 `;
 
-/** Writes a unified image of a Debian that boots systemd, for the architecture of this host. The file is whole or not there. */
+/**
+ * Writes a Debian that boots systemd, for the architecture of this host: a unified image, or for a virtual machine a qcow2 disk.
+ * The file is whole or not there.
+ */
 export async function buildDebianImage(
   image: DebianImage,
   file: string,
   tell: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const { suite, packages, mirror } = image;
+  const { suite, mirror, isMachine } = image;
+  const packages = [...(isMachine ? machinePackages : []), ...image.packages];
+  if (isMachine && machine() !== 'x86_64')
+    throw new UsageError(`virtual machines are x86_64, and this host is ${machine()}`);
   if (process.getuid?.() !== 0) throw new UsageError('debootstrap needs root: run this with sudo');
   const run = (...words: readonly string[]): Promise<void> => runApart(words, tell, signal);
-  await run('debootstrap', '--version').catch((cause: unknown) => {
-    throw new Error('debootstrap cannot be run; "apt-get install debootstrap" installs it', { cause });
-  });
+  for (const [program, from] of Object.entries({
+    debootstrap: 'debootstrap',
+    ...(isMachine ? diskTools : {}),
+  })) {
+    await run('sh', '-c', 'command -v "$0"', program).catch((cause: unknown) => {
+      throw new Error(`${program} cannot be run; "apt-get install ${from}" installs it`, { cause });
+    });
+  }
   const work = await mkdtemp(`${path.resolve(file)}.building-`);
   try {
     const rootfs = path.join(work, 'rootfs');
@@ -113,23 +130,17 @@ export async function buildDebianImage(
       ...(mirror === undefined ? [] : [mirror]),
     );
     if (packages.length > 0) await run('sh', '-ec', installing, rootfs, ...packages);
-    await run('chroot', rootfs, 'sh', '-ec', finishing);
-    await writeMetadata(work, image);
+    await run('chroot', rootfs, 'sh', '-ec', finishing + (isMachine ? finishingMachine : finishingContainer));
     tell('Packing the image');
-    const packed = path.join(work, 'image.tar.gz');
-    // The metadata first: members then need not read on to learn what it is.
-    await run(
-      'tar',
-      '-czf',
-      packed,
-      '--numeric-owner',
-      '--xattrs',
-      '-C',
-      work,
-      'metadata.yaml',
-      'templates',
-      'rootfs',
-    );
+    const packed = path.join(work, 'image');
+    if (isMachine) {
+      await run('sh', '-ec', packingDisk, work, packed);
+    } else {
+      await writeMetadata(work, image);
+      // The metadata first: members then need not read on to learn what it is.
+      const content = ['metadata.yaml', 'templates', 'rootfs'];
+      await run('tar', '-czf', packed, '--numeric-owner', '--xattrs', '-C', work, ...content);
+    }
     await rename(packed, file);
   } finally {
     await rm(work, { recursive: true, force: true, maxRetries: 5 });

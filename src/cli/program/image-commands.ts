@@ -61,6 +61,7 @@ export function addImageCommands(program: Command): void {
     .command('build <system> [file]')
     .description("build an image with systemd from Debian's packages: muster image build debian/13")
     .addOption(listOption('--package <name>', 'one more package to install'))
+    .option('--vm', 'for virtual machines: a qcow2 disk with kernel, signed boot loader and cloud-init')
     .option('--mirror <url>', 'where the packages come from')
     .action(does(async () => (await import('../commands/image-build.ts')).buildImage));
   image
