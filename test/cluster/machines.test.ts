@@ -70,6 +70,14 @@ describe('cluster: a virtual machine', function () {
     await assert.rejects(muster('file pull vm/root/none -'), /no such file/);
   });
 
+  it('has the guest’s own memory in the metrics', async () => {
+    const bytes = 1024 * Number(await sh("awk '/MemTotal/ { print $2 }' /proc/meminfo"));
+    const line = new RegExp(`^lxd_memory_MemTotal_bytes\\{name="vm".* ${bytes}$`, 'm');
+    await eventually('the figure', bootMs, async () =>
+      assert.match(await cluster().kubectl(['get', '--raw', '/metrics']), line),
+    );
+  });
+
   it('is ready when something inside listens', async () => {
     await patch({ readiness: { port: 80 } });
     await untilTold(/NotListening/);

@@ -6,12 +6,15 @@ import { hasListener } from '../has-listener.ts';
 import { connectIn } from './connect-in.ts';
 import { GuestLink } from './guest-link.ts';
 import { GuestSession, type GuestProgram } from './guest-session.ts';
+import { parseGuestUsage, type GuestUsage } from './parse-guest-usage.ts';
 
 const greetingMs = 8_000;
 const greetingCheckMs = 50;
 // A pass waits for these, and holds one of few workers meanwhile.
 const addressesMs = 300;
 const socketsMs = 3_000;
+// The metrics of the whole member wait for this.
+const usageMs = 1_000;
 // Listening sockets come first in the kernel's tables.
 const mostTableBytes = 256 * 1024;
 
@@ -75,6 +78,15 @@ export class GuestAgent {
       ['tcp', 'tcp6'].map((name) => readStart(link, `/proc/net/${name}`, deadline.signal).catch(() => '')),
     );
     return tables.some((table) => hasListener(table, port));
+  }
+
+  /** Undefined without an agent that answers in time. */
+  async readUsage(sizeBytes: number): Promise<GuestUsage | undefined> {
+    const link = await this.#connect();
+    if (link?.isUp !== true) return undefined;
+    using deadline = createDeadline(this.#clock, usageMs, 'reading the usage of a guest');
+    const read = (path: string): Promise<string> => readStart(link, path, deadline.signal).catch(() => '');
+    return parseGuestUsage(...(await Promise.all([read('/proc/meminfo'), read('/proc/loadavg')])), sizeBytes);
   }
 
   /** One after the other: the port takes a single connection. */

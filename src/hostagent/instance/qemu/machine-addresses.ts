@@ -1,11 +1,14 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { isRecord } from '../../../base/is-record.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { leasesFile, parseLeases } from '../../network/bridge/dnsmasq-config.ts';
 import { networkInterfaceName } from '../../network/names.ts';
 import type { InstanceAddress } from '../driver.ts';
+
+const mostLines = 256;
 
 /** A guest names its interfaces as it likes: those that are ours are told by the names of their devices. */
 export function parseGuestAddresses(lines: string, nics: readonly NicSpec[]): readonly InstanceAddress[] {
@@ -15,6 +18,21 @@ export function parseGuestAddresses(lines: string, nics: readonly NicSpec[]): re
     const name = nics.find((nic) => nic.hwaddr === hwaddr)?.name ?? inside;
     return [{ interface: name, family: isIP(address) === 4 ? 'inet' : 'inet6', address } as const];
   });
+}
+
+/** What qemu-guest-agent says of its interfaces, as the lines of our own agent. */
+export function toAddressLines(answer: unknown): string | undefined {
+  if (!Array.isArray(answer)) return undefined;
+  const records = (list: unknown) => (Array.isArray(list) ? list.filter(isRecord) : []);
+  const word = (text: unknown, most: number): string =>
+    typeof text === 'string' ? text.slice(0, most).replaceAll(/[^!-~]/g, '_') : '-';
+  const lines = records(answer).flatMap((one) =>
+    records(one['ip-addresses'])
+      .map((entry) => word(entry['ip-address'], 46))
+      .filter((address) => !/^(127\.|::1$)/.test(address))
+      .map((address) => `${word(one['hardware-address'], 17)} ${word(one['name'], 15)} ${address}`),
+  );
+  return lines.slice(0, mostLines).join('\n');
 }
 
 /** What DHCP has lent to these cards, as lines of its file. A line changes each time that the guest asks. */

@@ -22,6 +22,7 @@ import {
 import type { MachineTools, QemuDriverDeps } from './machine-tools.ts';
 import { Monitor } from './monitor.ts';
 import { Pauses } from './pauses.ts';
+import { connectQemuAgent, QemuAgent } from './qemu-agent.ts';
 import { receiveMachine } from './receive-machine.ts';
 import { forgetMemory, loadMemory, saveMemory } from './saved-memory.ts';
 import { giveUpSending, sendMachine } from './send-machine.ts';
@@ -39,6 +40,7 @@ export class Machine {
   readonly tools: MachineTools;
   readonly #name: string;
   readonly #mounts: GuestMounts;
+  #qemuAgent: QemuAgent | undefined;
   #state: MachineState | undefined;
   /** A stop that keeps the memory. Not written down until it is done: the next musterd is asked anew. */
   #saving: { readonly atMs: number; readonly ended: Promise<void> } | undefined;
@@ -55,6 +57,12 @@ export class Machine {
     this.#mounts = new GuestMounts(deps.clock, this.agent, () => this.#state?.start?.spec.devices ?? []);
     this.agent.onUp = () => void this.#mounts.mountAll();
     this.pauses = new Pauses(deps.clock, this.tools.monitor, (signal) => this.#beforeRun(signal));
+  }
+
+  get qemuAgent(): QemuAgent {
+    return (this.#qemuAgent ??= new QemuAgent(this.tools.clock, (signal) =>
+      connectQemuAgent(this.tools, signal),
+    ));
   }
 
   async load(): Promise<MachineState | undefined> {
@@ -286,6 +294,7 @@ export class Machine {
       if (isHostError(error, 'Busy')) throw error;
     });
     await this.#note(run, { stopRequestedAtMs: run.start.stopRequestedAtMs ?? this.tools.clock.now() });
+    this.qemuAgent.requestShutdown();
     await this.tools.monitor.ask('system_powerdown', {}, signal).catch(() => undefined);
   }
 
@@ -329,6 +338,8 @@ export class Machine {
 
   /** Removes what an earlier start has left, also one that was cut off. */
   async #clear(signal: AbortSignal): Promise<void> {
+    this.#qemuAgent?.end();
+    this.#qemuAgent = undefined;
     await endMachine(this.tools, signal);
     await this.tools.cgroup.remove(
       this.#name,

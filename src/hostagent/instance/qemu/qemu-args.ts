@@ -27,7 +27,7 @@ export const firmware = {
 } as const;
 
 /** As muster-vm passes them on, given the options of `describeLaunch`. */
-const descriptors = { serial: 100, tpm: 101, monitor: 102, agent: 103, firstTap: 104 } as const;
+const descriptors = { serial: 100, tpm: 101, monitor: 102, agent: 103, qga: 104, firstTap: 105 } as const;
 // With four ports before it the first network card is enp5s0, which LXD's images configure.
 const fixedPorts = 4;
 
@@ -54,7 +54,7 @@ export function describeLaunch(
   const nics = nicsOf(spec);
   const hasTpm = spec.devices.some(({ type }) => type === 'tpm');
   const options = [
-    ...['--socket=monitor', '--socket=agent', ...nics.map(({ id }) => `--tap=${id}`)],
+    ...['--socket=monitor', '--socket=agent', '--socket=qga', ...nics.map(({ id }) => `--tap=${id}`)],
     ...(accelerator === 'kvm' ? ['--kvm'] : []),
     ...spec.devices.flatMap((device) => (device.type === 'pci' ? [`--pci=${device.address}`] : [])),
     ...(hasTpm ? ['--tpm'] : []),
@@ -170,10 +170,12 @@ const ownDevices = [
   ...['-chardev', `socket,id=agent,fd=${descriptors.agent},server=on,wait=off`],
   ...[
     '-device',
-    'virtio-serial-pci,bus=port2,max_ports=2',
+    'virtio-serial-pci,bus=port2,max_ports=3',
     '-device',
     'virtserialport,chardev=agent,name=dev.muster.agent',
   ],
+  ...['-chardev', `socket,id=qga,fd=${descriptors.qga},server=on,wait=off`],
+  ...['-device', 'virtserialport,chardev=qga,name=org.qemu.guest_agent.0'],
   ...['-device', 'virtio-rng-pci,bus=port3'],
   ...['-device', 'VGA,addr=1,romfile=,xres=800,yres=600', '-device', 'virtio-tablet-pci,addr=4'],
 ];

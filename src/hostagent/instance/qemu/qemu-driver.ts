@@ -20,7 +20,7 @@ import { readUsage } from '../../cgroup/read-usage.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { connectIn } from './connect-in.ts';
 import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './machine-addresses.ts';
-import { nicsOf } from './machine-shape.ts';
+import { mebibyte, nicsOf, sizeOf } from './machine-shape.ts';
 import type { QemuDriverDeps } from './machine-tools.ts';
 import { Machine } from './machine.ts';
 import { toSocketSession } from './socket-session.ts';
@@ -37,6 +37,11 @@ export async function createQemuDriver(deps: QemuDriverDeps): Promise<MachineDri
     deps,
     names.filter((name) => parseInstanceHostName(name) !== undefined),
   );
+}
+
+/** Its agents cannot answer then. */
+function isAtRest({ pauses }: Machine): Promise<boolean> {
+  return pauses.isFrozen(new AbortController().signal);
 }
 
 class QemuDriver implements MachineDriver {
@@ -70,6 +75,7 @@ class QemuDriver implements MachineDriver {
   async observe(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
     const observed = await this.#machines.get(name)?.observe(signal);
     if (observed?.pid !== undefined) this.#processes.watch(observed.pid, { onEnd: () => this.#tell(name) });
+    if (observed?.pid !== undefined && !observed.isFrozen) this.#machines.get(name)?.qemuAgent.ensureThawed();
     return observed;
   }
 
@@ -87,7 +93,7 @@ class QemuDriver implements MachineDriver {
     const start = (await machine.findRun())?.start;
     if (start === undefined) return [];
     const nics = nicsOf(start.spec);
-    const told = await machine.agent.readAddresses();
+    const told = (await machine.agent.readAddresses()) ?? (await machine.qemuAgent.readAddresses());
     if (told !== undefined) return parseGuestAddresses(told, nics);
     const leases = await readLeaseLines(this.#deps.networksDirectory, nics);
     return parseLeasedAddresses(
@@ -100,23 +106,27 @@ class QemuDriver implements MachineDriver {
     return this.#find(name).agent.isListening(port);
   }
 
-  /** As the host sees it, which no guest can falsify. */
+  /** As the host sees it, but for memory and processes, which only the guest knows. Nothing is decided by them. */
   async readUsage(name: string): Promise<InstanceUsage | undefined> {
-    const start = (await this.#find(name).findRun())?.start;
+    const machine = this.#find(name);
+    const start = (await machine.findRun())?.start;
     if (start === undefined) return undefined;
     const usage = await readUsage(start.cgroups, process.pid);
     const interfaces = nicsOf(start.spec).flatMap((nic) => {
       const tap = usage.interfaces[nic.id];
       return tap === undefined ? [] : [[nic.name, { received: tap.sent, sent: tap.received }] as const];
     });
-    return { ...usage, interfaces: Object.fromEntries(interfaces) };
+    const told = (await isAtRest(machine))
+      ? undefined
+      : await machine.agent.readUsage(sizeOf(start.spec.limits).memoryMib * mebibyte);
+    return { ...usage, ...told, interfaces: Object.fromEntries(interfaces) };
   }
 
   async whileStill(name: string, mostMs: number, work: () => Promise<void>): Promise<boolean> {
     const machine = this.#find(name);
-    return (await machine.findRun()) === undefined
-      ? work().then(() => true)
-      : machine.pauses.whileStill(mostMs, work);
+    if ((await machine.findRun()) === undefined) return work().then(() => true);
+    const paused = (): Promise<boolean> => machine.pauses.whileStill(mostMs, work);
+    return (await isAtRest(machine)) ? paused() : machine.qemuAgent.whileFrozen(mostMs, paused);
   }
 
   async open(name: string, program: InstanceProgram, signal: AbortSignal): Promise<Session> {
