@@ -1,5 +1,5 @@
-// `npm run bench:instances`: containers beside LXD's, into docs/benchmarks/instances.md.
-// --only times,clones,programs,wear,memory measures some parts; --quick (small) and --alone (without LXD) only print.
+// `npm run bench:instances`: instances beside LXD's, into docs/benchmarks/instances.md.
+// --only times,clones,programs,machines,wear,memory measures some parts; --quick (small) and --alone (without LXD) only print.
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, loadavg } from 'node:os';
 import path from 'node:path';
@@ -11,6 +11,7 @@ import { countPrograms } from './instances/count-programs.ts';
 import { startLxdDaemons } from './instances/lxd-daemons.ts';
 import { formLxdCluster } from './instances/lxd-system.ts';
 import { measureClones } from './instances/measure-clones.ts';
+import { measureMachines } from './instances/measure-machines.ts';
 import { measureMemory, measureWear } from './instances/measure-memory.ts';
 import { measureTimes } from './instances/measure-times.ts';
 import { startMuster } from './instances/muster-system.ts';
@@ -25,6 +26,7 @@ const parts = [
   { name: 'times', needsLxd: true, measure: () => measureTimes(systems, image, quick) },
   { name: 'clones', needsLxd: false, measure: () => measureClones(muster, directory, quick) },
   { name: 'programs', needsLxd: false, measure: () => countPrograms(muster, image, quick) },
+  { name: 'machines', needsLxd: false, measure: () => measureMachines(muster, directory, quick) },
   { name: 'wear', needsLxd: false, measure: () => measureWear(muster, image, quick) },
   { name: 'memory', needsLxd: true, measure: () => measureMemory(systems, image, quick) },
 ];

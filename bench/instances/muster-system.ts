@@ -82,10 +82,16 @@ export class MusterSystem implements System {
     return 1 + Number(/"remainingItemCount":(\d+)/.exec(answer)?.[1]);
   }
 
-  async addImage(name: string, file: string): Promise<void> {
+  async readAccelerator(name: string): Promise<string> {
+    return (
+      (await this.#api.get(memberResource, { name }, this.#over.signal))?.status?.virtualMachines ?? 'none'
+    );
+  }
+
+  async addImage(name: string, file: string, type?: 'virtual-machine'): Promise<void> {
     const first = this.#cluster.lab.member(1);
     await link(file, path.join(first.dataDirectory, 'import', namespace, name));
-    const spec = { source: { file: name, member: first.name } };
+    const spec = { type, source: { file: name, member: first.name } };
     await this.#api.create(
       images,
       { apiVersion, kind: 'Image', metadata: { name, namespace }, spec },
@@ -93,8 +99,13 @@ export class MusterSystem implements System {
     );
   }
 
-  async launch(name: string, { image, pool, member }: Launch): Promise<void> {
+  async launch(
+    name: string,
+    { image, pool, member }: Launch,
+    more: Partial<Instance['spec']> = {},
+  ): Promise<void> {
     const spec: Instance['spec'] = {
+      ...more,
       image,
       devices: { root: { type: 'disk', disk: { path: '/', pool } } },
       placement: member === undefined ? undefined : { member },
