@@ -1,4 +1,6 @@
 import type { Socket } from 'node:net';
+import { Readable, type Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { sayBytes } from '../../../api/quantity.ts';
 import { isRecord } from '../../../base/is-record.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -60,4 +62,10 @@ export async function readMigration(
     status,
     progress: slowed === undefined ? left : `${left}, the guest slowed by ${Number(slowed)}%`,
   };
+}
+
+/** QEMU hangs up as soon as it has all, and says itself when it has not. */
+export async function pourMemory(memory: AsyncIterable<Buffer>, qemu: Writable): Promise<void> {
+  // As a stream: given a generator that ends after the socket has, pipeline waits for ever.
+  await pipeline(Readable.from(memory), qemu).catch(() => undefined);
 }

@@ -1,4 +1,3 @@
-import { pipeline } from 'node:stream/promises';
 import { createDeadline } from '../../../base/deadline.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { inJail } from '../../exec/jail.ts';
@@ -8,7 +7,7 @@ import { findJail, launchMachine } from './launch-machine.ts';
 import { findMisfit, parseLayout, readFeatures, readLayout, type Layout } from './layout.ts';
 import type { MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
-import { awaitMigration, beginReceiving, beginSending } from './migration.ts';
+import { awaitMigration, beginReceiving, beginSending, pourMemory } from './migration.ts';
 
 // Saved memory is two files beside the disk, so that it is part of snapshots and moves. It fits that disk only until the guest runs
 // again: "memory.json" is written last, and removed before every instruction that follows.
@@ -72,10 +71,7 @@ export async function loadMemory(
     ...inJail(await findJail(tools, spec, signal), ['cat', 'memory']),
     doing: 'loading the memory',
   };
-  // QEMU hangs up as soon as it has all, and says itself when it has not.
-  await pipeline(readCommand(tools.sessions, read, signal), await beginReceiving(tools, signal)).catch(
-    () => undefined,
-  );
+  await pourMemory(readCommand(tools.sessions, read, signal), await beginReceiving(tools, signal));
   await awaitMigration(tools, signal);
   return { ...state, start };
 }
