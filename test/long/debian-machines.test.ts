@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
@@ -21,6 +22,8 @@ const longestMs = 60 * 60_000;
 
 async function waitForCloudInit(cluster: TestCluster): Promise<void> {
   await eventually('cloud-init has finished', 4 * bootMs, async () => {
+    // Asked more often, the member takes the processor from the guest.
+    await delay(2_000);
     const { status } = await cluster.get(instances, 'vm');
     assert.match(findCondition(status, 'Ready')?.reason ?? '', /^(Ready|CloudInitFailed)$/);
   });
@@ -146,8 +149,7 @@ describe('long: a cloud image of Debian, from "muster launch"', function () {
   });
 
   it('tells its addresses and shuts down with qemu-guest-agent alone', async () => {
-    // Without logind nobody hears the power button.
-    await sh('systemctl mask --now systemd-logind');
+    await sh('echo HandlePowerKey=ignore >>/etc/systemd/logind.conf; systemctl restart systemd-logind');
     await sh(
       "systemd-run --on-active=1 --timer-property=AccuracySec=1 sh -c 'systemctl stop muster-guest; ip address add 192.0.2.7/32 dev enp5s0'",
     );

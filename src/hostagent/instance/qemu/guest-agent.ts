@@ -13,6 +13,7 @@ const greetingCheckMs = 50;
 // A pass waits for these, and holds one of few workers meanwhile.
 const addressesMs = 300;
 const socketsMs = 3_000;
+const silentMs = 10_000;
 // The metrics of the whole member wait for this.
 const usageMs = 1_000;
 // Listening sockets come first in the kernel's tables.
@@ -26,11 +27,16 @@ export class GuestAgent {
   readonly #home: string;
   #link: Promise<GuestLink | undefined> = Promise.resolve(undefined);
   #addresses: string | undefined;
-  #isAsking = false;
+  #askedAtMs: number | undefined;
 
   constructor(clock: Clock, home: string) {
     this.#clock = clock;
     this.#home = home;
+  }
+
+  /** It has long owed its addresses: it has ended or hangs, or the machine is paused. */
+  get isSilent(): boolean {
+    return this.#clock.monotonicMs() - (this.#askedAtMs ?? Infinity) > silentMs;
   }
 
   async open(program: GuestProgram, signal: AbortSignal): Promise<Session> {
@@ -52,13 +58,13 @@ export class GuestAgent {
   async readAddresses(): Promise<string | undefined> {
     const link = await this.#connect();
     if (link?.isUp !== true) return (this.#addresses = undefined);
-    if (this.#isAsking) return this.#addresses;
-    this.#isAsking = true;
+    if (this.#askedAtMs !== undefined) return this.#addresses;
+    this.#askedAtMs = this.#clock.monotonicMs();
     await new Promise<void>((resolve) => {
       const cancel = this.#clock.after(addressesMs, resolve);
       const settle = (lines?: string): true => {
         this.#addresses = lines;
-        this.#isAsking = false;
+        this.#askedAtMs = undefined;
         channel.close();
         cancel();
         resolve();
@@ -108,5 +114,6 @@ async function readStart(link: GuestLink, path: string, signal: AbortSignal): Pr
     if (text.length > mostTableBytes) break;
   }
   session.stdin.destroy();
-  return text;
+  // A description of the file comes first.
+  return text.slice(text.indexOf('\0') + 1);
 }

@@ -93,7 +93,11 @@ class QemuDriver implements MachineDriver {
     const start = (await machine.findRun())?.start;
     if (start === undefined) return [];
     const nics = nicsOf(start.spec);
-    const told = (await machine.agent.readAddresses()) ?? (await machine.qemuAgent.readAddresses());
+    const ours = await machine.agent.readAddresses();
+    const told =
+      ours === undefined || machine.agent.isSilent
+        ? ((await machine.qemuAgent.readAddresses()) ?? ours)
+        : ours;
     if (told !== undefined) return parseGuestAddresses(told, nics);
     const leases = await readLeaseLines(this.#deps.networksDirectory, nics);
     return parseLeasedAddresses(
