@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { readlink } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -45,12 +44,14 @@ export async function measureMachines(
     'the same, RSS kB': own.rssBytes / names.length / 1e3,
     'QEMU with its guest, PSS MB': qemu.pssBytes / names.length / 1e6,
   };
-  const lxd = existsSync('/dev/kvm') ? 'not measured: the guest lacks its agent' : 'cannot without /dev/kvm';
+  const accelerator = await muster.readAccelerator(launch.member);
+  const lxd =
+    accelerator === 'kvm' ? 'not measured: the guest lacks its agent' : 'cannot without a working /dev/kvm';
   const rows = Object.entries(figures).map(([what, figure]) => [what, formatFigure(figure), lxd]);
   return `${names.length} virtual machines, one after the other: busybox on Debian's kernel under UEFI, with one CPU and 256MiB. Times are medians.
 What musterd itself holds for a machine is not counted.
 
-${formatMarkdownTable(['', `Muster (${await muster.readAccelerator(launch.member)})`, 'LXD'], rows)}`;
+${formatMarkdownTable(['', `Muster (${accelerator})`, 'LXD'], rows)}`;
 }
 
 /** Each try waits some seconds for the agent by itself. */
