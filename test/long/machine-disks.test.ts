@@ -169,6 +169,20 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await untilGone(added);
   });
 
+  it('loses a folder that it does not let go of, and can have it back', async () => {
+    await share('held', { source: fileOf('granted/open') });
+    await vm.untilTrue('grep public /held/word');
+    await vm.patch({ frozen: true, devices: { held: null } });
+    await vm.untilTold(/has not released it yet/);
+    await share('held', { source: fileOf('granted/open') });
+    await vm.patch({ frozen: false });
+    await vm.untilReady();
+    await writeFile(fileOf('granted/open/news'), '');
+    await vm.untilTrue('test -e /held/news');
+    await vm.patch({ devices: { held: null } });
+    await vm.untilTrue('! grep /held /proc/mounts');
+  });
+
   it('is reached through a proxy with nat', async () => {
     const { lab } = cluster();
     await vm.sh('httpd -p 80 -h /srv');

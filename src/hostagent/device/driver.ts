@@ -57,6 +57,8 @@ export interface DirectorySpec {
   readonly followsMounts?: boolean;
   /** Left out where the host lacks it. */
   readonly isOptional?: boolean;
+  /** Of a machine that has lost the files, and not yet let go of their card. Nobody wants it so: it is unplugged again. */
+  readonly isCutOff?: true;
 }
 
 /** A volume that a virtual machine sees as a disk or a CD. */

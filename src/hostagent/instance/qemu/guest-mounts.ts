@@ -19,6 +19,7 @@ export function tagOf(path: string): string {
 export function describeMounts(devices: readonly DeviceSpec[], tries: number): string {
   const calls = devices
     .filter((device) => device.type === 'directory')
+    .filter(({ isCutOff }) => isCutOff !== true)
     .toSorted((a, b) => (a.path < b.path ? -1 : 1))
     .map(
       ({ path, isReadOnly }) => `share ${tagOf(path)} ${quote(path)} ${isReadOnly === true ? 'ro' : 'rw'}\n`,
@@ -26,6 +27,8 @@ export function describeMounts(devices: readonly DeviceSpec[], tries: number): s
   if (calls.length === 0) return '';
   return `share() {
   left=${tries}
+  # A mount whose card was pulled meanwhile is dead.
+  ! grep -qF "$1 /" /proc/mounts || stat -f "$2" >/dev/null 2>&1 || umount -l "$2"
   until grep -qF "$1 /" /proc/mounts || said=$(mkdir -p "$2" 2>&1 && mount -t virtiofs -o "$3" "$1" "$2" 2>&1); do
     [ $((left -= 1)) -gt 0 ] || { echo "muster: $2 is not mounted: $said" >/dev/console; return; }
     sleep 0.2

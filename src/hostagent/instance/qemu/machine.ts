@@ -270,10 +270,15 @@ export class Machine {
   async #unplug(device: DeviceSpec, signal: AbortSignal): Promise<void> {
     const run = await this.findRun();
     if (run === undefined) return;
-    if (device.type === 'directory') await this.#mounts.unmount(device);
+    const devices = run.start.spec.devices.filter(({ id }) => id !== device.id);
+    if (device.type === 'directory' && device.isCutOff !== true) {
+      await this.#note(run, {
+        spec: { ...run.start.spec, devices: [...devices, { ...device, isCutOff: true }] },
+      });
+      await this.#mounts.unmount(device);
+    }
     if (isOfMember(device)) await unplugMemberDevice(this.tools, device, signal);
     else await unplugNic(this.tools, device.id, signal);
-    const devices = run.start.spec.devices.filter(({ id }) => id !== device.id);
     await this.#note(run, { spec: { ...run.start.spec, devices } });
   }
 

@@ -43,11 +43,12 @@ export async function plugMemberDevice(
 
 export function unplugMemberDevice(
   tools: MachineTools,
-  { id, type }: MemberDevice,
+  device: MemberDevice,
   signal: AbortSignal,
 ): Promise<void> {
-  if (type === 'proxy') return endHelper(tools, id, signal);
-  return (type === 'directory' ? unplugFolder : unplugDrive)(tools, toQemuId(id), signal);
+  if (device.type === 'proxy') return endHelper(tools, device.id, signal);
+  if (device.type === 'directory') return unplugFolder(tools, device, signal);
+  return unplugDrive(tools, toQemuId(device.id), signal);
 }
 
 async function prepare(tools: MachineTools, start: MachineStart): Promise<Plugging> {

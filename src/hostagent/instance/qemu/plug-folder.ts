@@ -47,8 +47,13 @@ export async function plugFolder(tools: Plugging, folder: DirectorySpec, signal:
 }
 
 /** The guest has to let go of the card. It loses the files whether it does or not. */
-export async function unplugFolder(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
-  await removeDevice(tools, id, signal).finally(() => endHelper(tools, id, signal));
+export async function unplugFolder(
+  tools: MachineTools,
+  { id, isCutOff }: DirectorySpec,
+  signal: AbortSignal,
+): Promise<void> {
+  // One that never does must not hold a worker at each further try.
+  await removeDevice(tools, id, signal, isCutOff ? 0 : undefined).finally(() => endHelper(tools, id, signal));
   await disconnect(tools, id, signal);
 }
 

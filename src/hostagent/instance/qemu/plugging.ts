@@ -24,17 +24,23 @@ export function isPlugged({ monitor }: MachineTools, id: string, signal: AbortSi
   return has(monitor, '/machine/peripheral', id, signal);
 }
 
-export async function removeDevice(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
+export async function removeDevice(
+  tools: MachineTools,
+  id: string,
+  signal: AbortSignal,
+  mostMs?: number,
+): Promise<void> {
   await tools.monitor.ask('device_del', { id }, signal).catch(ignoreRefusal);
-  await awaitRelease(tools, () => isPlugged(tools, id, signal), signal);
+  await awaitRelease(tools, () => isPlugged(tools, id, signal), signal, mostMs);
 }
 
 export async function awaitRelease(
   { clock }: MachineTools,
   isHeld: () => Promise<boolean>,
   signal: AbortSignal,
+  mostMs = releaseMs,
 ): Promise<void> {
-  const untilMs = clock.monotonicMs() + releaseMs;
+  const untilMs = clock.monotonicMs() + mostMs;
   while (await isHeld()) {
     if (clock.monotonicMs() > untilMs)
       throw new HostError('Busy', 'removing a device: the guest has not released it yet');
