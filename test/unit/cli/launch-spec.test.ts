@@ -51,10 +51,7 @@ describe('cli: muster launch', () => {
       { devices: { modem: { type: 'unix-char', unixDevice: { source: '/dev/ttyS0', gid: 20 } } } },
     ],
     [{ device: ['eth1,mtu=1400'] }, /the profiles have no such device/],
-    [
-      { device: ['root,boot.priority=1'] },
-      /^--device root: the key "boot.priority" is not served by this release/,
-    ],
+    [{ device: ['root,io.cache=1'] }, /^--device root: the key "io.cache" is not served by this release/],
     [{ device: ['root'] }, /write a name and its settings/],
   ];
   for (const [wishes, want] of cases) {
