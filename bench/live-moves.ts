@@ -118,7 +118,7 @@ const missed = stopsMs.filter((ms) => ms > goalMs).length;
 const accelerator = (await cluster.get(members, 'n1')).status?.virtualMachines ?? '';
 const text = `# Live moves
 
-${flags.moves} moves in a row between two members with \`dir\` pools, on one machine with ${availableParallelism()} cores (load average ${formatFigure(loadavg()[0] ?? 0)}), under \`${accelerator}\`. The guest has one CPU and
+${movesMs.length} moves in a row between two members with \`dir\` pools, on one machine with ${availableParallelism()} cores (load average ${formatFigure(loadavg()[0] ?? 0)}), under \`${accelerator}\`. The guest has one CPU and
 192 MiB. It keeps writing 256 KiB to its memory and through to its disk and reading both back (${rounds} times in this run), and counts on its serial
 line every 50 ms, which is timed by the host's clock. Made by \`npm run bench:live-moves\`.
 

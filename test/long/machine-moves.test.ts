@@ -114,4 +114,14 @@ describe('long: a virtual machine keeps its memory', function () {
       await assertAloneOn(members.source.name);
     });
   }
+
+  it('with the processor that it had, while no machine boots with one that its member lacks', async () => {
+    await muster('stop vm --stateful');
+    const spec = { cpuBaselines: [{ model: 'KnightsMill' }] };
+    await cluster().kubectl(['patch', 'cluster/cluster', '--type=merge', '-p', JSON.stringify({ spec })]);
+    await cluster().apply(buildInstance('other', { type: 'virtual-machine', image: 'guest' }));
+    await driveMachine(cluster, 'other').untilTold(/doesn't support requested features/);
+    await patch({ running: true });
+    await assertGoesOn();
+  });
 });
