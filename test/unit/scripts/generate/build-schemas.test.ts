@@ -52,8 +52,8 @@ describe('clients/schemas', () => {
     },
     {
       name: 'what is missing',
-      document: { ...web, spec: {} },
-      want: ["/spec must have required property 'image'"],
+      document: { ...web, kind: 'StorageVolume', spec: {} },
+      want: ["/spec must have required property 'pool'"],
     },
     {
       name: 'nothing in objects of others',
