@@ -39,6 +39,22 @@ describe('long: kubectl in an instance on another member', function () {
     }
   });
 
+  it('holds up nobody but its own program for a client that does not read', async () => {
+    const child = spawn(kubectlPath, ['exec', 'far', '--', 'yes'], { env: cluster().kubectlEnv });
+    const readWritten = (): Promise<string> => inside('far', 'grep wchar /proc/$(pidof yes)/io');
+    try {
+      await eventually('the program to stand still', 60_000, async () => {
+        const written = await readWritten();
+        await delay(1_000);
+        assert.match(written, /wchar: \d{5,8}\b/);
+        assert.equal(await readWritten(), written);
+      });
+      assert.match(await inside('far', 'echo still served'), /still served/);
+    } finally {
+      child.kill();
+    }
+  });
+
   it('copies 1 GB both ways, of which no member holds much', async () => {
     const sizeBytes = 1e9;
     const readPeakBytes = async (number: number): Promise<number> => {
