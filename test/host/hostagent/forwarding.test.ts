@@ -5,7 +5,6 @@ import { openTenants, type Running, type Tenants } from '../../support/host/tena
 import { eventually } from '../../support/host/test-host.ts';
 
 const address = '10.91.172.10';
-const farAddress = '10.91.173.10';
 const card = (nic: object) => ({ type: 'nic', nic: { network: 'muster0', ...nic } });
 const proxy = (listen: string, connect: string, nat = false) => ({
   type: 'proxy',
@@ -73,14 +72,12 @@ describe('host: what is forwarded to an instance', function () {
     [web, far] = await Promise.all([
       tenants.startInstance('blue', 'web', { devices: { eth0 } }),
       tenants.startInstance('red', 'far', {
-        devices: { eth0: card({ network: 'muster1', ipv4Address: farAddress }) },
+        devices: { eth0: card({ network: 'muster1' }) },
       }),
     ]);
-    await tenants.until(
-      'blue',
-      'web',
-      (seen) => seen.status?.addresses?.some((one) => one.address === address) === true,
-    );
+    // Ready means that the addresses are there, also on a network that has only just been made.
+    assert.equal(web.address, address);
+    assert.ok(tenants.within(far, 'ip', 'address').includes(`inet ${far.address}/24`), far.address);
     const serve = `for port in 80 81; do
       mkdir -p /www$port/cgi-bin; cd /www$port
       printf '#!/bin/sh\\necho; echo %s $REMOTE_ADDR\\n' $port >cgi-bin/who; chmod +x cgi-bin/who
@@ -96,7 +93,7 @@ describe('host: what is forwarded to an instance', function () {
   it('routes subnets to a card, which may send from those and no others', async () => {
     for (const own of ['192.0.2.5/32', '192.0.2.99/32', '2001:db8:1::5/128'])
       tenants.within(web, 'ip', 'addr', 'add', own, 'dev', 'lo');
-    await untilFetches(far, '192.0.2.5', `80 ${farAddress}`);
+    await untilFetches(far, '192.0.2.5', `80 ${far.address}`);
     await untilHost('busybox ping -c1 -W1 2001:db8:1::5; true', (said) =>
       said.includes('1 packets received'),
     );
@@ -146,7 +143,7 @@ describe('host: what is forwarded to an instance', function () {
 
   it('keeps the client’s address with nat, and takes nothing that only passes through', async () => {
     await plug(proxy('tcp:0.0.0.0:8000-8001', `tcp:${address}:80-81`, true));
-    await untilFetches(far, '10.91.173.1:8001', `81 ${farAddress}`);
+    await untilFetches(far, '10.91.173.1:8001', `81 ${far.address}`);
     await untilFetches(web, '10.91.172.1:8000', `80 ${address}`);
     assert.match(fetch(far, '192.0.2.5:8001'), /refused/);
   });

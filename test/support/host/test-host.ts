@@ -72,11 +72,16 @@ export async function createTestHost(name: string): Promise<TestHost> {
       const lines = createInterface({ input: child.stdout });
       await nextLine(lines);
       const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+      // One question at a time: two that wait together would both take the first answer.
+      let answered: Promise<unknown> = Promise.resolve();
       return {
         pid: child.pid ?? 0,
         async ask(command) {
-          const line = nextLine(lines);
-          child.stdin.write(`${JSON.stringify(command)}\n`);
+          const line = answered.then(() => {
+            child.stdin.write(`${JSON.stringify(command)}\n`);
+            return nextLine(lines);
+          });
+          answered = line.catch(() => undefined);
           const { result, error } = JSON.parse(await line) as { result?: unknown; error?: string };
           if (error !== undefined) throw new Error(error);
           return result;
