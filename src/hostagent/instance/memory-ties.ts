@@ -21,8 +21,8 @@ export function refuseTies(spec: InstanceSpec, doing: string): void {
     );
 }
 
-/** For the end of a machine that nobody is there to be refused: it is forced, or its host shuts down. */
-export function withoutTiedMemory(spec: InstanceSpec): InstanceSpec {
+/** For a stop that cannot be refused: it is forced, or the member is evacuated or shuts down. */
+export function withoutTiedMemory(spec: InstanceSpec, runsWith = spec): InstanceSpec {
   const { keepsMemory: _keeps, ...plain } = spec;
-  return listTies(spec).length === 0 ? spec : plain;
+  return [spec, runsWith].flatMap(listTies).length === 0 ? spec : plain;
 }

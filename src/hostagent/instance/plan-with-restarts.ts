@@ -39,7 +39,7 @@ export function planWithRestarts(
       : (isUp && buildMeanwhile({ stored, hostName }, resolution, observed)) || observed?.spec;
   if (spec === undefined) return { steps: [] };
   const wish: InstanceWish = {
-    spec: isUp && !isAskedToStop(stored) ? withoutTiedMemory(spec) : spec,
+    spec: isUp && !mayRefuseStop(stored) ? withoutTiedMemory(spec, observed.runsWith) : spec,
     // Nothing is started whose parts are not there; what runs goes on.
     isRunning: wantsRunning(stored.spec) && !isHeld(stored) && (isUp || resolution.kind === 'resolved'),
     isFrozen: wantsFrozen(stored.spec),
@@ -49,8 +49,9 @@ export function planWithRestarts(
   return planInstance(wish, observed, clock.now());
 }
 
-function isAskedToStop(stored: Instance): boolean {
-  return (!wantsRunning(stored.spec) || isHeld(stored)) && !isStopForced(stored);
+/** Only that of its owner: an evacuation would wait for ever. */
+function mayRefuseStop(stored: Instance): boolean {
+  return !wantsRunning(stored.spec) && !isHeld(stored) && !isStopForced(stored);
 }
 
 /** For people, and without numbers that change with every look. */

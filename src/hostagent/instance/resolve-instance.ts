@@ -1,5 +1,5 @@
 import { bootSettings } from '../../api/defaults.ts';
-import { isStopStateful } from '../../api/evacuation.ts';
+import { isHeld, isStopStateful } from '../../api/evacuation.ts';
 import { expandInstance, type ExpandedInstance } from '../../api/expand-instance.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type {
@@ -21,6 +21,7 @@ import { findVolumeMisuse, resolveVolume } from '../device/volume.ts';
 import { resolveNic } from '../device/nic.ts';
 import { resolveNode } from '../device/node.ts';
 import { resolveProxy } from '../device/proxy.ts';
+import { listTies } from './memory-ties.ts';
 import { deviceId } from './names.ts';
 import { readLimits } from './read-limits.ts';
 import type { InstanceLimits, MachineSpec } from './driver.ts';
@@ -119,7 +120,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
     ...(followed.size === 0 ? {} : { followed }),
     ...readSizes(instance, expanded, root),
     environment: environmentOf(expanded),
-    stopGraceMs: isStopStateful(instance) ? savingGraceMs : bootSettings(expanded.boot).stopSeconds * 1_000,
+    stopGraceMs: readStopGraceMs(instance, expanded, devices),
     isProtectedFromStart: expanded.security.protectedFromStart ?? false,
     ...(expanded.security.protectedFromDeletion === true ? { isProtectedFromDeletion: true } : {}),
     isNesting: expanded.security.nesting ?? false,
@@ -132,6 +133,18 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   const [first] = missing;
   if (first === undefined) return { kind: 'resolved', parts };
   return { ...first.blocked, meanwhile: { parts, missingDevices: missing.map(({ id }) => id) } };
+}
+
+function readStopGraceMs(
+  instance: Instance,
+  { boot }: ExpandedInstance,
+  devices: readonly ResolvedDevice[],
+): number {
+  const isShutDownInstead =
+    isHeld(instance) && listTies({ devices: devices.map(({ spec }) => spec) }).length > 0;
+  return isStopStateful(instance) && !isShutDownInstead
+    ? savingGraceMs
+    : bootSettings(boot).stopSeconds * 1_000;
 }
 
 function readSizes(

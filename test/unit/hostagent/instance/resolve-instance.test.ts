@@ -4,6 +4,9 @@ import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Profile } from '../../../../src/api/generated/profile.ts';
 import type { StorageVolume } from '../../../../src/api/generated/storage-volume.ts';
 import type { StoragePool } from '../../../../src/api/generated/storage-pool.ts';
+import { systemClock } from '../../../../src/base/clock.ts';
+import { buildSpec, planWithRestarts } from '../../../../src/hostagent/instance/plan-with-restarts.ts';
+import { createRestartPolicy } from '../../../../src/hostagent/instance/restart-policy.ts';
 import { resolveInstance, type InstanceWorld } from '../../../../src/hostagent/instance/resolve-instance.ts';
 
 const head = { apiVersion: 'muster.dev/v1alpha1' };
@@ -172,5 +175,49 @@ describe('hostagent/instance/resolve-instance', () => {
       world({ getNetwork: () => undefined }),
     );
     assert.deepEqual(resolution.kind === 'resolved' ? resolution.parts.devices : undefined, []);
+  });
+});
+
+describe('hostagent/instance: a stop with the memory', () => {
+  const tied: InstanceSpec = { devices: { data: { type: 'disk', disk: { path: '/data', volume: 'data' } } } };
+  const evacuated: Instance['status'] = { epoch: 1, evacuation: { from: 'm1', epoch: 1, hold: 'Save' } };
+
+  function resolve(spec: InstanceSpec, status: Instance['status'] = {}) {
+    const stored: Instance = {
+      ...head,
+      kind: 'Instance',
+      metadata: { name: 'vm' },
+      spec: { type: 'virtual-machine', ...spec },
+      status,
+    };
+    const resolution = resolveInstance(stored, world());
+    assert(resolution.kind === 'resolved');
+    return { stored, resolution, parts: resolution.parts, hostName: 'default_vm', rootfs: '/' };
+  }
+
+  function keepsMemory(wanted: ReturnType<typeof resolve>, running = wanted): boolean {
+    const observed = {
+      name: 'default_vm',
+      uid: '',
+      epoch: 1,
+      state: 'Running',
+      isFrozen: false,
+      runsWith: buildSpec(running),
+    } as const;
+    const deps = { clock: systemClock, restarts: createRestartPolicy() };
+    const [first] = planWithRestarts(deps, { ...wanted, observed, plan: { steps: [] } }, '/').steps;
+    assert(first?.action === 'define');
+    return first.spec.keepsMemory === true;
+  }
+
+  it('becomes a shutdown where its refusal would hold up an evacuation', () => {
+    assert.equal(keepsMemory(resolve(tied, evacuated)), false);
+    assert.equal(keepsMemory(resolve({}, evacuated), resolve(tied)), false);
+    assert.equal(resolve(tied, evacuated).parts.stopGraceMs, resolve({}).parts.stopGraceMs);
+  });
+
+  it('stays one where nothing is in the way, or its owner can be refused', () => {
+    assert.equal(keepsMemory(resolve({}, evacuated)), true);
+    assert.equal(keepsMemory(resolve({ ...tied, running: false, statefulStop: true })), true);
   });
 });
