@@ -4,7 +4,14 @@ import type { Instance, InstanceStatusLastMove } from '../../api/generated/insta
 import type { Member } from '../../api/generated/member.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isUnheard } from '../../api/is-unheard.ts';
-import { cannotMoveReason, carries, isHandedOver, toCarried, type Move } from '../../api/move.ts';
+import {
+  cannotMoveReason,
+  carries,
+  isHandedOver,
+  toCarried,
+  type CarriedVolume,
+  type Move,
+} from '../../api/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
@@ -156,7 +163,9 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
   const { metadata, status } = draft;
   const volumes = listCarried(draft).map(toCarried);
   const isLive =
-    asked.cold !== true && (status.state === 'Running' || status.state === 'Frozen') && movesLive(draft);
+    !needsRestart(asked, volumes) &&
+    (status.state === 'Running' || status.state === 'Frozen') &&
+    movesLive(draft);
   if (isLive && volumes.length > 0) {
     const names = volumes.map(({ name }) => name).join(', ');
     const message = `its volumes (${names}) cannot go with its memory; without migration.stateful it moves by a restart`;
@@ -175,6 +184,11 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
     startedAt: asked.startedAt ?? formatTimestamp(nowMs()),
     message: undefined,
   };
+}
+
+/** Volumes cannot move live, and an evacuation stops what does not move: a restart is the shorter outage. */
+function needsRestart({ cold, reason }: Move, volumes: readonly CarriedVolume[]): boolean {
+  return cold === true || (volumes.length > 0 && (reason === 'Evacuation' || reason === 'Restore'));
 }
 
 function end(

@@ -189,6 +189,20 @@ describe('reconcilers/instance/move', () => {
     assert.equal(await run(ready, buildVolume('data', { member: 'b', epoch: 1 })), undefined);
   });
 
+  it('restarts a live machine with volumes only where an evacuation would stop it otherwise', async () => {
+    const run = async (reason: Move['reason']) => {
+      const draft = build('b', { ...at(undefined, { reason }), state: 'Running' });
+      await runStep(move, draft, {
+        ...deps,
+        movesLive: () => true,
+        listCarried: () => [buildVolume('data')],
+      });
+      return draft.status.move?.phase ?? draft.status.lastMove?.result;
+    };
+    const reasons = ['Evacuation', 'Restore', 'Requested', 'Rebalance'] as const;
+    assert.deepEqual(await Promise.all(reasons.map(run)), ['Copying', 'Copying', 'Failed', 'Failed']);
+  });
+
   it('looks again when a failed move is due', async () => {
     assert.partialDeepStrictEqual(
       await retryMove.run(build('b', failed('2026-01-01T00:56:00Z')), deps, neverAborted),
