@@ -19,7 +19,7 @@ import { admitQuota } from './quota.ts';
 import { admitRename } from './rename.ts';
 import { admitReports } from './reports.ts';
 import { admitRoom } from './room.ts';
-import { admitVolumeSchedule } from './volume-schedule.ts';
+import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 
 /** The settings of the cluster are one object, and without it nobody knows how many voters there should be. */
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
@@ -46,6 +46,7 @@ const rules: readonly AdmissionRule[] = [
   admitEvacuation,
   admitInstanceSet,
   admitVolumeSchedule,
+  admitVolumeSize,
   admitLimitRange,
   admitQuota,
   admitRoom,
