@@ -62,4 +62,5 @@ export const fieldOfConfigKey: ReadonlyMap<string, string> = new Map([
   ['security.privileged', 'spec.security.privileged'],
   ['security.protection.delete', 'spec.security.protectedFromDeletion'],
   ['security.protection.start', 'spec.security.protectedFromStart'],
+  ['security.secureboot', 'spec.security.secureBoot'],
 ]);

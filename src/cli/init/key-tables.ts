@@ -138,6 +138,7 @@ export const profileKeys: KeyTable = {
     'security.privileged': flag('security', 'privileged'),
     'security.protection.delete': flag('security', 'protectedFromDeletion'),
     'security.protection.start': flag('security', 'protectedFromStart'),
+    'security.secureboot': flag('security', 'secureBoot'),
   },
 };
 
