@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 
+import { findCondition } from '../../src/api/conditions.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { block } from '../proof/cluster/firewall.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
@@ -26,8 +27,11 @@ describe('cluster: healing a member that is cut off', function () {
     async prepare(cluster) {
       await turnHealingOn(cluster);
       await cluster.apply(buildInstance('data', { placement: { member: 'n3' } }));
+      const staying = { healing: 'recreate', evacuation: 'stop' } as const;
+      await cluster.apply(buildInstance('stays', { ...staying, placement: { member: 'n3' } }));
       await launchHealable(cluster, 'web', 'n3');
-      await waitUntilReady(cluster, ['data']);
+      await waitUntilReady(cluster, ['data', 'stays']);
+      await cluster.apply(buildInstance('stays', staying));
     },
   });
   let reconnect: () => Promise<void>;
@@ -35,6 +39,8 @@ describe('cluster: healing a member that is cut off', function () {
   it('stops a healable instance there before it starts elsewhere, within the bound that is shown', async () => {
     const { lab } = open();
     const [, bound] = /boundSeconds: (\d+)/.exec(await runMuster(open(), ['cluster', 'show', 'n3'])) ?? [];
+    // The healing threshold of 1 s counts as the offline threshold of 11 s.
+    assert.equal(bound, '69');
     const lost = lab.member(3);
     const blocks = [lab.member(1), lab.member(2)].flatMap((other) => [
       { at: lost, from: other },
@@ -56,6 +62,12 @@ describe('cluster: healing a member that is cut off', function () {
   it('leaves an instance with a disk of its own running where it is', async () => {
     assert.equal((await open().get(instances, 'data')).status?.member, 'n3');
     assert.deepEqual(runningOn(open(), 'data'), ['n3']);
+  });
+
+  it('leaves an instance whose evacuation mode is stop where it is', async () => {
+    const { status } = await open().get(instances, 'stays');
+    assert.deepEqual([status?.member, findCondition(status, 'Healable')?.reason], ['n3', 'StaysOnMember']);
+    assert.deepEqual(runningOn(open(), 'stays'), ['n3']);
   });
 
   it('takes the member back through quarantine, and nothing runs twice', async () => {

@@ -10,15 +10,10 @@ import { runMuster } from './run-muster.ts';
 
 export const healingWaitMs = 120_000;
 
-/** With the shortest thresholds that a cluster takes. */
+/** With the shortest thresholds that a cluster takes; healing waits for the longer of the two. */
 export async function turnHealingOn(cluster: TestCluster): Promise<void> {
   await applyImage(cluster);
-  await runMuster(cluster, [
-    'cluster',
-    'set',
-    'cluster.offline_threshold=11',
-    'cluster.healing_threshold=11',
-  ]);
+  await runMuster(cluster, ['cluster', 'set', 'cluster.offline_threshold=11', 'cluster.healing_threshold=1']);
 }
 
 /** It begins on that member, and is not tied to it. */
