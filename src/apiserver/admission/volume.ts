@@ -2,7 +2,7 @@ import { isTrue } from '../../api/conditions.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { parseBytes } from '../../api/quantity.ts';
+import { parseBytes, QuantityError } from '../../api/quantity.ts';
 import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -23,16 +23,27 @@ export const admitVolumeSchedule: AdmissionRule = ({ kind: { served }, object, p
   }
 };
 
-/** Its member would refuse too, but the room that the disk still takes would by then be free for others. */
+/** Its member would refuse to shrink a disk too, but placement would by then have given the room to others. */
 export const admitVolumeSize: AdmissionRule = ({ kind: { served }, object, stored, place }) => {
   if (served.group !== musterGroup || served.plural !== storageVolumes.plural) return undefined;
-  if (object === undefined || stored === undefined) return undefined;
-  const [before, after] = [stored, object] as unknown as [StorageVolume, StorageVolume]; // validated before
-  // A size that it never reached may be taken back.
-  if (before.spec.contentType !== 'block' || !isTrue(before.status, 'Ready')) return undefined;
-  const [had = '0', wanted = '0'] = [before.spec.size, after.spec.size];
-  if (parseBytes(wanted) >= parseBytes(had)) return undefined;
-  throw invalidObject(served, place.name, [
-    fieldCause.invalid('spec.size', wanted, `the block volume has ${had} and cannot shrink`),
-  ]);
+  const [before, after] = [stored, object] as unknown as (StorageVolume | undefined)[]; // validated before
+  const size = after?.spec.size;
+  if (size === undefined || size === before?.spec.size) return undefined;
+  const problem = judgeSize(size, before);
+  if (problem === undefined) return undefined;
+  throw invalidObject(served, place.name, [fieldCause.invalid('spec.size', size, problem)]);
 };
+
+function judgeSize(size: string, before: StorageVolume | undefined): string | undefined {
+  // A size that it never reached may be taken back.
+  const isFixed = before?.spec.contentType === 'block' && isTrue(before.status, 'Ready');
+  const least = isFixed ? (before.spec.size ?? '0') : '0';
+  try {
+    return parseBytes(size) < parseBytes(least)
+      ? `the block volume has ${least} and cannot shrink`
+      : undefined;
+  } catch (error) {
+    if (!(error instanceof QuantityError)) throw error;
+    return error.message;
+  }
+}
