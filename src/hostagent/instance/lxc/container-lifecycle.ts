@@ -89,6 +89,7 @@ export class ContainerLifecycle {
       attachments: all,
       isOpen: true,
     };
+    using _ = this.#deps.observer.expectStart(name);
     await this.#deps.states.save(name, { spec, start });
     let started: LxcInfo;
     try {

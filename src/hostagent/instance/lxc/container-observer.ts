@@ -22,9 +22,16 @@ export interface ContainerObserverDeps {
 /** Finds out how a container stands: from its state file and its processes, and from liblxc where those leave a doubt. */
 export class ContainerObserver {
   readonly #deps: ContainerObserverDeps;
+  readonly #starting = new Set<string>();
 
   constructor(deps: ContainerObserverDeps) {
     this.#deps = deps;
+  }
+
+  /** liblxc calls a container stopped until it has begun to start it. A look must not take that for the end of the start. */
+  expectStart(name: string): Disposable {
+    this.#starting.add(name);
+    return { [Symbol.dispose]: () => void this.#starting.delete(name) };
   }
 
   async observe(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
@@ -68,19 +75,20 @@ export class ContainerObserver {
     const { init: _ended, monitor, start, ...rest } = state;
     // With its first process and its monitor gone, nobody is left who could boot it again.
     if (monitor === undefined || (await isAlive(monitor))) {
+      const isStarting = this.#starting.has(known.name);
       const info = await this.#deps.tools.info(known.name, signal);
-      const running = await this.noteRunning(known.name, state, info);
+      const running = await this.noteRunning(known.name, state, info, state);
       if (running !== undefined) return { ...known, ...running };
-      if (info.state !== 'STOPPED' || (monitor !== undefined && (await isAlive(monitor))))
+      if (isStarting || info.state !== 'STOPPED' || (monitor !== undefined && (await isAlive(monitor))))
         return { ...known, state: 'Changing' };
     }
     const isThisBoot = start?.bootId === (await readBootId());
     const { startedAtMs: _before, runsWith: _spec, ...others } = known;
     if (start !== undefined && isThisBoot) {
-      await this.#deps.states.note(known.name, { ...rest, start: { ...start, isOpen: false } });
+      await this.#deps.states.note(known.name, { ...rest, start: { ...start, isOpen: false } }, state);
       return { ...known, state: 'Stopped' };
     }
-    await this.#deps.states.note(known.name, rest);
+    await this.#deps.states.note(known.name, rest, state);
     return { ...others, state: 'Stopped' };
   }
 
@@ -89,6 +97,7 @@ export class ContainerObserver {
     name: string,
     state: LxcState,
     info: LxcInfo,
+    seen?: LxcState,
   ): Promise<Pick<InstanceObservation, 'pid' | 'runsWith' | 'state'> | undefined> {
     const isUp = info.pid !== undefined && info.state === 'RUNNING';
     const init = isUp ? await identifyProcess(info.pid) : undefined;
@@ -99,12 +108,13 @@ export class ContainerObserver {
     ]);
     const isFirst = state.init === undefined;
     const start = isFirst ? state.start : state.start && withLimitsOfBoot(state.start);
-    await this.#deps.states.note(name, {
+    const running = {
       ...state,
       ...{ init, cgroups },
       ...(start === undefined ? {} : { start }),
       ...(monitor === undefined ? {} : { monitor }),
-    });
+    };
+    await this.#deps.states.note(name, running, seen);
     const runsWith = start === undefined ? {} : { runsWith: start.spec };
     return { ...runsWith, state: 'Running', pid: init.pid };
   }

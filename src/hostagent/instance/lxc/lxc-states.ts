@@ -8,6 +8,7 @@ type OnChange = (name: string, state: LxcState) => void;
 export class LxcStates {
   readonly #directory: string;
   readonly #known = new Map<string, LxcState>();
+  readonly #turns = new Map<string, Promise<void>>();
   readonly #subscribers = new Set<OnChange>();
 
   constructor(directory: string) {
@@ -29,27 +30,46 @@ export class LxcStates {
     const known = this.#known.get(name);
     if (known !== undefined) return known;
     const state = await readLxcState(join(this.#directory, name));
-    if (state !== undefined) this.#know(name, state);
-    return state;
+    if (state !== undefined && !this.#known.has(name)) this.#know(name, state);
+    return this.#known.get(name);
   }
 
-  async save(name: string, state: LxcState): Promise<void> {
-    await writeLxcState(join(this.#directory, name), state);
-    this.#know(name, state);
+  save(name: string, state: LxcState): Promise<void> {
+    return this.#inTurn(name, () => this.#write(name, state));
   }
 
-  /** What was only seen can be found out again. On a full disk it stays unwritten: what fills it has to be able to go. */
-  async note(name: string, state: LxcState): Promise<void> {
-    try {
-      await this.save(name, state);
-    } catch (error) {
-      if (!isDiskFull(error)) throw error;
-      this.#know(name, state);
-    }
+  /**
+   * What was only seen can be found out again. On a full disk it stays unwritten: what fills it has to be able to go.
+   * It is dropped when `seen`, the state with which the look began, has been replaced since.
+   */
+  note(name: string, state: LxcState, seen?: LxcState): Promise<void> {
+    return this.#inTurn(name, async () => {
+      if (seen !== undefined && seen !== this.#known.get(name)) return;
+      try {
+        await this.#write(name, state);
+      } catch (error) {
+        if (!isDiskFull(error)) throw error;
+        this.#know(name, state);
+      }
+    });
   }
 
   forget(name: string): void {
     this.#known.delete(name);
+  }
+
+  async #write(name: string, state: LxcState): Promise<void> {
+    await writeLxcState(join(this.#directory, name), state);
+    this.#know(name, state);
+  }
+
+  /** Anybody may look at a container at any time, and a look may write. */
+  #inTurn(name: string, work: () => Promise<void>): Promise<void> {
+    const turn = (this.#turns.get(name) ?? Promise.resolve()).then(work, work).finally(() => {
+      if (this.#turns.get(name) === turn) this.#turns.delete(name);
+    });
+    this.#turns.set(name, turn);
+    return turn;
   }
 
   #know(name: string, state: LxcState): void {

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { readBootId } from '../../../src/hostagent/exec/process-identity.ts';
+import type { InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
+import {
+  ContainerObserver,
+  type ContainerObserverDeps,
+} from '../../../src/hostagent/instance/lxc/container-observer.ts';
+import type { LxcState } from '../../../src/hostagent/instance/lxc/lxc-state.ts';
+import { LxcStates } from '../../../src/hostagent/instance/lxc/lxc-states.ts';
+
+describe('looks at a container that others work on', () => {
+  const name = 'default_web';
+  const spec = { name, uid: 'u', epoch: 1 } as InstanceSpec; // a look reads no more of it
+  const { signal } = new AbortController();
+  let directory: string;
+  let states: LxcStates;
+  let begun: LxcState;
+
+  beforeEach(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'muster-looks-'));
+    states = new LxcStates(directory);
+    begun = { spec, start: { atMs: 1, bootId: await readBootId(), spec, attachments: {}, isOpen: true } };
+    await states.save(name, begun);
+  });
+
+  afterEach(() => rm(directory, { recursive: true }));
+
+  /** Its liblxc says that the container is stopped, and `meanwhile` happens before that answer arrives. */
+  function createObserver(meanwhile = () => Promise.resolve()): ContainerObserver {
+    const tools = { info: () => meanwhile().then(() => ({ state: 'STOPPED' })) };
+    return new ContainerObserver({ directory, states, tools } as unknown as ContainerObserverDeps); // the rest is for what runs
+  }
+
+  it('lets several see its end at once', async () => {
+    const observer = createObserver();
+    await Promise.all(Array.from({ length: 8 }, () => observer.observe(name, signal)));
+    assert.equal((await states.load(name))?.start?.isOpen, false);
+  });
+
+  it('does not overwrite what was written during the look', async () => {
+    const newer = { ...begun, spec: { ...spec, epoch: 2 } };
+    await createObserver(() => states.save(name, newer)).observe(name, signal);
+    assert.deepEqual(await states.load(name), newer);
+  });
+
+  it('does not take a start that liblxc has not begun for one that has ended', async () => {
+    const observer = createObserver();
+    using _ = observer.expectStart(name);
+    assert.equal((await observer.observe(name, signal))?.state, 'Changing');
+    assert.deepEqual(await states.load(name), begun);
+  });
+});
