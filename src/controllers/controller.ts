@@ -52,6 +52,8 @@ export interface KindController<T extends Reconcilable, Deps> {
    * when people look at it. Undefined leaves it to its owner.
    */
   readonly summarize?: (stored: T, draft: Draft<T>, unsettled: Saying | undefined) => Saying | undefined;
+  /** Its member says `Ready` also during a deletion. Two who both say it would overwrite each other without end. */
+  readonly isReadyOfMember?: (draft: Draft<T>) => boolean;
   /** Takes back what `depsFor` made a note of when it could not be committed. */
   readonly undo?: (key: string) => void;
 }
@@ -171,11 +173,11 @@ async function keepStatus<T extends Reconcilable, Deps>(
   { stored, draft }: { readonly stored: T; readonly draft: Draft<T> },
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
-  const { resource, statusSteps, deletionSteps, depsFor, summarize } = kind;
+  const { resource, statusSteps, deletionSteps, depsFor } = kind;
   const steps = isDeleting(stored.metadata) ? deletionSteps : statusSteps;
   const nowMs = clock.now();
   const result = await runSteps(steps, draft, depsFor(stored), nowMs, signal);
-  const summary = summarizeDeletion(draft) ?? summarize?.(stored, draft, result.unsettled);
+  const summary = findSummary(kind, stored, draft, result.unsettled);
   if (summary !== undefined) say(draft, readyCondition, summary, nowMs);
   if (result.error === undefined && !saysReady(kind))
     draft.status.observedGeneration = stored.metadata.generation;
@@ -190,6 +192,16 @@ async function keepStatus<T extends Reconcilable, Deps>(
   const said = summary ?? result.unsettled;
   const recheckMs = result.recheckMs ?? (said && recheckStalledMs(said, draft.status));
   return recheckMs === undefined ? undefined : { recheckMs };
+}
+
+function findSummary<T extends Reconcilable, Deps>(
+  { isReadyOfMember, summarize }: KindController<T, Deps>,
+  stored: T,
+  draft: Draft<T>,
+  unsettled: Saying | undefined,
+): Saying | undefined {
+  if (isReadyOfMember?.(draft) === true) return undefined;
+  return summarizeDeletion(draft) ?? summarize?.(stored, draft, unsettled);
 }
 
 /** Where nobody says it, a pass that came to its end is all that there is to know. */

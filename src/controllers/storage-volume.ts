@@ -41,8 +41,8 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
       statusSteps: [following, inUse, placement],
       deletionSteps: [following, inUse],
       depsFor,
-      // Its member says the rest.
-      summarize: (_stored, { status }, unsettled) => (status.member === undefined ? unsettled : undefined),
+      isReadyOfMember: ({ status }) => status.member !== undefined,
+      summarize: (_stored, _draft, unsettled) => unsettled,
       alsoOn: [
         onAvailability(
           informers,

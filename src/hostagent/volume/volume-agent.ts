@@ -80,7 +80,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   }
   if (path !== undefined) {
     const { restored } = await keepRecord(deps, stored, record, signal);
-    await tell(deps, stored, { status: 'True', reason: 'Made', message: '' }, signal, {
+    await tell(deps, stored, { status: 'True', reason: 'Made', message: describeDeletion(stored) }, signal, {
       path,
       restored,
       diskBytes: diskBytesOf(stored.spec),
@@ -101,6 +101,12 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const message = disks.create(pool, id, from, true);
   await tell(deps, stored, { status: 'False', reason: 'Making', message }, signal);
   return { recheckMs: workRecheckMs };
+}
+
+/** It serves those that use it until the last is gone, and its row says who they are. */
+function describeDeletion({ status }: StorageVolume): string {
+  const inUse = findCondition(status, 'InUse');
+  return inUse?.reason === 'DeletionBlocked' ? inUse.message : '';
 }
 
 /** Of one that is in its pool: limits it, and takes one that a move has brought for this member's own. */

@@ -104,6 +104,24 @@ describe('controllers', function () {
     });
   });
 
+  it('leaves it to its member to say whether a volume that is deleted while in use is ready', async () => {
+    const metadata = { name: 'data', namespace: 'default' };
+    const { apiVersion, kind } = storageVolumes;
+    await cluster.create(storageVolumes, { apiVersion, kind, metadata, spec: { pool: 'default' } });
+    const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } as const;
+    await cluster.create(instances, buildInstance('web', { spec: { devices } }));
+    const read = async (type: string) => told(await cluster.get(storageVolumes, 'data'), type);
+    await waitUntil(async () => {
+      assert.match(await read('Placed'), /^True/);
+    });
+    const before = await read('Ready');
+    await cluster.delete(storageVolumes, 'data');
+    await waitUntil(async () => {
+      assert.match(await read('InUse'), /DeletionBlocked/);
+    });
+    assert.equal(await read('Ready'), before);
+  });
+
   it('ties a snapshot to its instance, puts it beside the disk, and deletes it in time', async () => {
     await createInstances(cluster, ['web']);
     const build = (name: string, expiresAt?: string) => ({
