@@ -66,7 +66,10 @@ export async function forwardRequest(
       once(outgoing, 'upgrade') as Promise<[IncomingMessage, Socket, Buffer]>,
     ]).catch((error: unknown) => {
       signal.throwIfAborted();
-      throw unreachable(doing, deadline.signal.aborted ? deadline.signal.reason : error);
+      throw unreachable(
+        `member ${member}, which has the ${what}, does not answer`,
+        deadline.signal.aborted ? deadline.signal.reason : error,
+      );
     });
     if (hasBody(request)) {
       // The answer comes when all of it is there, however long that takes.

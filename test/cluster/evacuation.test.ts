@@ -97,6 +97,8 @@ describe('cluster: evacuation', function () {
     assert.deepEqual(await readContainers(cluster().lab.member(1)), {});
     await becomes(evacuated);
     assert.doesNotMatch(await drain(), /evicting/);
+    assert.match(await muster('cluster restore n1 --yes'), /still cordoned/);
+    await refused('start stop', /until its member is in service again/);
     await cluster().kubectl(['uncordon', 'n1']);
     await becomes(atHome);
   });

@@ -74,7 +74,10 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await assert.rejects(cluster().kubectl(['delete', 'instance', 'web']), /shop is taking over its disk/);
     await change('shop', { profiles: null });
     await waitUntilSettled(cluster(), 'shop', 'n1');
+    await change('shop', { healing: 'recreate' });
     await muster('rename shop store');
+    assert.equal((await cluster().get(instances, 'store')).spec.renamedFrom, undefined);
+    await change('store', { healing: null });
     await waitUntilSettled(cluster(), 'store', 'n1');
     assert.equal(await inside('store', 'hostname; grep -c stop /diary'), 'store\n4\n');
     await eventually('end of the former names', 60_000, async () => {
@@ -167,6 +170,9 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
   it('moves to a group, with the volumes that it alone uses and their snapshots', async () => {
     await inside('store', 'echo last | tee -a /b/dev/a /c/dev/a');
     await muster('cluster group create far');
+    await muster('move store --target @far --no-wait');
+    await muster('move store --cancel');
+    assert.deepEqual((await cluster().get(instances, 'store')).spec.placement, { member: 'n1' });
     await muster('cluster group assign n2 default,far');
     await muster('move store --target @far');
     await waitUntilSettled(cluster(), 'store', 'n2');

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
-import { readStay, type EvacuationMode } from '../../api/evacuation.ts';
+import { isCordoned, readStay, type EvacuationMode } from '../../api/evacuation.ts';
 import type {
   MaintenanceReviewSpec,
   MaintenanceReviewStatus,
@@ -81,7 +81,11 @@ export async function restoreMember(
   await follow(connection, changed);
   for (const away of (await ask()).instances ?? [])
     console.error(`${away.name} is not back: ${away.message ?? 'it is on its way'}`);
-  console.error(`${name} is in service again`);
+  console.error(
+    isCordoned(changed)
+      ? `${name} is not evacuated, but still cordoned; "kubectl uncordon ${name}" ends that, and undoes a drain`
+      : `${name} is in service again`,
+  );
 }
 
 export async function printBalance(connection: ClusterConnection): Promise<void> {

@@ -70,7 +70,10 @@ export async function renameInstance(
   if (wait === false) return;
   const renamed = await waitForInstance(connection, created, { judge: judgeProgress, done: 'has its name' });
   if (renamed === undefined) throw new Error(`${name} was deleted meanwhile`);
-  await waitForInstance(connection, former, { judge: judgeProgress, done: 'is deleted' });
+  const left = await waitForInstance(connection, former, { judge: judgeProgress, done: 'is deleted' });
+  // It is not healed while it names the former one.
+  if (left === undefined && spec.healing === 'recreate')
+    await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
   console.error(`${from} is now called ${name}`);
 }
 

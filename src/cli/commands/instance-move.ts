@@ -69,7 +69,7 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
   const { clusterApi, namespace, signal } = connection;
   const {
     metadata: { name },
-    status: { member, move } = {},
+    status: { member, move, clusterGroup = null } = {},
   } = instance;
   if (isHandedOver(move))
     throw new UsageError(
@@ -78,16 +78,11 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
   const wish = readWish(instance);
   if (wish === undefined || isAt(instance, wish))
     throw new UsageError(`nobody has asked ${name} to move by its spec`);
-  // Should the hand-over come first, this brings it back.
-  await clusterApi.mergePatch(
-    instances,
-    { namespace, name },
-    { spec: { placement: { member } } },
-    {},
-    signal,
-  );
+  // Should the hand-over come first, this brings it back. A group that it never reached would bind its next move.
+  const placement = { member, ...(wish.startsWith('@') ? { clusterGroup } : {}) };
+  await clusterApi.mergePatch(instances, { namespace, name }, { spec: { placement } }, {}, signal);
   await waitForInstance(connection, instance, { judge: judgeProgress, done: 'stays' });
-  console.error(`${name} stays on member ${member ?? ''}`);
+  console.error(`${name} stays on member ${member ?? ''}, which spec.placement.member now names`);
 }
 
 /** For as long as it takes: the members give up by themselves when nothing advances. */

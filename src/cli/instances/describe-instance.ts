@@ -22,6 +22,7 @@ export function describeInstance(instance: Instance, resources: InstanceResource
     ...(status?.addresses ?? []).map((one) => ['Address', `${one.address} (${one.interface})`] as const),
     ...Object.entries(resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
     ['Changed', whatWaits(instance)],
+    ...describeHealing(instance),
     ['Description', spec.description],
   ];
   return lines.map(([title, value]) => (value === undefined ? '' : `${title}: ${value}\n`)).join('');
@@ -31,4 +32,13 @@ export function describeInstance(instance: Instance, resources: InstanceResource
 function whatWaits({ status }: Instance): string | undefined {
   const prepared = findCondition(status, 'Prepared');
   return prepared?.reason === 'RestartNeeded' ? prepared.message : undefined;
+}
+
+function describeHealing({ status }: Instance): readonly (readonly [string, string | undefined])[] {
+  const healable = findCondition(status, 'Healable');
+  const healed = status?.healed;
+  return [
+    ['Healable', healable && `${healable.status === 'True' ? 'yes' : 'no'}, ${healable.message}`],
+    ['Healed', healed && `${healed.at}, made anew from its image; its disk on ${healed.from} was given up`],
+  ];
 }

@@ -1,4 +1,5 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
+import { evacuatedReason } from '../../api/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Condition } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
@@ -37,6 +38,8 @@ export function judgeProgress({ metadata, status }: Instance): Progress {
 
 /** Whether it runs, or has stopped, as somebody has just asked for: what else is wrong with it was so before. */
 export function judgeRunning(instance: Instance, running: boolean): Progress {
+  const said = findCurrent(instance, 'Running');
+  if (running && said?.reason === evacuatedReason) return wait(said, true);
   const progress = judgeProgress(instance);
   if (progress.kind === 'done' || !(running ? isUp(instance) : hasStopped(instance))) return progress;
   const refusal = findCondition(instance.status, 'Resolved');
