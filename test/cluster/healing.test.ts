@@ -55,7 +55,7 @@ describe('cluster: healing a member that is cut off', function () {
     assert(first !== undefined && second !== undefined && more.length === 0);
     const [stopped, started] = [(first.untilMs - cutMs) / 1_000, (second.fromMs - cutMs) / 1_000];
     console.log(
-      `      stopped after ${stopped.toFixed(1)} s, started after ${started.toFixed(1)} s, bound ${bound ?? ''} s`,
+      `      stopped after ${stopped.toFixed(1)} s, started after ${started.toFixed(1)} s, bound ${bound} s`,
     );
     assert(stopped < started && started < Number(bound));
   });
