@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { compareText } from '../base/compare-text.ts';
 import { isRecord } from '../base/is-record.ts';
-import type { Instance, InstanceSpec } from './generated/instance.ts';
+import type { Instance } from './generated/instance.ts';
 import type { InstanceSet } from './generated/instance-set.ts';
 import { instances, instanceSets } from './generated/resources.ts';
 import type { OwnerReference } from './meta.ts';
@@ -29,7 +29,7 @@ export function buildReplica(set: InstanceSet, name: string): Instance {
       labels: { ...metadata?.labels, [instanceSetLabel]: setName, [templateHashLabel]: hashTemplate(set) },
       ownerReferences: [{ apiVersion, kind, name: setName, uid, controller: true, blockOwnerDeletion: true }],
     },
-    spec: spec as InstanceSpec, // admission has checked it against the schema of Instances
+    spec, // admission has checked it against the schema of Instances
   };
 }
 

@@ -53,7 +53,7 @@ function readRanges({ store }: WriteDeps, namespace: string): readonly Limits[] 
 }
 
 function specOf({ spec }: JsonObject): InstanceSpec {
-  return (isJsonObject(spec) ? spec : {}) as unknown as InstanceSpec; // -- validated before admission
+  return isJsonObject(spec) ? spec : {}; // validated before admission
 }
 
 function defaultsOf(ranges: readonly Limits[], given: Resources): Resources {
