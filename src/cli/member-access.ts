@@ -1,3 +1,4 @@
+import { isApiError } from '../api/api-error.ts';
 import type { Member, MemberSpec } from '../api/generated/member.ts';
 import { members } from '../api/generated/resources.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
@@ -20,15 +21,24 @@ export async function getMember(
   throw new UsageError(`member "${name}" does not exist; the members are ${names}`);
 }
 
-/** Changes what somebody may have changed since it was read only if nobody has. */
+const attemptsMax = 5;
+
+/** Reads and decides anew when somebody has written in between, as the member itself does with its status. */
 export async function changeMember(
   clusterApi: MemberApi,
   name: string,
   decide: (member: Member) => MemberChange,
   signal: AbortSignal,
 ): Promise<void> {
-  const member = await getMember(clusterApi, name, signal);
-  const { resourceVersion } = member.metadata;
-  const patch = { metadata: { resourceVersion }, spec: decide(member) };
-  await clusterApi.mergePatch(members, { name }, patch, {}, signal);
+  for (let attempt = 1; ; attempt += 1) {
+    const member = await getMember(clusterApi, name, signal);
+    const { resourceVersion } = member.metadata;
+    const patch = { metadata: { resourceVersion }, spec: decide(member) };
+    try {
+      await clusterApi.mergePatch(members, { name }, patch, {}, signal);
+      return;
+    } catch (error) {
+      if (!isApiError(error, 'Conflict') || attempt === attemptsMax) throw error;
+    }
+  }
 }

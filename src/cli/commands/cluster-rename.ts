@@ -30,8 +30,8 @@ export async function renameMember(from: string, to: string, flags: GlobalFlags)
           `member ${from} is offline: a member renames itself, so that it has to run for that`,
         );
       }
-      const { resourceVersion } = member.metadata;
-      const metadata = { resourceVersion, annotations: { [renameAnnotation]: to } };
+      // It has to be the same member; its status may be written at any moment.
+      const metadata = { uid: member.metadata.uid, annotations: { [renameAnnotation]: to } };
       await clusterApi.mergePatch(members, { name: from }, { metadata }, {}, signal);
       await waitUntilRenamed(connection, { from, to });
       console.error(`Member ${from} renamed to ${to}`);
