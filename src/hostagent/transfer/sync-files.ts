@@ -29,6 +29,9 @@ const markScript = `
 set -e -o pipefail
 cd -- "$1"
 sort -z -T . -S 64M >${indexFile}.new
+# rsync tells of these as of files that went, so only the last pass would fail: after the instance has stopped.
+long=$(cut -z -d ' ' -f 3- ${indexFile}.new | grep -z -a -P -m 1 '^.{4098}' | cut -z -b 2-200 | tr -d '\\0' || true)
+[ -z "$long" ] || { echo "a path is too long to be copied; shorten it to 4,095 bytes: $long..." >&2; exit 1; }
 if [ -d rootfs ]; then
   touch ${indexFile}
   comm -z -13 ${indexFile} ${indexFile}.new | cut -z -d ' ' -f 3- |

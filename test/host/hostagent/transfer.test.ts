@@ -125,6 +125,13 @@ describe('host: hostagent: transfers', function () {
     assert.equal(await runInVolume(pair.to, received, 'cat inner/letter'), 'kept\n');
   });
 
+  it('refuses a path that rsync cannot carry while the instance still runs', async () => {
+    const bury =
+      'mkdir d; touch d/file; for i in $(seq 21); do mkdir up; mv d up/$(printf %0200d 0); mv up d; done';
+    await using pair = await prepare('dir', 'dir', bury);
+    await assert.rejects(transferOnce(pair.from, pair.to, true), /a path is too long .*: \/d\/000/);
+  });
+
   it('copies no file of the host when a folder becomes a link under way', async () => {
     await using pair = await prepare('dir', 'dir', 'mkdir own; cd own; ls /usr/bin | xargs touch');
     const { driver, pool } = pair.from;
