@@ -1,4 +1,4 @@
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import path from 'node:path';
 
 import { claimCheckoutNumber } from './checkout.ts';
@@ -12,6 +12,7 @@ import {
   startMember,
   stopMember,
 } from './member-process.ts';
+import { runCommand } from './run-command.ts';
 import { waitUntilServing } from './wait-until-serving.ts';
 import { describeMember, type LabMember, type LabSpec } from './spec.ts';
 
@@ -121,7 +122,8 @@ export function createLab(options: LabOptions): Lab {
     async purge() {
       await down();
       await removeNetworks(spec, { keepGuard: false });
-      await rm(spec.directory, { recursive: true, force: true });
+      // Node gives up on paths as long as an instance can make them.
+      await runCommand('rm', ['-rf', '--', spec.directory], { timeoutMs: 600_000 });
     },
   };
 }
