@@ -18,6 +18,7 @@ import { clusterName } from '../../api/names.ts';
 import { sayBytes } from '../../api/quantity.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
+import { isJsonObject, type JsonObject } from '../schema/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore, type StoreView } from './store-view.ts';
 
@@ -44,7 +45,7 @@ export const admitRoom: AdmissionRule = ({ kind, place, object, stored, subresou
   if (group !== musterGroup || subresource !== undefined || object === undefined) return undefined;
   // An instance may have named a profile before it existed.
   if (stored === undefined && plural !== profiles.plural) return undefined;
-  if (isDeepStrictEqual(stored?.['spec'], object['spec'])) return undefined;
+  if (isDeepStrictEqual(pickDemanding(stored), pickDemanding(object))) return undefined;
   const [before, after] = [viewStore(store), viewStore(store, { plural, place, object })];
   const raises = findRaises(listConcerned(before, plural, place), listConcerned(after, plural, place));
   if (raises.length === 0) return undefined;
@@ -63,6 +64,13 @@ export const admitRoom: AdmissionRule = ({ kind, place, object, stored, subresou
   }
   return undefined;
 };
+
+/** All that a claim is made of. Most writes start or stop something, and need no look at the store. */
+function pickDemanding(object: JsonObject | undefined): readonly unknown[] {
+  const spec = object?.['spec'];
+  const fields = ['devices', 'pool', 'profiles', 'resources', 'size', 'type'];
+  return isJsonObject(spec) ? fields.map((field) => spec[field]) : [];
+}
 
 /** The claims that may depend on the object, in an order that its change leaves alone. */
 function listConcerned(view: StoreView, plural: string, place: ObjectPlace): readonly Claim[] {
