@@ -115,7 +115,7 @@ spec:
                   type: integer
                   format: int32
                 readyReplicas:
-                  description: How many of them are ready.
+                  description: How many of them are as their spec wants them, also one that was told to stop.
                   type: integer
                   format: int32
                 selector:

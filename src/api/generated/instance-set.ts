@@ -61,7 +61,7 @@ export interface InstanceSetStatus {
    */
   updatedReplicas?: number | undefined;
   /**
-   * How many of them are ready.
+   * How many of them are as their spec wants them, also one that was told to stop.
    */
   readyReplicas?: number | undefined;
   /**
