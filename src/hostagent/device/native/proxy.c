@@ -14,7 +14,6 @@
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -34,6 +33,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "../rules/hold-rules.h"
 #include "container.h"
 
 #define PORTS_MAX 256
@@ -182,24 +182,6 @@ static int listen_inside(struct container container, int network, const struct a
 	close(channel[0]);
 	wait(NULL);
 	return listener;
-}
-
-/*
- * By the library of nft, because the rules last as long as the socket that they came through, which stays open. It is loaded only
- * here: every start of a container runs this program.
- */
-static void hold_rules(const char *rules)
-{
-	void *library = dlopen("libnftables.so.1", RTLD_NOW);
-	if (library == NULL) {
-		fprintf(stderr, "translating addresses: %s\n", dlerror());
-		exit(EXIT_FAILURE);
-	}
-	void *(*open_context)(uint32_t) = dlsym(library, "nft_ctx_new");
-	int (*run)(void *, const char *) = dlsym(library, "nft_run_cmd_from_buffer");
-	/* It has said why. */
-	if (run(open_context(0), rules) != 0)
-		exit(EXIT_FAILURE);
 }
 
 /* The lock tells who holds it, also when its process id has changed hands: then nobody does. */

@@ -7,8 +7,8 @@
  * It holds NAME.lock, and keeps the first complaints in NAME.log.
  */
 #include "vm.h"
+#include "../../device/rules/hold-rules.h"
 
-#include <dlfcn.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -35,18 +35,6 @@ void end_helper(const char *name)
 	unlink(file_of(name, "lock"));
 	unlink(file_of(name, "log"));
 	unlink(name);
-}
-
-/* They last as long as the socket that they came through, which the library keeps open. */
-static void hold_rules(const char *rules)
-{
-	void *library = dlopen("libnftables.so.1", RTLD_NOW);
-
-	must(library == NULL ? -1 : 0, "loading", "libnftables");
-	void *(*open_context)(unsigned) = dlsym(library, "nft_ctx_new");
-	int (*run)(void *, const char *) = dlsym(library, "nft_run_cmd_from_buffer");
-	if (run(open_context(0), rules) != 0)
-		exit(EXIT_FAILURE);
 }
 
 /* True when the program that complains has ended. */

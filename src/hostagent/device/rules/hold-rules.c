@@ -1,0 +1,25 @@
+/* Part of muster-plug and of muster-vm. */
+#include "hold-rules.h"
+
+#include <dlfcn.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/*
+ * By the library of nft, because the rules last as long as the socket that they came through, which stays open. It is loaded only
+ * here: every start of an instance runs one of these programs.
+ */
+void hold_rules(const char *rules)
+{
+	void *library = dlopen("libnftables.so.1", RTLD_NOW);
+	if (library == NULL) {
+		fprintf(stderr, "translating addresses: %s\n", dlerror());
+		exit(EXIT_FAILURE);
+	}
+	void *(*open_context)(uint32_t) = dlsym(library, "nft_ctx_new");
+	int (*run)(void *, const char *) = dlsym(library, "nft_run_cmd_from_buffer");
+	/* It has said why. */
+	if (run(open_context(0), rules) != 0)
+		exit(EXIT_FAILURE);
+}
