@@ -271,6 +271,7 @@ function createInstanceLoop(
   const strays = createStrayList(
     told.map((stray) => [instanceHostName(stray.namespace, stray.name), stray] as const),
   );
+  const nic = createNicDriver(host.networks, memberName);
   const ownReports = new OwnReports();
   const reconcile = createInstanceAgent({
     ...{ ...deps, informers, disks, records, ownReports, strays, volumeCopies },
@@ -279,9 +280,9 @@ function createInstanceLoop(
     restarts: createRestartPolicy(),
     devices: {
       disk: createDiskDriver(),
-      nic: createNicDriver(host.networks, memberName),
+      nic,
       node: createNodeDriver(),
-      proxy: createProxyDriver(),
+      proxy: createProxyDriver(nic),
     },
     bootOrder: createBootOrder(clock, listBootEntries(informers)),
     readyProbes: createReadyProbes(clock, host.instances, (hostName) => addInstance(queue, hostName)),

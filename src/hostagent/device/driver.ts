@@ -116,6 +116,8 @@ export interface ProxySpec {
   readonly mode?: string;
   /** For nft; in force for as long as it listens. */
   readonly natRules?: string;
+  /** The id of the card whose address those lead to. */
+  readonly natCard?: string;
 }
 
 export interface TpmSpec {
@@ -150,6 +152,8 @@ export interface ResolvedDisk {
 export interface ResolvedProxy {
   readonly type: 'proxy';
   readonly spec: ProxySpec;
+  /** That of `natCard`. */
+  readonly card?: Card;
 }
 
 export interface ResolvedNode {
@@ -157,9 +161,13 @@ export interface ResolvedNode {
   readonly spec: NodeSpec;
 }
 
-export interface ResolvedNic {
+export interface ResolvedNic extends Card {
   readonly type: 'nic';
   readonly spec: NicSpec;
+}
+
+/** A network card as its network sees it. */
+export interface Card {
   readonly network: Network;
   readonly host: NetworkHost;
 }

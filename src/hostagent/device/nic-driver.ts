@@ -3,18 +3,22 @@ import { buildNetworkSpec } from '../network/build-network-spec.ts';
 import type { NetworkSpec } from '../network/driver.ts';
 import { isServedType, type NetworkDrivers } from '../network/network-agent.ts';
 import { planNetwork } from '../network/plan.ts';
-import type { DeviceDriver, DeviceTrouble, ResolvedNic } from './driver.ts';
+import type { Card, DeviceDriver, DeviceTrouble, ResolvedNic } from './driver.ts';
 import { attachmentOf } from './nic.ts';
+
+export interface NicDriver extends DeviceDriver<ResolvedNic> {
+  /** Throws `InUse` when one of them is another card's. */
+  takeAddresses(card: Card, signal: AbortSignal): Promise<DeviceTrouble | undefined>;
+}
 
 /**
  * The network's status may say `Created` from before the host was booted, and an address that is fixed must be known before
  * the instance asks for one.
  */
-export function createNicDriver(drivers: NetworkDrivers, memberName: string): DeviceDriver<ResolvedNic> {
+export function createNicDriver(drivers: NetworkDrivers, memberName: string): NicDriver {
   /** Each network as this process has seen it up. From then on its agent keeps it so, and a start need not look. */
   const seenUp = new Map<string, NetworkSpec>();
-  return {
-    async attach({ spec, network, host }, signal) {
+  const takeAddresses: NicDriver['takeAddresses'] = async ({ network, host }, signal) => {
       const { name } = network.metadata;
       const { type } = network.spec;
       if (!isServedType(type, drivers))
@@ -27,8 +31,11 @@ export function createNicDriver(drivers: NetworkDrivers, memberName: string): De
         seenUp.set(name, wanted);
       }
       await driver.apply(wanted, { action: 'putHost', host, network: wanted }, signal);
-      return [attachmentOf(spec)];
-    },
+return undefined;
+};
+return {
+takeAddresses,
+attach: async (nic, signal) => (await takeAddresses(nic, signal)) ?? [attachmentOf(nic.spec)],
   };
 }
 

@@ -1,20 +1,15 @@
-import type { InstanceDeviceNic, InstanceDeviceProxy } from '../../api/generated/instance.ts';
-import type { Network } from '../../api/generated/network.ts';
+import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
 import { parseProxyAddress, type ProxyAddress } from '../../api/proxy-address.ts';
 import { networkInterfaceName } from '../network/names.ts';
 import { containsSubnet } from '../../base/subnets.ts';
-
-export interface Card {
-  readonly nic: InstanceDeviceNic;
-  readonly network: Network | undefined;
-}
+import type { Card } from './driver.ts';
 
 /** `cards` are those of the proxy's instance: the kernel would send the packets anywhere. */
 export function buildNatRules(
   id: string,
   { listen, connect }: Pick<InstanceDeviceProxy, 'connect' | 'listen'>,
   cards: readonly Card[],
-): { readonly natRules: string } | { readonly problem: string } {
+): { readonly natRules: string; readonly card: Card } | { readonly problem: string } {
   const [from, to] = [listen, connect].map(parseProxyAddress);
   if (from === undefined || from.protocol !== to?.protocol || familyOf(from) !== familyOf(to))
     return { problem: 'nat needs tcp at both ends or udp at both, and one version of IP' };
@@ -23,15 +18,15 @@ export function buildNatRules(
   const card = cards.find((one) => reserves(one, to.host));
   if (card === undefined)
     return { problem: 'nat has to connect to the ipv4Address or ipv6Address of one of its network cards' };
-  return { natRules: render(id, from, to, networkInterfaceName(card.nic.network)) };
+  return { natRules: render(id, from, to, networkInterfaceName(card.network.metadata.name)), card };
 }
 
-function reserves({ nic, network }: Card, address: string): boolean {
+function reserves({ host, network }: Card, address: string): boolean {
   const field = address.includes(':') ? 'ipv6Address' : 'ipv4Address';
-  const subnet = network?.status?.[field] ?? '';
+  const subnet = network.status?.[field] ?? '';
   const [gateway = ''] = subnet.split('/');
   return (
-    containsSubnet(nic[field] ?? '', address) &&
+    containsSubnet(host[field] ?? '', address) &&
     containsSubnet(subnet, address) &&
     !containsSubnet(gateway, address)
   );

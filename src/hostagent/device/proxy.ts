@@ -1,7 +1,8 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
 import { parseProxyAddress } from '../../api/proxy-address.ts';
-import type { DeviceDriver, DeviceTrouble, ResolvedProxy } from './driver.ts';
-import { buildNatRules, type Card } from './proxy-nat.ts';
+import type { Card, DeviceDriver, DeviceTrouble, ProxySpec, ResolvedProxy } from './driver.ts';
+import type { NicDriver } from './nic-driver.ts';
+import { buildNatRules } from './proxy-nat.ts';
 
 /** `PORTS_MAX` in `native/proxy.c`. */
 const mostPorts = 256;
@@ -23,12 +24,14 @@ export function resolveProxy(
     return refuse(`it has to connect to one port or as many as it listens at, none above ${highestPort}`);
   const translation = nat === true ? buildNatRules(id, { listen, connect }, cards) : undefined;
   if (translation !== undefined && 'problem' in translation) return refuse(translation.problem);
-  const options = {
-    ...translation,
+  const spec: ProxySpec = {
+    type: 'proxy', id, side: bind ?? 'host', listen, connect,
     ...(mode === undefined ? {} : { mode }),
     ...(proxyProtocol === true ? { namesClient: true } : {}),
   };
-  return { type: 'proxy', spec: { type: 'proxy', id, side: bind ?? 'host', listen, connect, ...options } };
+  if (translation === undefined) return { type: 'proxy', spec };
+  const { card, natRules } = translation;
+  return { type: 'proxy', card, spec: { ...spec, natRules, natCard: card.host.id } };
 }
 
 /** A Unix socket counts as one; a range that cannot be, as less. */
@@ -38,10 +41,12 @@ function countPorts(address: string): number {
 }
 
 /** What it needs of the host it takes when the instance runs, and gives back with it. */
-export function createProxyDriver(): DeviceDriver<ResolvedProxy> {
+export function createProxyDriver(nics: Pick<NicDriver, 'takeAddresses'>): DeviceDriver<ResolvedProxy> {
   return {
-    attach({ spec: { type: _type, ...spec } }) {
-      return Promise.resolve([{ kind: 'proxy', ...spec }]);
+    async attach({ card, spec: { type: _type, ...spec } }, signal) {
+      // That a card reserves an address is only a wish: a neighbour may have it.
+      const trouble = card === undefined ? undefined : await nics.takeAddresses(card, signal);
+      return trouble ?? [{ kind: 'proxy', ...spec }];
     },
   };
 }

@@ -10,6 +10,7 @@ import { awaitsVolumes } from '../move/carried-volumes.ts';
 import { giveBack } from '../move/give-back.ts';
 import { holdStill } from '../move/hold-still.ts';
 import { settleCopy } from '../move/settle-copy.ts';
+import { endStaleNat } from './end-stale-nat.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import { lookAfterStrays, lookAfterUnknown } from './look-after-strays.ts';
 import { instanceHostName, volumeName } from './names.ts';
@@ -71,7 +72,10 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
   };
   let failure: unknown;
   try {
-    if (await findOwn(deps, pass, signal)) await act(deps, pass, signal);
+    if (await findOwn(deps, pass, signal)) {
+await endStaleNat(deps, pass, world, signal);
+await act(deps, pass, signal);
+}
   } catch (error) {
     signal.throwIfAborted();
     if (isApiError(error)) throw error;

@@ -15,10 +15,10 @@ import type { Profile } from '../../api/generated/profile.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../api/quantity.ts';
-import type { DeviceTrouble, ResolvedDevice } from '../device/driver.ts';
+import type { DeviceSpec, DeviceTrouble, ResolvedDevice } from '../device/driver.ts';
 import { resolveDisk } from '../device/disk.ts';
 import { findVolumeMisuse, resolveVolume } from '../device/volume.ts';
-import { resolveNic } from '../device/nic.ts';
+import { buildNetworkHost, resolveNic } from '../device/nic.ts';
 import { resolveNode } from '../device/node.ts';
 import { resolveProxy } from '../device/proxy.ts';
 import { listTies } from './memory-ties.ts';
@@ -135,6 +135,13 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   return { ...first.blocked, meanwhile: { parts, missingDevices: missing.map(({ id }) => id) } };
 }
 
+/** Those that are in order by themselves, whatever else keeps the instance from being resolved. */
+export function listSoundDevices(instance: Instance, world: InstanceWorld): readonly DeviceSpec[] {
+  const expansion = expandInstance(instance, world.getProfile);
+  if (expansion.kind === 'missing') return [];
+  return resolveDevices(instance, expansion.instance, world).devices.map(({ spec }) => spec);
+}
+
 function readStopGraceMs(
   instance: Instance,
   { boot }: ExpandedInstance,
@@ -182,9 +189,10 @@ function resolveDevices(
 ): { readonly devices: readonly ResolvedDevice[]; readonly missing: readonly MissingDevice[] } {
   const resolved: ResolvedDevice[] = [];
   const missing: MissingDevice[] = [];
-  const cards = [...devices.values()].flatMap(({ nic }) =>
-    nic === undefined ? [] : [{ nic, network: world.getNetwork(nic.network) }],
-  );
+  const cards = [...devices].flatMap(([name, { nic }]) => {
+    const network = nic && world.getNetwork(nic.network);
+    return nic && network ? [{ network, host: buildNetworkHost(instance, name, nic, network) }] : [];
+  });
   for (const [name, device] of devices) {
     if (followsHost(device) || world.comingVolumes?.includes(device.disk?.volume ?? '') === true) continue;
     const id = deviceId(instance.metadata.uid ?? '', name);

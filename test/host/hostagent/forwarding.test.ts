@@ -174,6 +174,41 @@ describe('host: what is forwarded to an instance', function () {
     });
   }
 
+  /** Has `far` reserve an address on its own network, and asks for nat to it. */
+  const aimAt = (ipv4Address: string) =>
+    patch('red', 'far', {
+      devices: {
+        eth0: card({ network: 'muster1', ipv4Address }),
+        door: proxy('tcp:0.0.0.0:8600', `tcp:${ipv4Address}:80`, true),
+      },
+    });
+
+  it('refuses nat to an address that a card reserves while a neighbour has it', async () => {
+    const near = await tenants.startInstance('blue', 'near', { devices: { eth0: card({ network: 'muster1' }) } });
+    await aimAt(near.address);
+    await untilSays('red', 'far', /another instance on this member has it/);
+    assert.doesNotMatch(tenants.host.run('nft', 'list ruleset'), /8600 : /);
+  });
+
+  for (const [when, others] of [
+    ['all else is well', {}],
+    ['no other change is carried out', { denied: proxy('tcp:0.0.0.0:9', 'tcp:127.0.0.1:9') }],
+  ] as const) {
+    it(`ends nat to an address that the card gives up while ${when}`, async () => {
+      await aimAt(far.address);
+      await untilHost('nft list ruleset', (said) => said.includes(`8600 : ${far.address} `));
+      await patch('red', 'far', { devices: { ...others, eth0: { nic: { ipv4Address: null } } } });
+      await untilHost('nft list ruleset', (said) => !said.includes('8600 : '));
+    });
+  }
+
+  it('keeps nat to its own address while another device is refused', async () => {
+    await patch('blue', 'web', { devices: { denied: proxy('tcp:0.0.0.0:9', 'tcp:127.0.0.1:9') } });
+    await untilSays('blue', 'web', /not allow blue\/web the address/);
+    await untilFetches(far, '10.91.173.1:8001', `81 ${far.address}`);
+    await patch('blue', 'web', { devices: { denied: null } });
+  });
+
   it('has rules for udp and IPv6 as well', async () => {
     await plug(proxy('udp:0.0.0.0:5000-5001', `udp:${address}:53`, true));
     await untilHost('nft list ruleset', (said) => said.includes(`5001 : ${address} . 53`));
