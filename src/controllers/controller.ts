@@ -46,6 +46,8 @@ export interface KindController<T extends Reconcilable, Deps> {
   readonly statusSteps: readonly Step<Draft<T>, Deps>[];
   /** Instead of `statusSteps` once the object is being deleted. */
   readonly deletionSteps: readonly Step<Draft<T>, Deps>[];
+  /** For how long the status is left as it is, if at all. */
+  readonly putOffStatusMs?: (stored: T) => number | undefined;
   readonly depsFor: (stored: T) => Deps;
   /**
    * What `Ready` says where the steps did not get as far as to say it: otherwise it would be missing exactly
@@ -136,6 +138,8 @@ async function reconcile<T extends Reconcilable, Deps>(
   try {
     const draft = copyJson(stored);
     if (await keepMetadata(kind, tools, { stored, draft }, signal)) return undefined;
+    const recheckMs = kind.putOffStatusMs?.(stored);
+    if (recheckMs !== undefined) return { recheckMs };
     return await keepStatus(kind, tools, { stored, draft: withStatus(draft) }, signal);
   } catch (error) {
     kind.undo?.(key);

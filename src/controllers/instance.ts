@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
-import { deletion, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
+import { deletion, findQuietMs, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
 import { reservationsOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, held, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findWish } from '../reconcilers/instance/move-wish.ts';
@@ -38,6 +38,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
       metadataSteps: [finalizer],
       statusSteps: [move, resolved, held, takeOver, withMove(placement), retryMove],
       deletionSteps: [deletion],
+      putOffStatusMs: ({ metadata }) => findQuietMs(metadata, clock.now()),
       depsFor: (stored) => depsFor(stored, world, tools),
       summarize: (stored, draft, unsettled) =>
         summarizeUnplaced(stored, draft, unsettled) ??

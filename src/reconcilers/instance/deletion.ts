@@ -8,6 +8,16 @@ export interface DeletionDeps {
   readonly getMember: (name: string) => Member | undefined;
 }
 
+// At least half a second: timestamps are cut to whole ones.
+const quietMs = 1_500;
+
+/** How much longer a deletion goes untold. Most are over by then, and a status would only get in the way of the member's last write. */
+export function findQuietMs({ deletionTimestamp }: Pick<Instance['metadata'], 'deletionTimestamp'>, nowMs: number): number | undefined {
+  if (deletionTimestamp === undefined) return undefined;
+  const ageMs = nowMs - Date.parse(deletionTimestamp);
+  return ageMs >= 0 && ageMs < quietMs ? quietMs - ageMs : undefined;
+}
+
 /** Says what a deletion waits for. The work is done by the agent of the member that has the instance. */
 export const deletion: Step<Draft<Instance>, DeletionDeps> = {
   condition: 'Deleted',

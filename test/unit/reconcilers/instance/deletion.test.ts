@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Member } from '../../../../src/api/generated/member.ts';
-import { deletion } from '../../../../src/reconcilers/instance/deletion.ts';
+import { deletion, findQuietMs } from '../../../../src/reconcilers/instance/deletion.ts';
 import { finalizer } from '../../../../src/reconcilers/instance/finalizer.ts';
 import { buildCondition, buildInstance, buildMember, runStep } from '../../../support/build-objects.ts';
 
@@ -60,4 +60,17 @@ describe('reconcilers/instance/deletion', () => {
     await runStep(finalizer, instance, { hasMember: () => false, isResolvable: () => true });
     assert.deepEqual(instance.metadata.finalizers, [ours]);
   });
+});
+
+describe('reconcilers/instance/deletion: when it is told', () => {
+  const deletionTimestamp = '2026-01-01T00:00:00Z';
+  for (const [name, ageMs, want] of [
+    ['later when it has just begun', 400, 1_100],
+    ['at once when it lasts', 1_500, undefined],
+    ['at once when it was stamped by a clock that is ahead', -60_000, undefined],
+  ] as const) {
+    it(name, () => {
+      assert.equal(findQuietMs({ deletionTimestamp }, Date.parse(deletionTimestamp) + ageMs), want);
+    });
+  }
 });
