@@ -43,7 +43,7 @@ export class MusterSystem implements System {
   readonly #api;
   readonly #agent;
   readonly #instances;
-  readonly #changes = new EventEmitter();
+  readonly #changes = new EventEmitter().setMaxListeners(0);
   readonly #over = new AbortController();
 
   constructor(cluster: BenchCluster) {

@@ -71,10 +71,14 @@ export function parseCgroupPlaces(mountInfo: string, process: string, cgroup: st
 /** With all below it, which must be empty. */
 export async function removeCgroup(directory: string): Promise<void> {
   try {
-    for (const entry of await readdir(directory, { withFileTypes: true })) {
-      if (entry.isDirectory()) await removeCgroup(join(directory, entry.name));
-    }
-    await rmdir(directory);
+    // Mostly nothing is below it, and to list its dozens of files would be most of the work.
+    await rmdir(directory).catch(async (error: unknown) => {
+      if (systemCodeOf(error) === 'ENOENT') return;
+      for (const entry of await readdir(directory, { withFileTypes: true })) {
+        if (entry.isDirectory()) await removeCgroup(join(directory, entry.name));
+      }
+      await rmdir(directory);
+    });
   } catch (error) {
     if (systemCodeOf(error) !== 'ENOENT') throw hostErrorFrom(error, `removing cgroup ${directory}`);
   }

@@ -1,4 +1,5 @@
 import { basename, dirname, join } from 'node:path';
+import { isHostError } from '../../exec/host-error.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
@@ -21,7 +22,6 @@ const removalMs = 10 * 60_000;
 // those inside it, and btrfs takes no path of more than 4096 bytes, whereas rm does.
 const removalScript = `
 [ -e "$1" ] || exit 0
-btrfs subvolume delete -- "$1" 2>/dev/null && exit
 find "$1" -inum 256 -type d -execdir btrfs property set -f -ts {} ro false ';'
 exec find "$1" -depth -inum 256 -type d ! -exec btrfs -q subvolume delete -- {} ';' -execdir rm -rf --one-file-system {} ';'
 `;
@@ -82,7 +82,12 @@ function createSubvolumes(files: PoolFiles): Trees {
       await files.run('sh', ['-c', limitScript, 'limit', folder, size], signal, removalMs);
     },
     async remove(folder, signal) {
-      await files.run('sh', ['-c', removalScript, 'remove', folder], signal, removalMs);
+      try {
+        await files.run('btrfs', ['subvolume', 'delete', '--', folder], signal, removalMs);
+      } catch (error) {
+        if (!isHostError(error, 'CommandFailed')) throw error;
+        await files.run('sh', ['-c', removalScript, 'remove', folder], signal, removalMs);
+      }
     },
   };
 }

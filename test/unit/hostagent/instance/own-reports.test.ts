@@ -22,6 +22,14 @@ describe('hostagent/instance/own-reports', () => {
     });
   }
 
+  it('the end of what this host has removed is no news, but another one of its name is', () => {
+    const reports = new OwnReports();
+    reports.expectGone(sent);
+    assert.equal(reports.isNews({ key, before: sent }), false);
+    reports.expectGone(sent);
+    assert.equal(reports.isNews({ key, before: sent, after: back }), true);
+  });
+
   it('the report is news to a pass that has begun without it', () => {
     const reports = new OwnReports();
     reports.expect(sent);
