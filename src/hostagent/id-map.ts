@@ -58,8 +58,3 @@ function parseRanges(text: string): readonly IdMap[] {
     .filter((match) => match !== null)
     .map(([, base, count]) => ({ base: Number(base), count: Number(count) }));
 }
-
-/** The options of `lxc-usernsexec` that enter this map. */
-export function usernsArgs({ base, count }: IdMap): readonly string[] {
-  return ['-m', `u:0:${base}:${count}`, '-m', `g:0:${base}:${count}`];
-}

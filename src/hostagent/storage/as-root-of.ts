@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Command } from '../exec/command.ts';
-import { usernsArgs, type IdMap } from '../id-map.ts';
-import { showWithoutLinks } from './disk-program.ts';
+import type { IdMap } from '../id-map.ts';
+import { showWithoutLinks, withIds } from './disk-program.ts';
 
 export interface OwnedTree {
   /** Has `rootfs/` in it. */
@@ -16,7 +16,7 @@ export interface OwnedTree {
 
 /** A command that sees the files with the owners that they have inside, and has no more rights than root has there. */
 export function asRootOf({ folder, owner, ids, storedAs }: OwnedTree, words: readonly string[]): Command {
-  const command = { program: 'lxc-usernsexec', args: [...usernsArgs(ids), '--', ...words] };
+  const command = withIds(ids, words);
   // A folder that is the container's own lets its root pass as it is.
   const shown = owner === storedAs ? folder : join(folder, 'rootfs');
   return showWithoutLinks(command, shown, { base: storedAs }, ids);

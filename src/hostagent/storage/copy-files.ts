@@ -1,6 +1,6 @@
 import type { CommandRunner } from '../exec/command.ts';
-import { usernsArgs, type IdMap } from '../id-map.ts';
-import { showAs, showWithoutLinks } from './disk-program.ts';
+import type { IdMap } from '../id-map.ts';
+import { showAs, showWithoutLinks, withIds } from './disk-program.ts';
 
 /** A volume or a snapshot, with the user that files of root inside are stored with. */
 export interface StoredTree {
@@ -31,7 +31,7 @@ export async function copyFiles(
   signal: AbortSignal,
 ): Promise<void> {
   const script = ['sh', '-c', copyScript, 'copy', from.folder, to.folder];
-  const copy = { program: 'lxc-usernsexec', args: [...usernsArgs(ids), '--', ...script], timeoutMs: copyMs };
+  const copy = { ...withIds(ids, script), timeoutMs: copyMs };
   const written = showAs(copy, to.folder, { base: to.root }, ids);
   await commands.run(showWithoutLinks(written, from.folder, { base: from.root }, ids), signal);
 }

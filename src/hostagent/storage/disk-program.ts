@@ -6,6 +6,11 @@ import type { IdMap } from '../id-map.ts';
 /** Ours: see `native/muster-disk.c`. */
 export const diskProgram = path.join(findReleaseRoot(import.meta.url), 'build', 'muster-disk');
 
+/** The command for these words as root of a user namespace with these ids. */
+export function withIds({ base, count }: IdMap, words: readonly string[]): Command {
+  return { program: diskProgram, args: ['as', `${base}`, `${count}`, ...words] };
+}
+
 type Showing = readonly [command: Command, directory: string, stored: Pick<IdMap, 'base'>, shown: IdMap];
 
 /** The same command, to which files that belong to the ids from `stored` on belong to those of `shown`. */

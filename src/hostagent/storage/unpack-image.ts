@@ -4,9 +4,9 @@ import type { Clock } from '../../base/clock.ts';
 import type { Command, CommandRunner } from '../exec/command.ts';
 import { HostError } from '../exec/host-error.ts';
 import { limitMemory } from '../exec/limit-memory.ts';
-import { usernsArgs, type IdMap } from '../id-map.ts';
+import type { IdMap } from '../id-map.ts';
 import type { Tell } from '../jobs.ts';
-import { showAs } from './disk-program.ts';
+import { showAs, withIds } from './disk-program.ts';
 import type { ImageCompression, VolumeImage } from './driver.ts';
 import type { PoolFiles } from './pool-files.ts';
 import { tellHowFar } from './tell-how-far.ts';
@@ -88,8 +88,7 @@ export function buildUnpackCommand(image: VolumeImage, directory: string, idMap:
   const unpack =
     compression === 'squashfs' ? unsquash(target, leftOut) : untar(compression, target, isBare, leftOut);
   return limitMemory({
-    program: 'lxc-usernsexec',
-    args: [...usernsArgs(idMap), '--', ...unpack],
+    ...withIds(idMap, unpack),
     // Opened outside the namespace: in it, nobody may read the member's image store.
     input: { kind: 'file', path },
     timeoutMs: unpackTimeoutMs,

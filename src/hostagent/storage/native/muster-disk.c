@@ -20,10 +20,13 @@
  *       those from TO on; what it makes there is stored the same way back.
  *   muster-disk confine FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
  *       The same, and the kernel follows no symbolic link in the directory. The program can still read and make them.
+ *   muster-disk as BASE COUNT PROGRAM ARGUMENT...
+ *       Runs the program as root of a new user namespace, which has the users and groups from BASE on.
  */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <linux/mount.h>
 #include <sched.h>
 #include <signal.h>
@@ -76,6 +79,13 @@ static int open_user_namespace(char **ids)
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
 	return fd;
+}
+
+static void become_root_of(char *base, char *count)
+{
+	if (setns(open_user_namespace((char *[]){ "0", base, count }), CLONE_NEWUSER) < 0 || setgroups(0, NULL) < 0 ||
+	    setresgid(0, 0, 0) < 0 || setresuid(0, 0, 0) < 0)
+		fail("becoming user", base);
 }
 
 static void map_ids(char **ids, const char *directory, unsigned flags)
@@ -142,6 +152,11 @@ int main(int argc, char **argv)
 		map_ids(argv + 2, argv[5], strcmp(argv[1], "confine") == 0 ? MOUNT_ATTR_NOSYMFOLLOW : 0);
 		execvp(argv[6], argv + 6);
 		fail("starting", argv[6]);
+	}
+	if (argc > 4 && strcmp(argv[1], "as") == 0) {
+		become_root_of(argv[2], argv[3]);
+		execvp(argv[4], argv + 4);
+		fail("starting", argv[4]);
 	}
 	fprintf(stderr, "muster-disk: use it as src/hostagent/storage/native/muster-disk.c says\n");
 	return 2;

@@ -80,15 +80,7 @@ describe('hostagent/storage/plan: a pool that was made', () => {
 describe('hostagent/storage/unpack-image', () => {
   it('unpacks as the containers’ root, from a file that it could not open itself', () => {
     const command = buildUnpackCommand(image, '/pool/.new-web', { base: 1_000_000, count: 65_536 });
-    const start = command.args.indexOf('lxc-usernsexec') + 1;
-    assert.deepEqual(command.args.slice(start, start + 6), [
-      '-m',
-      'u:0:1000000:65536',
-      '-m',
-      'g:0:1000000:65536',
-      '--',
-      'tar',
-    ]);
+    assert.match(command.args.join(' '), /muster-disk as 1000000 65536 tar /);
     assert.deepEqual(command.input, { kind: 'file', path: image.path });
     assert(command.args.includes('--xz'));
   });
