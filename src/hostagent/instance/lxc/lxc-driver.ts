@@ -195,15 +195,18 @@ class LxcDriver implements InstanceDriver {
       const stored = isStoredAsInside ? { ...ids, base: 0 } : ids;
       return sessions.open(describeFiles(work, { rootfs: { directory: spec.rootfs, ids: stored } }), signal);
     }
-    await this.#findRunning(name, signal);
+    requireRunning(name, observed);
     return sessions.open(describeFiles(work, { container: { directory, name, user: 0, group: 0 } }), signal);
   };
 
   async #findRunning(name: string, signal: AbortSignal): Promise<InstanceSpec> {
-    const observed = await this.observe(name, signal);
+return requireRunning(name, await this.observe(name, signal));
+}
+}
+
+function requireRunning(name: string, observed: InstanceObservation | undefined): InstanceSpec {
     if (observed?.spec === undefined)
       throw new HostError('NotFound', `opening a session in ${name}: there is none`);
     if (observed.state === 'Running' && !observed.isFrozen) return observed.spec;
     throw new HostError('Busy', `opening a session in ${name}: it does not run, or is frozen`);
-  }
 }
