@@ -61,6 +61,10 @@ export const config = tseslint.config(
       complexity: ['warn', 12],
       'max-depth': ['warn', 3],
       'no-restricted-syntax': ['error', ...always, ...clockOnly, ...noEnvironment],
+      'no-restricted-properties': [
+        'error',
+        { property: 'getPeerX509Certificate', message: 'It leaks memory: use readPeerCertificate.' },
+      ],
     },
   },
   { files: ['src/base/clock.ts'], rules: { 'no-restricted-syntax': ['error', ...always, ...noEnvironment] } },

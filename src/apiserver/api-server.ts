@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { type Http2SecureServer, createSecureServer } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { readPeerCertificate, type Certified } from '../base/read-peer-certificate.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
@@ -27,7 +28,7 @@ import { createQuotas } from './quota/quotas.ts';
 import { createKindRegistry } from './registry/create-kind-registry.ts';
 import { createFirstSight } from './registry/fresh-state.ts';
 import { containFaults } from './http/contain-faults.ts';
-import type { AnyRequest, AnyResponse, Certified } from './http/exchange.ts';
+import type { AnyRequest, AnyResponse } from './http/exchange.ts';
 import { createInnerDoor } from './http/inner-door.ts';
 import { limitIdleConnections } from './http/limit-idle-connections.ts';
 import {
@@ -149,7 +150,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
     },
     cutFormerMembers(wasRemoved) {
       connections.cut((socket) => {
-        const certificate = socket.getPeerX509Certificate();
+        const certificate = readPeerCertificate(socket);
         return certificate !== undefined && wasRemoved(keyFingerprint(certificate));
       });
     },

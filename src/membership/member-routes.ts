@@ -1,3 +1,4 @@
+import { readPeerCertificate } from '../base/read-peer-certificate.ts';
 import { apiError } from '../api/api-error.ts';
 import { jsonAnswer, type Answer } from '../apiserver/http/answer.ts';
 import { connectionOf, type Exchange } from '../apiserver/http/exchange.ts';
@@ -25,7 +26,7 @@ export async function readPosted(exchange: Exchange): Promise<unknown> {
 
 /** SHA-256 of the key that the caller holds, as the handshake has proven. Nobody vouches for the rest of his certificate. */
 export function provenKeyOf({ request }: Exchange): string | undefined {
-  const certificate = connectionOf(request)?.getPeerX509Certificate();
+  const certificate = readPeerCertificate(connectionOf(request));
   return certificate === undefined ? undefined : pinOfKey(certificate.publicKey);
 }
 

@@ -10,6 +10,7 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
+import { readPeerCertificate } from '../base/read-peer-certificate.ts';
 
 /** How to reach an API server, and who is calling. Everything is in memory; nothing is read again later. */
 export interface ApiEndpoint {
@@ -104,7 +105,8 @@ export function chooseAgent(endpoint: ApiEndpoint, maxSockets = mostConnections)
     // The last certificate of a chain that people have installed need not be a root.
     allowPartialTrustChain: true,
     ...(serverName === undefined ? {} : { servername: serverName }),
-    ...(isServer === undefined ? {} : { rejectUnauthorized: false }),
+    // A chain that decides nothing is neither checked nor sent.
+    ...(isServer === undefined ? {} : { ca: [], rejectUnauthorized: false }),
   };
   return isServer === undefined ? new PromptAgent(options) : new PinningAgent(options, isServer);
 }
@@ -163,7 +165,7 @@ class PinningAgent extends Agent {
     stream.once('error', fail);
     stream.once('secureConnect', () => {
       stream.off('error', fail);
-      const certificate = stream.getPeerX509Certificate();
+      const certificate = readPeerCertificate(stream);
       if (certificate !== undefined && this.#isServer(certificate)) {
         callback(null, stream);
         return;

@@ -1,7 +1,7 @@
 import { X509Certificate, createHash } from 'node:crypto';
+import { readPeerCertificate, type Certified } from '../../base/read-peer-certificate.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
-import type { Certified } from '../http/exchange.ts';
 import type { Identities } from './identities.ts';
 import { type User, anonymousUser, authenticatedGroup, unauthorized } from './user.ts';
 
@@ -87,7 +87,7 @@ function identify(
   authorities: readonly X509Certificate[],
   deps: CertificateAuthenticatorDeps,
 ): Identity | undefined {
-  const certificate = connection.getPeerX509Certificate();
+  const certificate = readPeerCertificate(connection);
   if (certificate === undefined) return undefined;
   const authority = authorities.find(
     (one) => certificate.checkIssued(one) && certificate.verify(one.publicKey),

@@ -1,6 +1,6 @@
-import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { constants, type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
+import type { Certified } from '../../base/read-peer-certificate.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { User } from '../authn/user.ts';
 import type { BodyHold } from '../flow/body-budget.ts';
@@ -48,11 +48,6 @@ export interface Exchange {
   readonly auditId: string;
   /** What the logs will say of the request, filled in as it becomes known. */
   readonly log: RequestLog;
-}
-
-/** A connection whose client has shown who it is. */
-export interface Certified {
-  getPeerX509Certificate(): X509Certificate | undefined;
 }
 
 /** The connection below; HTTP/2 hides it behind a proxy that lacks the certificate methods. */

@@ -1,9 +1,9 @@
 import type { X509Certificate } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { duplexPair, type Duplex } from 'node:stream';
+import type { Certified } from '../../base/read-peer-certificate.ts';
 import type { Logger } from '../../base/logger.ts';
 import { containFaults } from './contain-faults.ts';
-import type { Certified } from './exchange.ts';
 
 /**
  * Where the parts of this process ask: with HTTP and with the same checks of rights as everybody, but with no network
@@ -25,7 +25,7 @@ export function createInnerDoor(
   return {
     connect(certificate) {
       const [client, served] = duplexPair();
-      const shown: Certified = { getPeerX509Certificate: () => certificate };
+      const shown: Certified = { getPeerCertificate: () => certificate };
       open.add(served);
       // Each end only hears of an orderly end of the other.
       client.once('close', () => served.destroy());

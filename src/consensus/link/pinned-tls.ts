@@ -1,5 +1,6 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
+import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
 
 export interface TlsMaterial {
   readonly certPem: string;
@@ -12,8 +13,8 @@ export const peerProtocol = 'muster-peer/1';
 
 /** SHA-256 of the public key that the other side proved to hold; undefined when it showed no certificate. */
 export function presentedKey(socket: TLSSocket): string | undefined {
-  const certificate = socket.getPeerX509Certificate();
   try {
+    const certificate = readPeerCertificate(socket);
     return certificate === undefined ? undefined : publicKeySha256(certificate);
   } catch {
     return undefined; // A stranger's key may be of a kind that cannot be written down: then it is nobody's here.

@@ -19,23 +19,22 @@ export function createNicDriver(drivers: NetworkDrivers, memberName: string): Ni
   /** Each network as this process has seen it up. From then on its agent keeps it so, and a start need not look. */
   const seenUp = new Map<string, NetworkSpec>();
   const takeAddresses: NicDriver['takeAddresses'] = async ({ network, host }, signal) => {
-      const { name } = network.metadata;
-      const { type } = network.spec;
-      if (!isServedType(type, drivers))
-        return notReady(`network ${name} is of a type that is not served here`);
-      const driver = drivers[type];
-      const wanted = buildNetworkSpec(network, memberName);
-      if (!isDeepStrictEqual(seenUp.get(name), wanted)) {
-        const missing = planNetwork(wanted, driver.render(wanted), await driver.observe(wanted, signal));
-        if (missing.length > 0) return notReady(`network ${name} is not up on this member yet`);
-        seenUp.set(name, wanted);
-      }
-      await driver.apply(wanted, { action: 'putHost', host, network: wanted }, signal);
-return undefined;
-};
-return {
-takeAddresses,
-attach: async (nic, signal) => (await takeAddresses(nic, signal)) ?? [attachmentOf(nic.spec)],
+    const { name } = network.metadata;
+    const { type } = network.spec;
+    if (!isServedType(type, drivers)) return notReady(`network ${name} is of a type that is not served here`);
+    const driver = drivers[type];
+    const wanted = buildNetworkSpec(network, memberName);
+    if (!isDeepStrictEqual(seenUp.get(name), wanted)) {
+      const missing = planNetwork(wanted, driver.render(wanted), await driver.observe(wanted, signal));
+      if (missing.length > 0) return notReady(`network ${name} is not up on this member yet`);
+      seenUp.set(name, wanted);
+    }
+    await driver.apply(wanted, { action: 'putHost', host, network: wanted }, signal);
+    return undefined;
+  };
+  return {
+    takeAddresses,
+    attach: async (nic, signal) => (await takeAddresses(nic, signal)) ?? [attachmentOf(nic.spec)],
   };
 }
 

@@ -25,7 +25,11 @@ export function resolveProxy(
   const translation = nat === true ? buildNatRules(id, { listen, connect }, cards) : undefined;
   if (translation !== undefined && 'problem' in translation) return refuse(translation.problem);
   const spec: ProxySpec = {
-    type: 'proxy', id, side: bind ?? 'host', listen, connect,
+    type: 'proxy',
+    id,
+    side: bind ?? 'host',
+    listen,
+    connect,
     ...(mode === undefined ? {} : { mode }),
     ...(proxyProtocol === true ? { namesClient: true } : {}),
   };

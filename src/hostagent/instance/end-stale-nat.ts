@@ -8,7 +8,12 @@ import { takeSteps } from './take-steps.ts';
  * An instance whose spec cannot be carried out keeps the devices that it has. Its network follows the spec all the same, and
  * lends an address that was given up to a neighbour. So nat that is not asked for any more ends before anything can fail.
  */
-export async function endStaleNat(deps: InstanceAgentDeps, pass: Pass, world: InstanceWorld, signal: AbortSignal): Promise<void> {
+export async function endStaleNat(
+  deps: InstanceAgentDeps,
+  pass: Pass,
+  world: InstanceWorld,
+  signal: AbortSignal,
+): Promise<void> {
   const { hostName: name, observed, stored } = pass;
   const { runsWith, state } = observed ?? {};
   if (state !== 'Running' || runsWith === undefined) return;

@@ -73,9 +73,9 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
   let failure: unknown;
   try {
     if (await findOwn(deps, pass, signal)) {
-await endStaleNat(deps, pass, world, signal);
-await act(deps, pass, signal);
-}
+      await endStaleNat(deps, pass, world, signal);
+      await act(deps, pass, signal);
+    }
   } catch (error) {
     signal.throwIfAborted();
     if (isApiError(error)) throw error;

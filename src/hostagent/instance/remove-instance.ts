@@ -42,7 +42,8 @@ export async function removeDeleted(
   }
   const draft = structuredClone(stored);
   draft.metadata.finalizers = finalizers.filter((finalizer) => finalizer !== instanceFinalizer);
-  if (!deps.strays.has(hostName) && (await deps.records.listOf(hostName)).length === 0) deps.ownReports.expectGone(stored);
+  if (!deps.strays.has(hostName) && (await deps.records.listOf(hostName)).length === 0)
+    deps.ownReports.expectGone(stored);
   await commitDraft(deps, resource, stored, draft, signal);
   deps.events.record(stored, 'Normal', 'Deleted', `was removed from member ${deps.memberName}`);
   deps.restarts.forget(uid);

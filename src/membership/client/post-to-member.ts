@@ -1,5 +1,6 @@
 import { TLSSocket } from 'node:tls';
 import { Agent, buildConnector, request } from 'undici';
+import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
 import { memberServerName } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isMemberOf } from '../pki/is-member-of.ts';
@@ -102,7 +103,7 @@ function createConnector(
         callback(error, null);
         return;
       }
-      const certificate = socket instanceof TLSSocket ? socket.getPeerX509Certificate() : undefined;
+      const certificate = socket instanceof TLSSocket ? readPeerCertificate(socket) : undefined;
       if (certificate !== undefined && isMember(certificate)) {
         callback(null, socket);
         return;

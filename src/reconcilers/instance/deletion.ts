@@ -12,7 +12,10 @@ export interface DeletionDeps {
 const quietMs = 1_500;
 
 /** How much longer a deletion goes untold. Most are over by then, and a status would only get in the way of the member's last write. */
-export function findQuietMs({ deletionTimestamp }: Pick<Instance['metadata'], 'deletionTimestamp'>, nowMs: number): number | undefined {
+export function findQuietMs(
+  { deletionTimestamp }: Pick<Instance['metadata'], 'deletionTimestamp'>,
+  nowMs: number,
+): number | undefined {
   if (deletionTimestamp === undefined) return undefined;
   const ageMs = nowMs - Date.parse(deletionTimestamp);
   return ageMs >= 0 && ageMs < quietMs ? quietMs - ageMs : undefined;

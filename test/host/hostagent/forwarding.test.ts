@@ -184,7 +184,9 @@ describe('host: what is forwarded to an instance', function () {
     });
 
   it('refuses nat to an address that a card reserves while a neighbour has it', async () => {
-    const near = await tenants.startInstance('blue', 'near', { devices: { eth0: card({ network: 'muster1' }) } });
+    const near = await tenants.startInstance('blue', 'near', {
+      devices: { eth0: card({ network: 'muster1' }) },
+    });
     await aimAt(near.address);
     await untilSays('red', 'far', /another instance on this member has it/);
     assert.doesNotMatch(tenants.host.run('nft', 'list ruleset'), /8600 : /);

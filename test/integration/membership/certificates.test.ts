@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { connect } from 'node:tls';
+import { readPeerCertificate } from '../../../src/base/read-peer-certificate.ts';
 import { secrets } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { members } from '../../../src/api/generated/resources.ts';
@@ -86,7 +87,7 @@ describe('daemon: certificates', function () {
         socket.once('secureConnect', resolve).once('error', reject);
         socket.setTimeout(10_000, () => socket.destroy(new Error('no handshake')));
       });
-      return socket.getPeerX509Certificate()?.toString() ?? '';
+      return readPeerCertificate(socket)?.toString() ?? '';
     } finally {
       socket.destroy();
     }

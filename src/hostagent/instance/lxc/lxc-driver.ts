@@ -200,13 +200,13 @@ class LxcDriver implements InstanceDriver {
   };
 
   async #findRunning(name: string, signal: AbortSignal): Promise<InstanceSpec> {
-return requireRunning(name, await this.observe(name, signal));
-}
+    return requireRunning(name, await this.observe(name, signal));
+  }
 }
 
 function requireRunning(name: string, observed: InstanceObservation | undefined): InstanceSpec {
-    if (observed?.spec === undefined)
-      throw new HostError('NotFound', `opening a session in ${name}: there is none`);
-    if (observed.state === 'Running' && !observed.isFrozen) return observed.spec;
-    throw new HostError('Busy', `opening a session in ${name}: it does not run, or is frozen`);
+  if (observed?.spec === undefined)
+    throw new HostError('NotFound', `opening a session in ${name}: there is none`);
+  if (observed.state === 'Running' && !observed.isFrozen) return observed.spec;
+  throw new HostError('Busy', `opening a session in ${name}: it does not run, or is frozen`);
 }

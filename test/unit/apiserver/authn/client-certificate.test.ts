@@ -1,22 +1,16 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import type { TLSSocket } from 'node:tls';
 import {
   createCertificateAuthenticator,
   type CertificateAuthenticatorDeps,
 } from '../../../../src/apiserver/authn/client-certificate.ts';
+import type { Certified } from '../../../../src/base/read-peer-certificate.ts';
 import { createTestPki, type IssuedCertificate, type TestPki } from '../../../support/certificates.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 /** A connection whose client has proven that it holds the key of this certificate. */
-function connectionWith({ certPem }: Pick<IssuedCertificate, 'certPem'>): TLSSocket {
-  const certificate = new X509Certificate(certPem);
-  const entries = certificate.subject.split('\n').map((line) => line.split('=') as [string, string]);
-  const socket = {
-    getPeerX509Certificate: () => certificate,
-    getPeerCertificate: () => ({ subject: Object.fromEntries(entries) }),
-  };
-  return socket as unknown as TLSSocket; // the part of it that is looked at
+function connectionWith({ certPem }: Pick<IssuedCertificate, 'certPem'>): Certified {
+  return { getPeerCertificate: () => new X509Certificate(certPem) };
 }
 
 describe('apiserver/authn/client-certificate: two authorities', () => {

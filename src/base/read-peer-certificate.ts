@@ -1,0 +1,12 @@
+import { X509Certificate } from 'node:crypto';
+
+/** A connection whose other end may have shown who it is. Of TLS: `{}` where it has not, and null once it is closed. */
+export interface Certified {
+  getPeerCertificate(): { readonly raw?: Buffer } | null;
+}
+
+/** Node 24's own `getPeerX509Certificate` never frees the rest of the chain: 8 kB for each certificate that anybody sends along. */
+export function readPeerCertificate(connection: Certified | undefined): X509Certificate | undefined {
+  const raw = connection?.getPeerCertificate()?.raw;
+  return raw === undefined ? undefined : new X509Certificate(raw);
+}
