@@ -28,7 +28,8 @@ export interface InstanceDriver {
 
   /**
    * Does work during which the instance changes none of its files, if it runs: it is frozen for so long, which nobody else sees.
-   * Whoever stops it is not kept waiting. False when the work took longer than `mostMs` and the instance went on before its end.
+   * Whoever stops a container is not kept waiting; a machine starts, thaws or shuts down afterwards.
+   * False when the work took longer than `mostMs` and the instance went on before its end.
    */
   whileStill(name: string, mostMs: number, work: () => Promise<void>): Promise<boolean>;
 

@@ -4,7 +4,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { isHeldStill } from '../../api/move.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
-import { formatKey } from '../../api/resource.ts';
+import { formatKey, keyBeside } from '../../api/resource.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -16,6 +16,7 @@ import type { InstanceDriver } from '../instance/driver.ts';
 import type { InstanceDisks } from '../instance/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { ownerOfVolume } from '../instance/names.ts';
+import { findStillLimitMs } from '../instance/still-limit.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
@@ -39,7 +40,6 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps {
 
 const progressRecheckMs = 2_000;
 const resyncMs = 10 * 60_000;
-const stillMs = 30_000;
 
 /** Takes each snapshot once, and removes it with its object. */
 export function createSnapshotAgent(deps: SnapshotAgentDeps): Reconcile {
@@ -177,7 +177,7 @@ async function listUsers(
 
 /** So that its files are all of one moment. Who is asked for something meanwhile must not be away for long. */
 async function copyAtRest(
-  { events, instances }: SnapshotAgentDeps,
+  { events, instances, placed, volumes }: SnapshotAgentDeps,
   stored: Snapshot,
   users: readonly string[],
   copy: () => Promise<void>,
@@ -188,6 +188,8 @@ async function copyAtRest(
       throw new HostError('NotSupported', 'only a snapshot of a virtual machine can be stateful');
     return instances.memory.withSaved(user, copy, new AbortController().signal);
   }
+  const { kind, name } = stored.spec.of;
+  const stillMs = findStillLimitMs((kind === 'Instance' ? placed : volumes).get(keyBeside(stored, name)));
   const late: string[] = [];
   const copyAll = users.reduce(
     (work, user) => async () => {

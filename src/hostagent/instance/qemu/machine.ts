@@ -2,12 +2,13 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec } from '../../device/driver.ts';
-import { HostError, hostErrorFrom, isHostError } from '../../exec/host-error.ts';
+import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
 import { isAlive } from '../../exec/process-identity.ts';
 import type { InstanceObservation, InstanceSpec, InstanceStep, LiveSource, LiveTarget } from '../driver.ts';
 import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { findReachable } from '../machine-changes.ts';
 import { refuseDefinition } from '../refuse-definition.ts';
+import { diskStillMs } from '../still-limit.ts';
 import { applyLimits, connectTap, plugNic, replugCable, unplugNic } from './change-machine.ts';
 import { GuestAgent } from './guest-agent.ts';
 import { endMachine, launchMachine } from './launch-machine.ts';
@@ -31,8 +32,6 @@ import { GuestMounts } from './guest-mounts.ts';
 import { isOfMember, plugAtStart, plugMemberDevice, unplugMemberDevice } from './member-devices.ts';
 import { refuseTies } from '../memory-ties.ts';
 
-const snapshotMs = 2 * 3_600_000;
-
 /** The life of one virtual machine on this host. Changes are written down last: one that was cut off is made again. */
 export class Machine {
   readonly agent: GuestAgent;
@@ -45,6 +44,7 @@ export class Machine {
   /** A stop that keeps the memory. Not written down until it is done: the next musterd is asked anew. */
   #saving: { readonly atMs: number; readonly ended: Promise<void> } | undefined;
   #savingFailure: Error | undefined;
+  #isMemoryInUse = false;
   #sending = new AbortController();
   /** When a machine that a move has paused has waited long enough for the hand-over. */
   #dueMs = Infinity;
@@ -56,7 +56,10 @@ export class Machine {
     this.agent = new GuestAgent(deps.clock, home);
     this.#mounts = new GuestMounts(deps.clock, this.agent, () => this.#state?.start?.spec.devices ?? []);
     this.agent.onUp = () => void this.#mounts.mountAll();
-    this.pauses = new Pauses(deps.clock, this.tools.monitor, (signal) => this.#beforeRun(signal));
+    this.pauses = new Pauses(deps.clock, this.tools.monitor, {
+      isUp: async () => (await this.findRun()) !== undefined,
+      beforeRun: (signal) => this.#beforeRun(signal),
+    });
   }
 
   get qemuAgent(): QemuAgent {
@@ -95,7 +98,10 @@ export class Machine {
       state: 'Stopped',
     } as const;
     if (start === undefined) return stopped;
-    const { atMs, process, unconnected = [], stopRequestedAtMs = this.#saving?.atMs } = start;
+    const { atMs, process, unconnected = [] } = start;
+    // Its time to shut down begins when it can.
+    const stopRequestedAtMs =
+      start.stopRequestedAtMs === undefined ? this.#saving?.atMs : Math.max(start.stopRequestedAtMs, this.pauses.stillAtMs);
     const runsWith = {
       ...start.spec,
       devices: start.spec.devices.filter(({ id }) => !unconnected.includes(id)),
@@ -139,12 +145,14 @@ export class Machine {
   async withMemorySaved(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const run = await this.#requireRun('saving its memory');
     refuseTies(run.start.spec, 'saving its memory');
-    await this.pauses.whileStill(snapshotMs, async () => {
-      using _ = this.pauses.hold('being saved for a snapshot');
-      await this.tools.monitor.ask('stop', {}, signal);
+    if (this.#isMemoryInUse) throw new HostError('Busy', 'saving its memory: that is being done already');
+    this.#isMemoryInUse = true;
+    using _ = { [Symbol.dispose]: () => (this.#isMemoryInUse = false) };
+    const isInTime = await this.pauses.whileStill(diskStillMs, async () => {
       await saveMemory(this.tools, run, signal);
       await work();
     });
+    if (!isInTime) throw new HostError('Unavailable', 'copying it with its memory: that took too long, and the machine went on');
   }
 
   async *send(target: LiveTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
@@ -195,8 +203,6 @@ export class Machine {
 
   async #start(signal: AbortSignal): Promise<void> {
     if ((await this.findRun()) !== undefined) return;
-    {
-      using _ = this.pauses.hold('starting');
       const state = await this.#beginStart(signal);
       const run = (await this.#loadMemory(state.spec, signal)) ?? {
         ...state,
@@ -208,7 +214,6 @@ export class Machine {
         for (const nic of nicsOf(run.spec)) await connectTap(this.tools, nic, signal);
         await this.#save(run);
       });
-    }
     await this.pauses.setFrozen(false, signal);
   }
 
@@ -295,27 +300,19 @@ export class Machine {
       return;
     }
     // A QEMU that hangs is killed when its time is over, like a guest that does.
-    await this.pauses.setFrozen(false, signal).catch((error: unknown) => {
-      if (isHostError(error, 'Busy')) throw error;
-    });
+    await this.pauses.setFrozen(false, signal).catch(() => undefined);
     await this.#note(run, { stopRequestedAtMs: run.start.stopRequestedAtMs ?? this.tools.clock.now() });
     this.qemuAgent.requestShutdown();
     await this.tools.monitor.ask('system_powerdown', {}, signal).catch(() => undefined);
   }
 
-  /** What the last try has failed of is thrown once; the machine stays paused. */
+  /** What the last try has failed of is thrown once; the machine has gone on. */
   #beginSaving(run: Required<MachineState>): void {
     const failure = this.#savingFailure;
     this.#savingFailure = undefined;
     if (failure !== undefined) throw failure;
     const { signal } = new AbortController();
     const atMs = this.tools.clock.now();
-    const save = async (): Promise<void> => {
-      using _ = this.pauses.hold('being saved');
-      await this.tools.monitor.ask('stop', {}, signal);
-      await saveMemory(this.tools, run, signal);
-      await endMachine(this.tools, signal);
-    };
     const settle = async (): Promise<void> => {
       const state = this.#state;
       if (state?.start?.process === run.start.process && !(await isAlive(run.start.process)))
@@ -323,7 +320,7 @@ export class Machine {
     };
     this.#saving ??= {
       atMs,
-      ended: save()
+      ended: this.withMemorySaved(() => endMachine(this.tools, signal), signal)
         .finally(settle)
         .catch(
           (error: unknown) =>

@@ -1,31 +1,38 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { Monitor } from './monitor.ts';
-import { HostError } from '../../exec/host-error.ts';
 
 const statusMs = 1_000;
 
-/** Whether a machine's processors run. QEMU is asked, since it also pauses by itself, when the pool is full: a thaw tries the write again. */
+interface Pausable {
+  /** Whether it has a QEMU that is written down. */
+  isUp(): Promise<boolean>;
+  /** Where this fails, it stays paused. */
+  beforeRun(signal: AbortSignal): Promise<void>;
+}
+
+/**
+ * Whether a machine's processors run: when it is not frozen, and no copy keeps it still. QEMU is asked, since it also pauses by itself,
+ * when the pool is full: a thaw tries the write again.
+ */
 export class Pauses {
   readonly #clock: Clock;
   readonly #monitor: Monitor;
-  readonly #beforeRun: (signal: AbortSignal) => Promise<void>;
-  /** What needs the machine to stay as it is, for people. */
-  #holder: string | undefined;
-  #wasFrozen = false;
-  /** Paused for the sake of its disk, though nobody wishes it to be. */
-  #isStill = false;
+  readonly #machine: Pausable;
+  #last = Promise.resolve();
+  /** As last seen; during copies, as it is to be after them. */
+  #isFrozen = false;
+  #copyCount = 0;
+  #copiedAtMs = 0;
 
-  constructor(clock: Clock, monitor: Monitor, beforeRun: (signal: AbortSignal) => Promise<void>) {
-    this.#beforeRun = beforeRun;
+  constructor(clock: Clock, monitor: Monitor, machine: Pausable) {
     this.#clock = clock;
     this.#monitor = monitor;
+    this.#machine = machine;
   }
 
-  /** Until it is disposed of, nobody else has the machine run. `doing` completes "the machine is …". */
-  hold(doing: string): Disposable {
-    if (this.#holder !== undefined) throw new HostError('Busy', `the machine is ${this.#holder}`);
-    this.#holder = doing;
-    return { [Symbol.dispose]: () => (this.#holder = undefined) };
+  /** The last moment at which a copy kept it still, which may be now. */
+  get stillAtMs(): number {
+    return this.#copyCount > 0 ? this.#clock.now() : this.#copiedAtMs;
   }
 
   /** Undefined where no QEMU answers in time. */
@@ -34,36 +41,59 @@ export class Pauses {
   }
 
   async isFrozen(signal: AbortSignal): Promise<boolean> {
-    const status = this.#isStill ? undefined : await this.readStatus(signal);
-    if (status !== undefined && !this.#isStill) this.#wasFrozen = status !== 'running';
-    return this.#wasFrozen;
+    const status = this.#copyCount === 0 ? await this.readStatus(signal) : undefined;
+    if (status !== undefined && this.#copyCount === 0) this.#isFrozen = status !== 'running';
+    return this.#isFrozen;
   }
 
-  async setFrozen(isWanted: boolean, signal: AbortSignal): Promise<void> {
-    using _ = this.hold('being paused or resumed');
-    this.#isStill = false;
-    if (!isWanted) await this.#beforeRun(signal);
-    await this.#monitor.ask(isWanted ? 'stop' : 'cont', {}, signal);
-    this.#wasFrozen = isWanted;
+  /** During a copy it is only noted. */
+  setFrozen(isWanted: boolean, signal: AbortSignal): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#copyCount === 0) await (isWanted ? this.#monitor.ask('stop', {}, signal) : this.#resume(signal));
+      this.#isFrozen = isWanted;
+    });
   }
 
-  /** See `InstanceDriver`. QEMU flushes the disk when it pauses. */
+  /** See `InstanceDriver`. It holds also for a machine that is started meanwhile. */
   async whileStill(mostMs: number, work: () => Promise<void>): Promise<boolean> {
     const { signal } = new AbortController();
-    if ((await this.isFrozen(signal)) || this.#isStill) return work().then(() => true);
-    this.#isStill = true;
-    const end = async (): Promise<void> => {
-      // Where this fails, the next look finds it frozen, and that nobody wishes it.
-      if (this.#isStill) await this.setFrozen(false, signal).catch(() => undefined);
-    };
+    let ended: Promise<void> | undefined;
+    const end = (): Promise<void> => (ended ??= this.#inTurn(() => this.#endCopy(signal)));
     const cancel = this.#clock.after(mostMs, () => void end());
     try {
-      await this.#monitor.ask('stop', {}, signal);
+      await this.#inTurn(() => this.#beginCopy(signal));
       await work();
-      return this.#isStill;
+      return ended === undefined;
     } finally {
       cancel();
       await end();
     }
+  }
+
+  async #beginCopy(signal: AbortSignal): Promise<void> {
+    this.#copyCount += 1;
+    if (!(await this.#machine.isUp())) return;
+    if (this.#copyCount === 1)
+      this.#isFrozen = (await this.#monitor.read('query-status', signal))['status'] !== 'running';
+    // QEMU flushes the disks when it pauses.
+    await this.#monitor.ask('stop', {}, signal);
+  }
+
+  async #endCopy(signal: AbortSignal): Promise<void> {
+    // Where this fails it does not run, or the next look finds it frozen, and that nobody wishes it.
+    if (this.#copyCount === 1 && !this.#isFrozen) await this.#resume(signal).catch(() => undefined);
+    this.#copyCount -= 1;
+    this.#copiedAtMs = this.#clock.now();
+  }
+
+  async #resume(signal: AbortSignal): Promise<void> {
+    await this.#machine.beforeRun(signal);
+    await this.#monitor.ask('cont', {}, signal);
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#last.then(work);
+    this.#last = done.catch(() => undefined);
+    return done;
   }
 }

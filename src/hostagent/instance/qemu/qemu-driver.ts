@@ -128,9 +128,9 @@ class QemuDriver implements MachineDriver {
 
   async whileStill(name: string, mostMs: number, work: () => Promise<void>): Promise<boolean> {
     const machine = this.#find(name);
-    if ((await machine.findRun()) === undefined) return work().then(() => true);
     const paused = (): Promise<boolean> => machine.pauses.whileStill(mostMs, work);
-    return (await isAtRest(machine)) ? paused() : machine.qemuAgent.whileFrozen(mostMs, paused);
+    if ((await machine.findRun()) === undefined || (await isAtRest(machine))) return paused();
+    return machine.qemuAgent.whileFrozen(mostMs, paused);
   }
 
   async open(name: string, program: InstanceProgram, signal: AbortSignal): Promise<Session> {

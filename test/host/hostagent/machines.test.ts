@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { neverAborted as signal } from '../../support/build-objects.ts';
+import { machineCard, machineLimits, machineName as name, openEmptyMachine, type EmptyMachine } from '../../support/host/empty-machine.ts';
+import { eventually } from '../../support/host/test-host.ts';
+
+const mebibyte = 2 ** 20;
+const copyMs = 60_000;
+const memoryOf = ({ driver }: EmptyMachine) => driver.memory ?? assert.fail('it runs no machines');
+
+describe('host: a virtual machine', () => {
+  let here: EmptyMachine;
+  let there: EmptyMachine;
+
+  before(async () => {
+    here = await openEmptyMachine('vm1');
+    there = await openEmptyMachine('vm2');
+  });
+  afterEach(() => Promise.all([here.remove(), there.remove()]));
+  after(() => {
+    here.close();
+    there.close();
+  });
+
+  /** Answers how to end it. */
+  async function beginCopy(mostMs = copyMs): Promise<() => Promise<boolean>> {
+    const begun = Promise.withResolvers<() => void>();
+    const copied = here.driver.whileStill(name, mostMs, () => new Promise((end) => begun.resolve(end)));
+    copied.catch(begun.reject);
+    const end = await begun.promise;
+    return () => {
+      end();
+      return copied;
+    };
+  }
+
+  it('stands still until the last of two copies has ended', async () => {
+    await here.wish();
+    const [endFirst, endSecond] = [await beginCopy(), await beginCopy()];
+    assert.deepEqual([await endFirst(), await here.readStatus()], [true, 'paused']);
+    assert.equal((await here.observe())?.isFrozen, false);
+    assert.deepEqual([await endSecond(), await here.readStatus()], [true, 'running']);
+  });
+
+  it('goes on when a copy has had its time', async () => {
+    await here.wish();
+    const end = await beginCopy(50);
+    await eventually(here.readStatus, (status) => status === 'running');
+    assert.equal(await end(), false);
+  });
+
+  for (const [what, before, status] of [
+    ['started', { isRunning: false }, 'prelaunch'],
+    ['thawed', { isFrozen: true }, 'paused'],
+  ] as const) {
+    it(`waits for a copy during which it is ${what}`, async () => {
+      await here.wish({}, before);
+      await here.wish({}, before);
+      const end = await beginCopy();
+      await here.wish();
+      assert.deepEqual([await here.readStatus(), await end(), await here.readStatus()], [status, true, 'running']);
+    });
+  }
+
+  it('stays frozen after a copy during which that was wished', async () => {
+    await here.wish();
+    const end = await beginCopy();
+    await here.wish({}, { isFrozen: true });
+    assert.deepEqual([await end(), await here.readStatus()], [true, 'paused']);
+  });
+
+  it('has its time to shut down after a copy', async () => {
+    await here.wish();
+    const end = await beginCopy();
+    const stop = () => here.wish({}, { isRunning: false, stopGraceMs: 1_000 });
+    await stop();
+    await delay(1_000);
+    await stop();
+    assert.deepEqual([await here.readStatus(), await end()], ['paused', true]);
+    await stop();
+    assert.equal(await here.readStatus(), 'running');
+  });
+
+  it('is stopped by force also during a snapshot with memory', async () => {
+    await here.wish();
+    await memoryOf(here).withSaved(name, () => here.wish({}, { isRunning: false, stopGraceMs: 0 }), signal);
+    assert.equal((await here.observe())?.state, 'Stopped');
+  });
+});
