@@ -13,6 +13,7 @@ import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import { runHook } from '../../hostagent/exec/run-hook.ts';
 import { announceShutdown } from '../../hostagent/lease/lease-agent.ts';
 import { createHost, type Host } from '../../hostagent/host.ts';
+import { createInstanceRecords } from '../../hostagent/instance/instance-records.ts';
 import { listStopOrders, stopInstances, type StopOrder } from '../../hostagent/instance/stop-instances.ts';
 import { openRemoteSource } from '../../hostagent/transfer/remote-source.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
@@ -170,7 +171,8 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
         deps === undefined
           ? new Map<string, StopOrder>()
           : await findStopOrders(deps.clusterApi, config.name, clock);
-      await stopInstances({ driver: host.instances, clock, logger }, orders, unstoppable);
+      const records = createInstanceRecords(host.places.records, logger);
+      await stopInstances({ driver: host.instances, records, clock, logger }, orders, unstoppable);
     },
     close: () => {
       broker.close();

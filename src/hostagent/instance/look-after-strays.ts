@@ -5,6 +5,7 @@ import { discardAnnotation } from '../../api/names.ts';
 import type { ObjectName } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { judgeCopy } from '../move/judge-copy.ts';
+import { mayBeTwin } from '../move/may-be-twin.ts';
 import type { InstanceObservation } from './driver.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import { restoreObject, type FoundRecord } from './instance-records.ts';
@@ -128,7 +129,7 @@ async function carryOut(
     case 'remove':
       return remove(deps, hostName, stray, signal);
     case 'stop':
-      return (await stopHere(deps, observed, signal)) ?? restingRecheckMs;
+      return (await stopHere(deps, stray, signal)) ?? restingRecheckMs;
     case 'keep':
       return observed === undefined || observed.state === 'Stopped' ? restingRecheckMs : runningRecheckMs;
   }
@@ -162,11 +163,11 @@ async function remove(
 /** It must not run here, but its data may be the only one there is. Looked at until it stands still: it may be rebooting. */
 async function stopHere(
   { clock, driver, logger }: InstanceAgentDeps,
-  observed: InstanceObservation | undefined,
+  { observed, record }: Stray,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   if (observed === undefined || observed.state === 'Stopped') return undefined;
-  const { steps, wait } = planRemoval(observed, stopGraceMs, clock.now());
+  const { steps, wait } = planRemoval(observed, mayBeTwin(observed, record) ? 0 : stopGraceMs, clock.now());
   if (steps.length > 0) {
     logger.warn({ instance: observed.name }, 'stopping an instance that is placed on another member');
   }

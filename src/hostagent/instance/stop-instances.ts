@@ -7,8 +7,10 @@ import { formatKey, keyOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { mayBeTwin } from '../move/may-be-twin.ts';
 import type { InstanceDriver } from './driver.ts';
-import { instanceHostName, parseInstanceHostName } from './names.ts';
+import type { InstanceRecords } from './instance-records.ts';
+import { instanceHostName, parseInstanceHostName, volumeName } from './names.ts';
 import { planEnd } from './plan.ts';
 
 /** How an instance is stopped when its host shuts down. */
@@ -19,6 +21,7 @@ export interface StopOrder {
 
 export interface StopInstancesDeps {
   readonly driver: Pick<InstanceDriver, 'apply' | 'list' | 'observe'>;
+  readonly records: Pick<InstanceRecords, 'get'>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -76,13 +79,21 @@ async function stopInOrder(
       batch.map(async ({ name, graceMs }) => {
         const leftMs = Math.max(0, untilMs - clock.monotonicMs());
         try {
-          await stopOne(deps, name, Math.min(graceMs, leftMs), signal);
+          await stopOne(deps, name, Math.min(await findGraceMs(deps, name, graceMs, signal), leftMs), signal);
         } catch (error) {
           logger.error({ instance: name, reason: describeError(error) }, 'an instance could not be stopped');
         }
       }),
     );
   }
+}
+
+async function findGraceMs({ driver, records }: StopInstancesDeps, name: string, shutdownMs: number, signal: AbortSignal): Promise<number> {
+  const observed = await driver.observe(name, signal);
+  if (observed?.spec?.machine === undefined) return shutdownMs;
+  if (mayBeTwin(observed, await records.get(volumeName(name, observed.uid)))) return 0;
+  // Killed while it is saved, it would have neither its memory nor a clean disk.
+  return observed.spec.keepsMemory === true ? mostMs : shutdownMs;
 }
 
 async function stopOne(

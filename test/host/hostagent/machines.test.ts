@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { neverAborted as signal } from '../../support/build-objects.ts';
+import { readLiveLimits } from '../../../src/api/live-move.ts';
+import { systemClock as clock } from '../../../src/base/clock.ts';
+import { silentLogger as logger } from '../../../src/base/logger.ts';
+import type { InstanceSpec, LiveSource } from '../../../src/hostagent/instance/driver.ts';
+import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
+import { stopInstances } from '../../../src/hostagent/instance/stop-instances.ts';
+import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
 import { machineCard, machineLimits, machineName as name, openEmptyMachine, type EmptyMachine } from '../../support/host/empty-machine.ts';
 import { eventually } from '../../support/host/test-host.ts';
 
@@ -34,6 +40,13 @@ describe('host: a virtual machine', () => {
       end();
       return copied;
     };
+  }
+
+  /** Up to the hand-over. */
+  async function sendOver(changes: Partial<InstanceSpec> = {}): Promise<void> {
+    await there.wish(changes, { isRunning: false });
+    const open: LiveSource['open'] = (answers, until) => memoryOf(here).send(name, { answers, limits: readLiveLimits() }, until);
+    await memoryOf(there).receive(name, { open, tell: () => undefined }, signal);
   }
 
   it('stands still until the last of two copies has ended', async () => {
@@ -87,5 +100,24 @@ describe('host: a virtual machine', () => {
     await here.wish();
     await memoryOf(here).withSaved(name, () => here.wish({}, { isRunning: false, stopGraceMs: 0 }), signal);
     assert.equal((await here.observe())?.state, 'Stopped');
+  });
+
+  it('is woken on neither side of a move by a host that shuts down', async () => {
+    await here.wish();
+    await sendOver();
+    for (const [{ driver, observe, places }, move] of [[here, 'leaving'], [there, 'arriving']] as const) {
+      const countRuns = async () => (await readFile(join(places.machines, name, 'qemu.log'), 'utf8')).match(/running 1/g)?.length ?? 0;
+      const records = createInstanceRecords(places.records, logger);
+      await records.put({ uid: 'u', object: buildInstance('vm'), move }, name);
+      await stopInstances({ clock, driver, logger, records }, new Map([[name, { priority: 0, graceMs: 500 }]]), signal);
+      assert.deepEqual([(await observe())?.state, await countRuns()], ['Stopped', move === 'leaving' ? 1 : 0]);
+    }
+  });
+
+  it('is saved by a host that shuts down, however little time it has for a shutdown', async () => {
+    await here.wish({ keepsMemory: true });
+    const records = { get: () => Promise.resolve(undefined) };
+    await stopInstances({ clock, driver: here.driver, logger, records }, new Map([[name, { priority: 0, graceMs: 1 }]]), signal);
+    assert((await readdir(here.rootfs)).includes('memory.json'));
   });
 });

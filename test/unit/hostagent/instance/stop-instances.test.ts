@@ -61,7 +61,8 @@ describe('hostagent/instance/stop-instances', () => {
       [first],
     );
     const beganMs = clock.monotonicMs();
-    const done = stopInstances({ driver, clock, logger: silentLogger }, orders, neverAborted);
+    const records = { get: () => Promise.resolve(undefined) };
+    const done = stopInstances({ driver, records, clock, logger: silentLogger }, orders, neverAborted);
     await new Promise((resolve) => setImmediate(resolve));
     await clock.advance(10_000);
     await done;
