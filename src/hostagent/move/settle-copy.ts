@@ -1,6 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { isHeldStill } from '../../api/move.ts';
+import { isHealedSince } from '../../api/run-lease.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
@@ -26,8 +27,10 @@ export async function settleCopy(
   if (typeof record !== 'object' || record.move === undefined) return undefined;
   const current = await clusterApi.get(instances, { namespace, name }, signal);
   if (current === undefined || !isPlacedAlike(stored, current)) return { recheckMs: cacheRecheckMs };
+  // A live move fills a volume that has its name already, and its source may have died half-way.
+  const isCutOff = record.disk?.isMade === false && isHealedSince(stored, record.object.status?.epoch);
   const disk =
-    record.isDeleted === true
+    record.isDeleted === true || isCutOff
       ? undefined
       : await findWhole(deps, stored, volumeName(hostName, record.uid), record.disk, signal);
   // It was given to this member in another way than by the move.
@@ -37,7 +40,7 @@ export async function settleCopy(
   return undefined;
 }
 
-/** A volume has its name only when it is whole, also where a power failure has cost the record its last change. */
+/** A volume that has its name at the hand-over is whole, also where a power failure has cost the record its last change. */
 async function findWhole(
   { disks }: InstanceAgentDeps,
   { status }: Instance,

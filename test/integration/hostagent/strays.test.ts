@@ -43,7 +43,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
     const pool = { isThere: true, volumes: new Set([id]) };
     const list = (): string[] => (pool.isThere ? [...pool.volumes] : []);
     const disks: InstanceDisks = {
-      find: () => Promise.resolve(undefined),
+      find: (_pool, volume) => Promise.resolve(list().find((one) => one === volume)),
       isAtWork: () => false,
       findImage: () => Promise.resolve(undefined),
       create: () => assert.fail('nothing is made here'),
@@ -96,7 +96,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       },
     });
     return {
-      ...{ pool, records, cache },
+      ...{ pool, records, cache, clusterApi },
       /** One pass; answers the ids of the strays that it knows then. */
       run: async () => {
         await reconcile('default/web', signal);
@@ -131,6 +131,18 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
     await place();
     await run();
     assert.deepEqual([[...pool.volumes], await records.listOf(hostName)], [[], []]);
+  });
+
+  it('removes half a disk that a live move has brought, when its instance is healed to this member', async () => {
+    const { cache, clusterApi, pool, records, run } = await open();
+    const status = { member: 'm1', epoch: 2, healed: { from: 'm2', epoch: 2, at: '2026-01-01T00:00:00Z' } };
+    cache.instance = await clusterApi.create(instances, { ...buildInstance('u1'), status });
+    const { uid = '' } = cache.instance.metadata;
+    const object = { ...cache.instance, status: { member: 'm2', epoch: 1 } };
+    pool.volumes = new Set([volumeName(hostName, uid)]);
+    await records.put({ uid, object, disk: { pool: 'local', isMade: false }, move: 'arriving' }, hostName);
+    await run();
+    assert.deepEqual([...pool.volumes], []);
   });
 
   it('keeps the disk of an instance that is deleted because its member is removed by force', async () => {
