@@ -42,6 +42,17 @@ describe('host: a virtual machine', () => {
     };
   }
 
+  async function stopWithMemory(changes: Partial<InstanceSpec> = {}): Promise<void> {
+    const stop = () => here.wish({ ...changes, keepsMemory: true }, { isRunning: false }).then(here.observe);
+    await eventually(stop, (seen) => seen?.state === 'Stopped', 40_000);
+  }
+
+  async function freezeAndSave(): Promise<void> {
+    await here.wish();
+    await here.wish({}, { isFrozen: true });
+    await memoryOf(here).withSaved(name, () => Promise.resolve(), signal);
+  }
+
   /** Up to the hand-over. */
   async function sendOver(changes: Partial<InstanceSpec> = {}): Promise<void> {
     await there.wish(changes, { isRunning: false });
@@ -119,5 +130,40 @@ describe('host: a virtual machine', () => {
     const records = { get: () => Promise.resolve(undefined) };
     await stopInstances({ clock, driver: here.driver, logger, records }, new Map([[name, { priority: 0, graceMs: 1 }]]), signal);
     assert((await readdir(here.rootfs)).includes('memory.json'));
+  });
+
+  it('is saved again after a try that was cut off at its very end', async () => {
+    await freezeAndSave();
+    await rm(join(here.rootfs, 'memory.json'));
+    await stopWithMemory();
+    assert((await readdir(here.rootfs)).includes('memory.json'));
+  });
+
+  it('is saved again when it has grown since its memory was', async () => {
+    const limits = { ...machineLimits, memoryBytes: 256 * mebibyte, diskBytes: 4 * mebibyte };
+    await freezeAndSave();
+    await here.wish({ limits }, { isFrozen: true });
+    await stopWithMemory({ limits });
+    await here.wish({ limits, keepsMemory: true });
+    assert.equal((await here.monitor.list('query-memory-devices', {}, signal)).length, 1);
+  });
+
+  it('moves frozen after it was saved, with its disk', async () => {
+    await freezeAndSave();
+    await writeFile(join(here.rootfs, 'root.img'), 'written', { flag: 'r+' });
+    await sendOver();
+    assert.match(await readFile(join(there.rootfs, 'root.img'), 'latin1'), /^written/);
+    assert.deepEqual([(await here.observe())?.isFrozen, await there.readStatus()], [true, 'paused']);
+  });
+
+  it('goes on, and leaves no part of its memory in a pool that is too small for it', async () => {
+    const pool = join(here.host.dataDir, 'pool');
+    const rootfs = join(pool, 'rootfs');
+    const script = 'truncate -s 8M $0.img && mkfs.ext4 -q -m0 $0.img && mount -m -o loop $0.img $0 && mkdir $1';
+    here.host.run('sh', '-c', script, pool, rootfs);
+    await here.wish({ rootfs });
+    here.host.run('fallocate', '-l', '4M', join(pool, 'others'));
+    await assert.rejects(stopWithMemory({ rootfs }), /NoSpace/);
+    assert.deepEqual([await here.readStatus(), await readdir(rootfs)], ['running', ['root.img', 'uefi.vars']]);
   });
 });

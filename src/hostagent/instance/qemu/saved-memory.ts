@@ -1,10 +1,11 @@
 import { createDeadline } from '../../../base/deadline.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { inJail } from '../../exec/jail.ts';
+import { withRevert } from '../../exec/revert.ts';
 import { feedCommand, readCommand } from '../../exec/stream-command.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { findJail, launchMachine } from './launch-machine.ts';
-import { findMisfit, parseLayout, readFeatures, readLayout, type Layout } from './layout.ts';
+import { digestHardware, findMisfit, parseLayout, readFeatures, readLayout, type Layout } from './layout.ts';
 import type { MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
 import { awaitMigration, beginReceiving, beginSending, pourMemory } from './migration.ts';
@@ -22,7 +23,28 @@ export async function saveMemory(
   parent: AbortSignal,
 ): Promise<void> {
   const { spec } = run.start;
-  if ((await readSaved(tools, spec, parent)) !== undefined) return;
+  const saved = await readSaved(tools, spec, parent);
+  if (saved?.uid === spec.uid && saved.hardware === digestHardware(spec)) return;
+  await forgetMemory(tools, spec, parent);
+  await takeBack(tools, spec, parent);
+  await withRevert(async (revert) => {
+    // A part of it would keep the pool full, for all that are in it.
+    revert.add(() => forgetMemory(tools, spec, parent));
+    await writeMemory(tools, run, parent);
+  });
+}
+
+/** A QEMU that has sent its memory has let go of its disk, and sends nothing more, until it has run. It is paused afterwards as before. */
+export async function takeBack(tools: MachineTools, spec: InstanceSpec, signal: AbortSignal): Promise<void> {
+  const { monitor } = tools;
+  if ((await monitor.read('query-status', signal))['status'] !== 'postmigrate') return;
+  await forgetMemory(tools, spec, signal);
+  await monitor.ask('cont', {}, signal);
+  await monitor.ask('stop', {}, signal);
+}
+
+async function writeMemory(tools: MachineTools, run: Required<MachineState>, parent: AbortSignal): Promise<void> {
+  const { spec } = run.start;
   using deadline = createDeadline(tools.clock, copyMs, 'saving the memory', parent);
   const { signal } = deadline;
   const jail = await findJail(tools, spec, signal);

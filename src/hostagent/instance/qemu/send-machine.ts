@@ -12,6 +12,7 @@ import { formatFrame, type Frame } from './live-frames.ts';
 import type { MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
 import { awaitMigration, beginSending, lookMs, readMigration } from './migration.ts';
+import { takeBack } from './saved-memory.ts';
 import { SpeedLimit } from './speed-limit.ts';
 
 const longestMs = 12 * 3_600_000;
@@ -86,6 +87,8 @@ async function send(
   say('layout', JSON.stringify(layout));
   // QEMU stands still until the server of the disk has greeted it, so it is not asked before that greeting is here.
   await once(answers, 'readable', { signal });
+  // Only now: the greeting shows that the target has given up what it got before.
+  await takeBack(tools, run.start.spec, signal);
   const disk = answers.pipe(await monitor.openStream('mirror', signal));
   pass('disk', disk).catch(() => undefined); // the mirror fails with it
   await monitor.ask(
