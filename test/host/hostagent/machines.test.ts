@@ -166,4 +166,25 @@ describe('host: a virtual machine', () => {
     await assert.rejects(stopWithMemory({ rootfs }), /NoSpace/);
     assert.deepEqual([await here.readStatus(), await readdir(rootfs)], ['running', ['root.img', 'uefi.vars']]);
   });
+
+  it('knows what it has after a change that failed in part', async () => {
+    const mostBytes = machineLimits.memoryBytes + 32 * 1024 * mebibyte;
+    await here.wish();
+    await here.wish({ limits: { ...machineLimits, memoryBytes: mostBytes } });
+    const limits = { cpuCount: 2, memoryBytes: mostBytes + 128 * mebibyte, diskBytes: 4 * mebibyte };
+    const failure = await here.wish({ limits }).catch(String);
+    assert.deepEqual((await here.observe())?.runsWith?.limits, { ...limits, memoryBytes: mostBytes });
+    assert.match(failure ?? '', /at the next start/);
+  });
+
+  it('is held to the rates of its disk and to its CPUs, also after a move', async () => {
+    const limits = { ...machineLimits, cpuSet: '0', diskWrite: { unit: 'operations', count: 77 } } as const;
+    await here.wish();
+    await here.wish({ limits });
+    await sendOver({ limits });
+    for (const { monitor, observe } of [here, there]) {
+      assert.match(JSON.stringify(await monitor.ask('query-block', {}, signal)), /"iops_wr":77/);
+      assert.match(await readFile(`/proc/${(await observe())?.pid ?? 0}/status`, 'utf8'), /Cpus_allowed_list:\t0\n/);
+    }
+  });
 });

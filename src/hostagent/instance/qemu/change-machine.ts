@@ -3,6 +3,7 @@ import { isRecord } from '../../../base/is-record.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { DiskRate, InstanceLimits, InstanceSpec } from '../driver.ts';
+import { liveRoom } from '../machine-changes.ts';
 import { mebibyte, sizeOf, type Slots } from './machine-shape.ts';
 import type { MachineTools } from './machine-tools.ts';
 import type { Monitor } from './monitor.ts';
@@ -14,16 +15,30 @@ const releaseMs = 3_000;
 const releaseCheckMs = 100;
 
 /** Each part asks QEMU what is there first: a change that was cut off is simply made again. */
-export async function applyLimits(
+export async function growMachine(
   monitor: Monitor,
   { limits, machine }: InstanceSpec,
   signal: AbortSignal,
 ): Promise<void> {
   const { cpuCount, memoryMib } = sizeOf(limits);
-  await throttleDisk(monitor, limits, signal);
+  if (limits.diskBytes !== undefined) await growDisk(monitor, limits.diskBytes, signal);
   await addCpus(monitor, cpuCount, signal);
   await addMemory(monitor, machine, memoryMib * mebibyte, signal);
-  if (limits.diskBytes !== undefined) await growDisk(monitor, limits.diskBytes, signal);
+}
+
+/** How far `growMachine` has come. */
+export async function readSize(monitor: Monitor, signal: AbortSignal): Promise<InstanceLimits> {
+  return {
+    cpuCount: (await monitor.list('query-cpus-fast', {}, signal)).length,
+    memoryBytes: (await readMemory(monitor, signal)).allBytes,
+    diskBytes: await readDiskBytes(monitor, signal),
+  };
+}
+
+async function readMemory(monitor: Monitor, signal: AbortSignal): Promise<Record<'addedBytes' | 'allBytes', number>> {
+  const { 'base-memory': base, 'plugged-memory': added = 0 } = await monitor.read('query-memory-size-summary', signal);
+  // Main memory may be a little larger than asked: see `sizeMainMemory`.
+  return { addedBytes: Number(added), allBytes: Math.round(Number(base) / mebibyte) * mebibyte + Number(added) };
 }
 
 export async function throttleDisk(
@@ -56,14 +71,13 @@ async function addMemory(
   bytes: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const { 'base-memory': base, 'plugged-memory': plugged = 0 } = await monitor.read(
-    'query-memory-size-summary',
-    signal,
-  );
-  // Main memory may be a little larger than asked: see `sizeMainMemory`.
-  const size = Math.round((bytes - Number(base) - Number(plugged)) / mebibyte) * mebibyte;
+  const { addedBytes, allBytes } = await readMemory(monitor, signal);
+  const size = bytes - allBytes;
   if (size <= 0) return;
-  const id = `memory${(await monitor.list('query-memory-devices', {}, signal)).length}`;
+  const { length: slot } = await monitor.list('query-memory-devices', {}, signal);
+  if (slot >= liveRoom.memorySlots || addedBytes + size > liveRoom.memoryBytes)
+    throw new HostError('NotSupported', 'adding memory: it has no room for so much more while it runs; that takes effect at the next start');
+  const id = `memory${slot}`;
   if (await has(monitor, '/objects', id, signal)) await monitor.ask('object-del', { id }, signal);
   await monitor.ask('object-add', describeBackend(machine, id, size), signal);
   await monitor.ask('device_add', { driver: 'pc-dimm', memdev: id }, signal);

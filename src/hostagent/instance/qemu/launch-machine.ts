@@ -11,7 +11,7 @@ import { refuseEndedLease } from '../../lease/lease-folder.ts';
 import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
-import { applyLimits, throttleDisk } from './change-machine.ts';
+import { growMachine, throttleDisk } from './change-machine.ts';
 import { findMachineLack } from './find-accelerator.ts';
 import { readLeaseLines } from './machine-addresses.ts';
 import { machineSettings, makeCgroup } from './machine-cgroup.ts';
@@ -73,9 +73,8 @@ export async function launchMachine(
     const process = await identifyProcess(pid);
     if (process === undefined) throw new HostError('CommandFailed', 'QEMU ended at once');
     await refuseEndedLease(cgroup.of(spec.name));
-    await (resumed === undefined
-      ? applyLimits(monitor, spec, signal)
-      : throttleDisk(monitor, spec.limits, signal));
+    await throttleDisk(monitor, spec.limits, signal);
+    if (resumed === undefined) await growMachine(monitor, spec, signal);
     await monitor.hand('socket', 'screen', signal);
     await monitor.ask('display-update', { type: 'vnc', addresses: [{ type: 'fd', str: 'screen' }] }, signal);
     // The size of the disk may have been changed meanwhile: the next look finds it missing, and sees to it.

@@ -9,7 +9,7 @@ import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { findReachable } from '../machine-changes.ts';
 import { refuseDefinition } from '../refuse-definition.ts';
 import { diskStillMs } from '../still-limit.ts';
-import { applyLimits, connectTap, plugNic, replugCable, unplugNic } from './change-machine.ts';
+import { connectTap, growMachine, plugNic, readSize, replugCable, throttleDisk, unplugNic } from './change-machine.ts';
 import { GuestAgent } from './guest-agent.ts';
 import { endMachine, launchMachine } from './launch-machine.ts';
 import { machineSettings } from './machine-cgroup.ts';
@@ -252,7 +252,14 @@ export class Machine {
     await enterSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
     // The mirror of a move that ended with an earlier musterd would keep the disk from growing.
     await giveUpSending(this.tools);
-    await applyLimits(monitor, { ...spec, limits }, signal);
+    await throttleDisk(monitor, limits, signal);
+    try {
+      await growMachine(monitor, { ...spec, limits }, signal);
+    } catch (error) {
+      // What it has got cannot be taken back. Its cgroup, and the next QEMU that gets its memory, are sized by this note.
+      await this.#note(run, { spec: { ...spec, limits: { ...limits, ...(await readSize(monitor, signal)) } } });
+      throw error;
+    }
     await this.#note(run, { spec: { ...spec, limits } });
   }
 
