@@ -36,6 +36,8 @@ export interface NicSpec {
   readonly altName?: string;
   /** The network sets them. They are here so that a change attaches the card again, which tells of one that cannot be had. */
   readonly routes?: readonly string[];
+  /** As of a folder: the machine has lost the network, and not yet let go of the card. */
+  readonly isCutOff?: true;
 }
 
 /** A folder of this host. */

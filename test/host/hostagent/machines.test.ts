@@ -187,4 +187,25 @@ describe('host: a virtual machine', () => {
       assert.match(await readFile(`/proc/${(await observe())?.pid ?? 0}/status`, 'utf8'), /Cpus_allowed_list:\t0\n/);
     }
   });
+
+  it('gets a card back that it was slow to let go of', async () => {
+    const devices = [machineCard];
+    await here.wish({ devices });
+    await assert.rejects(here.wish({}, { isFrozen: true }), /has not released it/);
+    await here.monitor.ask('system_reset', {}, signal);
+    await here.wish({ devices });
+    assert.match(here.host.run('ip', 'link'), /tap0.*master br0/);
+  });
+
+  for (const [what, devices] of [
+    ['removed', []],
+    ['changed', [{ ...machineCard, hwaddr: '00:16:3e:00:00:02' }]],
+  ] as const) {
+    it(`is asked for a card that was ${what} while it moved`, async () => {
+      await here.wish({ devices: [machineCard] });
+      await sendOver({ devices: [machineCard] });
+      const wish = () => there.wish({ devices }, { isFrozen: true });
+      await assert.rejects(wish().then(wish), /has not released it/);
+    });
+  }
 });

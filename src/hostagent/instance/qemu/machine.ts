@@ -102,10 +102,10 @@ export class Machine {
     // Its time to shut down begins when it can.
     const stopRequestedAtMs =
       start.stopRequestedAtMs === undefined ? this.#saving?.atMs : Math.max(start.stopRequestedAtMs, this.pauses.stillAtMs);
-    const runsWith = {
-      ...start.spec,
-      devices: start.spec.devices.filter(({ id }) => !unconnected.includes(id)),
-    };
+    // A device that was changed during the move has to be seen, to be taken out.
+    const awaitsPlug = (device: DeviceSpec): boolean =>
+      unconnected.includes(device.id) && spec.devices.some((wanted) => isDeepStrictEqual(wanted, device));
+    const runsWith = { ...start.spec, devices: start.spec.devices.filter((device) => !awaitsPlug(device)) };
     const started = {
       ...stopped,
       startedAtMs: atMs,
@@ -264,6 +264,8 @@ export class Machine {
   }
 
   async #plug(device: DeviceSpec, signal: AbortSignal): Promise<void> {
+    const had = (await this.findRun())?.start.spec.devices.find(({ id }) => id === device.id);
+    if (had?.type === 'nic' && !isDeepStrictEqual(had, device)) await this.#unplug(had, signal);
     const run = await this.#requireRun('giving it a device');
     const devices = [...run.start.spec.devices.filter(({ id }) => id !== device.id), device];
     const slots = assignSlots(run.slots, nicsOf({ devices }));
@@ -283,15 +285,16 @@ export class Machine {
     const run = await this.findRun();
     if (run === undefined) return;
     const devices = run.start.spec.devices.filter(({ id }) => id !== device.id);
-    if (device.type === 'directory' && device.isCutOff !== true) {
+    if ((device.type === 'directory' || device.type === 'nic') && device.isCutOff !== true) {
       await this.#note(run, {
         spec: { ...run.start.spec, devices: [...devices, { ...device, isCutOff: true }] },
       });
-      await this.#mounts.unmount(device);
+      if (device.type === 'directory') await this.#mounts.unmount(device);
     }
     if (isOfMember(device)) await unplugMemberDevice(this.tools, device, signal);
     else await unplugNic(this.tools, device.id, signal);
-    await this.#note(run, { spec: { ...run.start.spec, devices } });
+    const unconnected = run.start.unconnected?.filter((id) => id !== device.id) ?? [];
+    await this.#note(run, { spec: { ...run.start.spec, devices }, unconnected });
   }
 
   async #setFrozen(isWanted: boolean, signal: AbortSignal): Promise<void> {
