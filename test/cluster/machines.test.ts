@@ -186,7 +186,8 @@ grep -q ${11 * 2 ** 21} /sys/block/vda/size; do sleep 0.5; done`);
     await assert.rejects(muster(`image import --vm ${file}`), /names a backing or data file/);
   });
 
-  it('shuts down by its power button, and leaves nothing', async () => {
+  it('shuts down by its agent, and leaves nothing', async () => {
+    await sh('kill $(cat /run/acpid.pid)');
     await patch({ running: false, boot: { stopSeconds: 3_600 } });
     await until('has stopped', ({ state }) => state === 'Stopped');
     assert.match(await muster('log vm'), /Power down/);

@@ -111,7 +111,7 @@ describe('long: a Debian machine of our builder, as a split image of LXD, from a
 
   itIsAnInstanceLikeAnyOther(cluster);
 
-  it('shuts down by its power button, and has its agent again after a boot by the menu of update-grub', async () => {
+  it('shuts down, and has its agent again after a boot by the menu of update-grub', async () => {
     await sh('update-grub; rm /root/user');
     await patch({ running: false, boot: { stopSeconds: 3_600 } });
     await until('has stopped', ({ state }) => state === 'Stopped');

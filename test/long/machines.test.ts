@@ -15,6 +15,11 @@ describe('long: virtual machines, booted again and again', function () {
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const fileOf = (name: string): string => path.join(cluster().directory, name);
   const vm = driveMachine(cluster, 'vm');
+  const shutDown = async (): Promise<void> => {
+    await vm.patch({ running: false, boot: { stopSeconds: 3_600 } });
+    await vm.until('has stopped', ({ state }) => state === 'Stopped');
+    assert.match(await muster('log vm'), /Power down/);
+  };
 
   it('boots a unified image of LXD on btrfs, with a TPM', async () => {
     await cluster().apply({
@@ -49,6 +54,10 @@ describe('long: virtual machines, booted again and again', function () {
     const ready = await vm.untilReady();
     await eventually('an answer', bootMs, () => assertAnswers(cluster(), [ready]));
     await assert.rejects(muster('exec vm -- true'), /no guest agent answers/);
+  });
+
+  it('shuts down by its power button', async () => {
+    await shutDown();
     await muster('delete vm --force');
   });
 
@@ -56,6 +65,19 @@ describe('long: virtual machines, booted again and again', function () {
     await muster(`import ${fileOf('vm.tar')} vm`);
     await muster('start vm');
     assert.equal(await vm.sh('cat /root/word'), 'kept');
+  });
+
+  it('lets nobody wait for ever for an agent that hangs', async () => {
+    await vm.sh("setsid sh -c 'sleep 5; kill -STOP $(pidof agent); echo hangs >/dev/console' </dev/null >/dev/null 2>&1 & sleep 0.3");
+    await eventually('its word', bootMs, async () => assert.match(await muster('log vm'), /hangs/));
+    await assert.rejects(vm.sh('true'), /no guest agent answers/);
+    await muster('stop vm --force');
+  });
+
+  it('shuts down when it is asked to while it boots', async () => {
+    await vm.patch({ running: true });
+    await vm.until('has a QEMU', ({ pid }) => pid !== undefined);
+    await shutDown();
     await muster('delete vm --force');
   });
 

@@ -1,14 +1,18 @@
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
+import { orAborted } from '../../../base/or-aborted.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Session } from '../../exec/session.ts';
 import { hasListener } from '../has-listener.ts';
+import { usualEnvironment } from '../session-commands.ts';
 import { connectIn } from './connect-in.ts';
 import { GuestLink } from './guest-link.ts';
 import { GuestSession, type GuestProgram } from './guest-session.ts';
 import { parseGuestUsage, type GuestUsage } from './parse-guest-usage.ts';
 
 const greetingMs = 8_000;
+// For an agent that was there: the guest may only be busy.
+const answerMs = 30_000;
 const greetingCheckMs = 50;
 // A pass waits for these, and holds one of few workers meanwhile.
 const addressesMs = 300;
@@ -28,6 +32,7 @@ export class GuestAgent {
   #link: Promise<GuestLink | undefined> = Promise.resolve(undefined);
   #addresses: string | undefined;
   #askedAtMs: number | undefined;
+  #isPoweringOff = false;
 
   constructor(clock: Clock, home: string) {
     this.#clock = clock;
@@ -43,15 +48,27 @@ export class GuestAgent {
     const untilMs = this.#clock.monotonicMs() + greetingMs;
     for (;;) {
       const link = await this.#connect();
-      if (link?.isUp === true) return new GuestSession(link, program, signal);
+      if (link?.isUp === true && (await this.#answers(link, signal))) return new GuestSession(link, program, signal);
       if (this.#clock.monotonicMs() > untilMs) {
         throw new HostError(
           'Unavailable',
-          'no guest agent answers: the machine may still be booting, or its image does not start one; "muster console" works without',
+          'no guest agent answers: the machine may still be booting or may hang, or its image does not start one; "muster console" works without',
         );
       }
       await this.#clock.sleep(greetingCheckMs, signal);
     }
+  }
+
+  /** Only through an agent that is there now: a later one may be that of the next start. */
+  async powerOff(): Promise<void> {
+    const link = await this.#connect();
+    if (link?.isUp !== true || this.#isPoweringOff) return;
+    this.#isPoweringOff = true;
+    using deadline = createDeadline(this.#clock, answerMs, 'powering a guest off');
+    const session = new GuestSession(link, { words: ['poweroff'], environment: usualEnvironment }, deadline.signal);
+    // It ends with the machine, or the machine is killed when its time is over.
+    await session.ended.catch(() => undefined);
+    this.#isPoweringOff = false;
   }
 
   /** The agent's lines; of a slow guest those that it said last. Undefined without an agent. */
@@ -93,6 +110,19 @@ export class GuestAgent {
     using deadline = createDeadline(this.#clock, usageMs, 'reading the usage of a guest');
     const read = (path: string): Promise<string> => readStart(link, path, deadline.signal).catch(() => '');
     return parseGuestUsage(...(await Promise.all([read('/proc/meminfo'), read('/proc/loadavg')])), sizeBytes);
+  }
+
+  /** The port does not tell that an agent has ended, and a session with it would wait for ever. */
+  async #answers(link: GuestLink, signal: AbortSignal): Promise<boolean> {
+    using deadline = createDeadline(this.#clock, answerMs, 'asking the guest agent', signal);
+    const { promise, resolve, reject } = Promise.withResolvers<true>();
+    const hear = (): true => {
+      resolve(true);
+      return true;
+    };
+    const channel = link.open({ hear, fail: reject });
+    channel.send('N');
+    return await orAborted(promise, deadline.signal).catch(() => false).finally(() => channel.close());
   }
 
   /** One after the other: the port takes a single connection. */

@@ -55,7 +55,11 @@ export class Machine {
     this.tools = { ...deps, home, monitor: new Monitor(deps, home) };
     this.agent = new GuestAgent(deps.clock, home);
     this.#mounts = new GuestMounts(deps.clock, this.agent, () => this.#state?.start?.spec.devices ?? []);
-    this.agent.onUp = () => void this.#mounts.mountAll();
+    this.agent.onUp = () => {
+      // A guest that is booting misses its power button.
+      const isToStop = this.#state?.start?.stopRequestedAtMs !== undefined;
+      void (isToStop ? this.agent.powerOff() : this.#mounts.mountAll());
+    };
     this.pauses = new Pauses(deps.clock, this.tools.monitor, {
       isUp: async () => (await this.findRun()) !== undefined,
       beforeRun: (signal) => this.#beforeRun(signal),
@@ -312,6 +316,7 @@ export class Machine {
     // A QEMU that hangs is killed when its time is over, like a guest that does.
     await this.pauses.setFrozen(false, signal).catch(() => undefined);
     await this.#note(run, { stopRequestedAtMs: run.start.stopRequestedAtMs ?? this.tools.clock.now() });
+    void this.agent.powerOff();
     this.qemuAgent.requestShutdown();
     await this.tools.monitor.ask('system_powerdown', {}, signal).catch(() => undefined);
   }
