@@ -1,3 +1,4 @@
+import { isStopStateful } from '../../api/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { controllersGroup } from '../../api/names.ts';
 import { isHeirOf } from '../../api/is-heir-of.ts';
@@ -39,6 +40,10 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, { authorizer
       place.name,
       `a rename would delete instance ${name}; set its spec.security.protectedFromDeletion to false first`,
     );
+  }
+  // It would not be shut down, and its heir would boot without what it had not written yet.
+  if (former !== undefined && isStopStateful(decode(former))) {
+    throw forbiddenWrite(kind, place.name, `instance ${name} is stopped with its memory, which fits no other name; start it, and unset its spec.statefulStop first`);
   }
 }
 
