@@ -7,6 +7,7 @@ import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import type { InstanceSpec, LiveSource } from '../../../src/hostagent/instance/driver.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
+import { firmware } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { stopInstances } from '../../../src/hostagent/instance/stop-instances.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
 import { machineCard, machineLimits, machineName as name, openEmptyMachine, type EmptyMachine } from '../../support/host/empty-machine.ts';
@@ -208,4 +209,18 @@ describe('host: a virtual machine', () => {
       await assert.rejects(wish().then(wish), /has not released it/);
     });
   }
+
+  it('has the variables of its firmware after a move', async () => {
+    const template = await readFile(firmware.plain.template);
+    await writeFile(join(here.rootfs, firmware.plain.variables), template.fill('entry', 0x30000, 0x30005));
+    // So that the firmware does not run, which would tidy that away.
+    await here.wish({}, { isRunning: false });
+    const end = await beginCopy();
+    await here.wish();
+    await here.wish({}, { isFrozen: true });
+    await end();
+    await sendOver();
+    await there.wish();
+    assert((await readFile(join(there.rootfs, firmware.plain.variables))).includes('entry'));
+  });
 });

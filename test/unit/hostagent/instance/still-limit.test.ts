@@ -7,7 +7,7 @@ describe('hostagent/instance/still-limit', () => {
     ['a container', buildInstance('a'), 0.5],
     ['a volume of files', buildVolume('a'), 0.5],
     ['a machine', buildInstance('a', { spec: { type: 'virtual-machine' } }), 120],
-    ['a block volume', buildVolume('a', { spec: { contentType: 'block' } }), 120],
+    ['a block volume', { ...buildVolume('a'), spec: { pool: 'local', contentType: 'block' } }, 120],
   ] as const) {
     it(`gives the copy of ${what} ${minutes} minutes`, () => {
       assert.equal(findStillLimitMs(copied), minutes * 60_000);
