@@ -1,18 +1,10 @@
-import { join } from 'node:path';
 import { isRecord } from '../../../base/is-record.ts';
-import type { NicSpec } from '../../device/driver.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { DiskRate, InstanceLimits, InstanceSpec } from '../driver.ts';
 import { liveRoom } from '../machine-changes.ts';
-import { mebibyte, sizeOf, type Slots } from './machine-shape.ts';
-import type { MachineTools } from './machine-tools.ts';
+import { mebibyte, sizeOf } from './machine-shape.ts';
 import type { Monitor } from './monitor.ts';
-import { describeBackend, describeNic } from './qemu-args.ts';
-
-// Linux looks at a lost carrier once a second.
-const cableMs = 1_100;
-const releaseMs = 3_000;
-const releaseCheckMs = 100;
+import { describeBackend } from './qemu-args.ts';
 
 /** Each part asks QEMU what is there first: a change that was cut off is simply made again. */
 export async function growMachine(
@@ -99,77 +91,6 @@ async function growDisk(monitor: Monitor, bytes: number, signal: AbortSignal): P
     'NotSupported',
     `sizing the root disk: it has ${has} and cannot shrink; give it at least that size`,
   );
-}
-
-export async function plugNic(
-  tools: MachineTools,
-  nic: NicSpec,
-  slots: Slots,
-  signal: AbortSignal,
-): Promise<void> {
-  const { monitor } = tools;
-  if (!(await has(monitor, '/machine/peripheral', nic.id, signal))) {
-    await dropTap(monitor, nic.id, signal);
-    await monitor.hand('tap', nic.id, signal);
-    await monitor.ask('netdev_add', { type: 'tap', id: nic.id, fd: nic.id }, signal);
-    await monitor.ask('device_add', describeNic(nic, slots), signal);
-  }
-  await connectTap(tools, nic, signal);
-}
-
-/** What the guest may send is settled before anybody hears it; without rules it is not attached. */
-export async function connectTap(
-  { commands, portsDirectory }: MachineTools,
-  { id, bridge, mtu, isIsolated, queueLength }: NicSpec,
-  signal: AbortSignal,
-): Promise<void> {
-  await commands.run({ program: 'nft', args: ['-f', join(portsDirectory, id)] }, signal);
-  const size = mtu === undefined ? [] : ['mtu', `${mtu}`];
-  const queue = queueLength === undefined ? [] : ['txqueuelen', `${queueLength}`];
-  const isolation =
-    isIsolated === true
-      ? [
-          ['master', bridge],
-          ['type', 'bridge_slave', 'isolated', 'on'],
-        ]
-      : [];
-  for (const words of [...isolation, [...size, ...queue, 'master', bridge, 'up']])
-    await commands.run({ program: 'ip', args: ['link', 'set', 'dev', id, ...words] }, signal);
-}
-
-/** Each member has a bridge and a DHCP server of its own. This has a guest that has moved here ask for its address again. */
-export async function replugCable(
-  { clock, monitor }: MachineTools,
-  name: string,
-  signal: AbortSignal,
-): Promise<void> {
-  await monitor.ask('set_link', { name, up: false }, signal);
-  await clock.sleep(cableMs, signal);
-  await monitor.ask('set_link', { name, up: true }, signal);
-}
-
-/** The guest has to let go of the card. It loses the network at once, whether it does or not. */
-export async function unplugNic(
-  { clock, monitor }: MachineTools,
-  id: string,
-  signal: AbortSignal,
-): Promise<void> {
-  await dropTap(monitor, id, signal);
-  await monitor.ask('device_del', { id }, signal).catch(ignoreRefusal);
-  const untilMs = clock.monotonicMs() + releaseMs;
-  while (await has(monitor, '/machine/peripheral', id, signal)) {
-    if (clock.monotonicMs() > untilMs)
-      throw new HostError(
-        'Busy',
-        'removing a network card: it is disconnected, but the guest has not released it yet',
-      );
-    await clock.sleep(releaseCheckMs, signal);
-  }
-}
-
-async function dropTap(monitor: Monitor, id: string, signal: AbortSignal): Promise<void> {
-  await monitor.ask('netdev_del', { id }, signal).catch(ignoreRefusal);
-  await monitor.ask('closefd', { fdname: id }, signal).catch(ignoreRefusal);
 }
 
 /** QEMU refuses to remove what is gone already, or on its way out. */

@@ -9,7 +9,7 @@ import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { findReachable } from '../machine-changes.ts';
 import { refuseDefinition } from '../refuse-definition.ts';
 import { diskStillMs } from '../still-limit.ts';
-import { connectTap, growMachine, plugNic, readSize, replugCable, throttleDisk, unplugNic } from './change-machine.ts';
+import { growMachine, readSize, throttleDisk } from './change-machine.ts';
 import { GuestAgent } from './guest-agent.ts';
 import { endMachine, launchMachine } from './launch-machine.ts';
 import { machineSettings } from './machine-cgroup.ts';
@@ -23,6 +23,7 @@ import {
 import type { MachineTools, QemuDriverDeps } from './machine-tools.ts';
 import { Monitor } from './monitor.ts';
 import { Pauses } from './pauses.ts';
+import { connectTap, plugNic, replugCable, unplugNic } from './plug-nic.ts';
 import { connectQemuAgent, QemuAgent } from './qemu-agent.ts';
 import { receiveMachine } from './receive-machine.ts';
 import { forgetMemory, loadMemory, saveMemory } from './saved-memory.ts';
