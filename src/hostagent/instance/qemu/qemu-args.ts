@@ -136,7 +136,7 @@ function describeMemory(
     ...['-object', backend('pc.ram', baseBytes), '-machine', 'memory-backend=pc.ram'],
     ...[
       '-m',
-      `${baseBytes}B,slots=${liveRoom.memorySlots},maxmem=${baseMib + liveRoom.memoryBytes / mebibyte}M`,
+      `${baseBytes}B,slots=${liveRoom.memorySlots},maxmem=${baseBytes + liveRoom.memoryBytes}B`,
     ],
     ...addedMib.flatMap((mib, index) => [
       '-object',
