@@ -223,4 +223,12 @@ describe('host: a virtual machine', () => {
     await there.wish();
     assert((await readFile(join(there.rootfs, firmware.plain.variables))).includes('entry'));
   });
+
+  it('grows only after a snapshot with memory', async () => {
+    const grow = () => here.wish({ limits: { ...machineLimits, diskBytes: 4 * mebibyte } });
+    await here.wish();
+    await memoryOf(here).withSaved(name, () => assert.rejects(grow(), /until its snapshot is taken/), signal);
+    await grow();
+    assert.equal(await here.readStatus(), 'running');
+  });
 });

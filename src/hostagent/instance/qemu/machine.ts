@@ -26,7 +26,7 @@ import { Pauses } from './pauses.ts';
 import { connectTap, plugNic, replugCable, unplugNic } from './plug-nic.ts';
 import { connectQemuAgent, QemuAgent } from './qemu-agent.ts';
 import { receiveMachine } from './receive-machine.ts';
-import { forgetMemory, loadMemory, saveMemory } from './saved-memory.ts';
+import { forgetMemory, loadMemory, saveMemory, takeBack } from './saved-memory.ts';
 import { giveUpSending, sendMachine } from './send-machine.ts';
 import { withRevert } from '../../exec/revert.ts';
 import { GuestMounts } from './guest-mounts.ts';
@@ -46,6 +46,7 @@ export class Machine {
   #saving: { readonly atMs: number; readonly ended: Promise<void> } | undefined;
   #savingFailure: Error | undefined;
   #isMemoryInUse = false;
+  #changed = Promise.resolve();
   #sending = new AbortController();
   /** When a machine that a move has paused has waited long enough for the hand-over. */
   #dueMs = Infinity;
@@ -129,11 +130,11 @@ export class Machine {
       case 'start':
         return this.#start(signal);
       case 'update':
-        return this.#update(signal);
+        return this.#change(() => this.#update(signal));
       case 'plug':
-        return this.#plug(step.device, signal);
+        return this.#change(() => this.#plug(step.device, signal));
       case 'unplug':
-        return this.#unplug(step.device, signal);
+        return this.#change(() => this.#unplug(step.device, signal));
       case 'freeze':
       case 'thaw':
         return this.#setFrozen(step.action === 'freeze', signal);
@@ -148,11 +149,12 @@ export class Machine {
 
   /** See `MachineMemory`. */
   async withMemorySaved(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    const run = await this.#requireRun('saving its memory');
-    refuseTies(run.start.spec, 'saving its memory');
     if (this.#isMemoryInUse) throw new HostError('Busy', 'saving its memory: that is being done already');
     this.#isMemoryInUse = true;
     using _ = { [Symbol.dispose]: () => (this.#isMemoryInUse = false) };
+    await this.#changed;
+    const run = await this.#requireRun('saving its memory');
+    refuseTies(run.start.spec, 'saving its memory');
     const isInTime = await this.pauses.whileStill(diskStillMs, async () => {
       await saveMemory(this.tools, run, signal);
       await work();
@@ -248,6 +250,14 @@ export class Machine {
     return state;
   }
 
+  /** Snapshots come from another worker than changes do, and memory has to be saved with the hardware that is written down. */
+  async #change(work: () => Promise<void>): Promise<void> {
+    if (this.#isMemoryInUse || this.pauses.isStill) throw new HostError('Busy', 'changing the machine: that waits until its snapshot is taken');
+    const done = work();
+    this.#changed = done.catch(() => undefined);
+    await done;
+  }
+
   async #update(signal: AbortSignal): Promise<void> {
     const { host, monitor } = this.tools;
     const run = await this.findRun();
@@ -257,6 +267,8 @@ export class Machine {
     await enterSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
     // The mirror of a move that ended with an earlier musterd would keep the disk from growing.
     await giveUpSending(this.tools);
+    // QEMU crashes when it is to grow a disk that it has let go of.
+    await takeBack(this.tools, spec, signal);
     await throttleDisk(monitor, limits, signal);
     try {
       await growMachine(monitor, { ...spec, limits }, signal);

@@ -30,9 +30,13 @@ export class Pauses {
     this.#machine = machine;
   }
 
+  get isStill(): boolean {
+    return this.#copyCount > 0;
+  }
+
   /** The last moment at which a copy kept it still, which may be now. */
   get stillAtMs(): number {
-    return this.#copyCount > 0 ? this.#clock.now() : this.#copiedAtMs;
+    return this.isStill ? this.#clock.now() : this.#copiedAtMs;
   }
 
   /** Undefined where no QEMU answers in time. */
