@@ -96,16 +96,20 @@ describe('host: a virtual machine', () => {
     assert.deepEqual([await end(), await here.readStatus()], [true, 'paused']);
   });
 
-  it('has its time to shut down after a copy', async () => {
+  it('has its time to shut down after a copy, and no more for each further one', async () => {
     await here.wish();
     const end = await beginCopy();
-    const stop = () => here.wish({}, { isRunning: false, stopGraceMs: 1_000 });
+    const stop = () => here.wish({}, { isRunning: false, stopGraceMs: 2_000 });
     await stop();
-    await delay(1_000);
+    await delay(2_000);
     await stop();
     assert.deepEqual([await here.readStatus(), await end()], ['paused', true]);
     await stop();
     assert.equal(await here.readStatus(), 'running');
+    await delay(2_000);
+    await (await beginCopy())();
+    await stop();
+    assert.equal((await here.observe())?.state, 'Stopped');
   });
 
   it('is stopped by force also during a snapshot with memory', async () => {

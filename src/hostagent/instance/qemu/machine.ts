@@ -45,6 +45,8 @@ export class Machine {
   /** A stop that keeps the memory. Not written down until it is done: the next musterd is asked anew. */
   #saving: { readonly atMs: number; readonly ended: Promise<void> } | undefined;
   #savingFailure: Error | undefined;
+  /** `Pauses.stillMs` when it was asked to shut down. */
+  #stillAtStopMs = 0;
   #isMemoryInUse = false;
   #changed = Promise.resolve();
   #sending = new AbortController();
@@ -105,9 +107,9 @@ export class Machine {
     } as const;
     if (start === undefined) return stopped;
     const { atMs, process, unconnected = [] } = start;
-    // Its time to shut down begins when it can.
+    // Its time to shut down does not pass during a copy.
     const stopRequestedAtMs =
-      start.stopRequestedAtMs === undefined ? this.#saving?.atMs : Math.max(start.stopRequestedAtMs, this.pauses.stillAtMs);
+      start.stopRequestedAtMs === undefined ? this.#saving?.atMs : start.stopRequestedAtMs + this.pauses.stillMs - this.#stillAtStopMs;
     // A device that was changed during the move has to be seen, to be taken out.
     const awaitsPlug = (device: DeviceSpec): boolean =>
       unconnected.includes(device.id) && spec.devices.some((wanted) => isDeepStrictEqual(wanted, device));
@@ -328,6 +330,7 @@ export class Machine {
     }
     // A QEMU that hangs is killed when its time is over, like a guest that does.
     await this.pauses.setFrozen(false, signal).catch(() => undefined);
+    if (run.start.stopRequestedAtMs === undefined) this.#stillAtStopMs = this.pauses.stillMs;
     await this.#note(run, { stopRequestedAtMs: run.start.stopRequestedAtMs ?? this.tools.clock.now() });
     void this.agent.powerOff();
     this.qemuAgent.requestShutdown();

@@ -22,7 +22,8 @@ export class Pauses {
   /** As last seen; during copies, as it is to be after them. */
   #isFrozen = false;
   #copyCount = 0;
-  #copiedAtMs = 0;
+  #stillSinceMs = 0;
+  #stillBeforeMs = 0;
 
   constructor(clock: Clock, monitor: Monitor, machine: Pausable) {
     this.#clock = clock;
@@ -34,9 +35,9 @@ export class Pauses {
     return this.#copyCount > 0;
   }
 
-  /** The last moment at which a copy kept it still, which may be now. */
-  get stillAtMs(): number {
-    return this.isStill ? this.#clock.now() : this.#copiedAtMs;
+  /** How long copies have kept it still, in all. */
+  get stillMs(): number {
+    return this.#stillBeforeMs + (this.isStill ? this.#clock.monotonicMs() - this.#stillSinceMs : 0);
   }
 
   /** Undefined where no QEMU answers in time. */
@@ -75,6 +76,7 @@ export class Pauses {
   }
 
   async #beginCopy(signal: AbortSignal): Promise<void> {
+    if (!this.isStill) this.#stillSinceMs = this.#clock.monotonicMs();
     this.#copyCount += 1;
     if (!(await this.#machine.isUp())) return;
     if (this.#copyCount === 1)
@@ -86,8 +88,8 @@ export class Pauses {
   async #endCopy(signal: AbortSignal): Promise<void> {
     // Where this fails it does not run, or the next look finds it frozen, and that nobody wishes it.
     if (this.#copyCount === 1 && !this.#isFrozen) await this.#resume(signal).catch(() => undefined);
+    if (this.#copyCount === 1) this.#stillBeforeMs = this.stillMs;
     this.#copyCount -= 1;
-    this.#copiedAtMs = this.#clock.now();
   }
 
   async #resume(signal: AbortSignal): Promise<void> {
