@@ -1,15 +1,19 @@
 import { mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { InstanceLimits } from '../driver.ts';
 import type { CgroupSetting } from '../../cgroup/cgroup-files.ts';
 import { parseCgroupPlaces } from '../../cgroup/cgroup-places.ts';
 import { limitSettings, type Limiter } from '../../cgroup/limit-settings.ts';
 import { mebibyte, sizeOf } from './machine-shape.ts';
+import type { MachineTools } from './machine-tools.ts';
 
 // QEMU's own memory: translated code, the screen, buffers, and page tables that grow with the guest.
 const overheadMib = 512;
 const overheadShare = 1 / 64;
+const leavingMs = 5_000;
+const leavingCheckMs = 20;
 
 /** Makes a cgroup in each hierarchy, where liblxc would, so that the share of all instances holds for machines too. */
 export async function makeCgroup(path: string): Promise<readonly string[]> {
@@ -40,6 +44,20 @@ async function makeBelow(parent: string, name: string): Promise<string> {
       await writeFile(join(own, file), await readText(join(parent, file)));
   }
   return own;
+}
+
+/** A supervisor that ends gives up its lock first, then the mounts of its jail, and only then its cgroup. */
+export async function removeMachineCgroup({ cgroup, clock }: MachineTools, name: string, made: readonly string[]): Promise<void> {
+  const untilMs = clock.monotonicMs() + leavingMs;
+  for (;;) {
+    try {
+      await cgroup.remove(name, made.map((place) => dirname(place)));
+      return;
+    } catch (error) {
+      if (!isHostError(error, 'Busy') || clock.monotonicMs() > untilMs) throw error;
+      await clock.sleep(leavingCheckMs);
+    }
+  }
 }
 
 /** What the kernel holds QEMU to. The number of CPUs and the rates of the disk are for QEMU itself to keep. */

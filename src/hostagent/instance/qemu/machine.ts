@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec } from '../../device/driver.ts';
 import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
@@ -12,7 +12,7 @@ import { diskStillMs } from '../still-limit.ts';
 import { growMachine, readSize, throttleDisk } from './change-machine.ts';
 import { GuestAgent } from './guest-agent.ts';
 import { endMachine, launchMachine } from './launch-machine.ts';
-import { machineSettings } from './machine-cgroup.ts';
+import { machineSettings, removeMachineCgroup } from './machine-cgroup.ts';
 import { assignSlots, nicsOf } from './machine-shape.ts';
 import {
   readMachineState,
@@ -374,10 +374,7 @@ export class Machine {
     this.#qemuAgent?.end();
     this.#qemuAgent = undefined;
     await endMachine(this.tools, signal);
-    await this.tools.cgroup.remove(
-      this.#name,
-      this.#state?.start?.cgroups.map((place) => dirname(place)) ?? [],
-    );
+    await removeMachineCgroup(this.tools, this.#name, this.#state?.start?.cgroups ?? []);
   }
 
   #note(run: Required<MachineState>, change: Partial<MachineStart>): Promise<void> {
