@@ -68,7 +68,9 @@ describe('long: virtual machines, booted again and again', function () {
   });
 
   it('lets nobody wait for ever for an agent that hangs', async () => {
-    await vm.sh("setsid sh -c 'sleep 5; kill -STOP $(pidof agent); echo hangs >/dev/console' </dev/null >/dev/null 2>&1 & sleep 0.3");
+    await vm.sh(
+      "setsid sh -c 'sleep 5; kill -STOP $(pidof agent); echo hangs >/dev/console' </dev/null >/dev/null 2>&1 & sleep 0.3",
+    );
     await eventually('its word', bootMs, async () => assert.match(await muster('log vm'), /hangs/));
     await assert.rejects(vm.sh('true'), /no guest agent answers/);
     await muster('stop vm --force');

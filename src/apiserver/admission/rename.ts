@@ -43,7 +43,11 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, { authorizer
   }
   // It would not be shut down, and its heir would boot without what it had not written yet.
   if (former !== undefined && isStopStateful(decode(former))) {
-    throw forbiddenWrite(kind, place.name, `instance ${name} is stopped with its memory, which fits no other name; start it, and unset its spec.statefulStop first`);
+    throw forbiddenWrite(
+      kind,
+      place.name,
+      `instance ${name} is stopped with its memory, which fits no other name; start it, and unset its spec.statefulStop first`,
+    );
   }
 }
 

@@ -88,7 +88,12 @@ async function stopInOrder(
   }
 }
 
-async function findGraceMs({ driver, records }: StopInstancesDeps, name: string, shutdownMs: number, signal: AbortSignal): Promise<number> {
+async function findGraceMs(
+  { driver, records }: StopInstancesDeps,
+  name: string,
+  shutdownMs: number,
+  signal: AbortSignal,
+): Promise<number> {
   const observed = await driver.observe(name, signal);
   if (observed?.spec?.machine === undefined) return shutdownMs;
   if (mayBeTwin(observed, await records.get(volumeName(name, observed.uid)))) return 0;

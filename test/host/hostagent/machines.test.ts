@@ -10,7 +10,13 @@ import { createInstanceRecords } from '../../../src/hostagent/instance/instance-
 import { firmware } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { stopInstances } from '../../../src/hostagent/instance/stop-instances.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
-import { machineCard, machineLimits, machineName as name, openEmptyMachine, type EmptyMachine } from '../../support/host/empty-machine.ts';
+import {
+  machineCard,
+  machineLimits,
+  machineName as name,
+  openEmptyMachine,
+  type EmptyMachine,
+} from '../../support/host/empty-machine.ts';
 import { eventually } from '../../support/host/test-host.ts';
 
 const mebibyte = 2 ** 20;
@@ -57,7 +63,8 @@ describe('host: a virtual machine', () => {
   /** Up to the hand-over. */
   async function sendOver(changes: Partial<InstanceSpec> = {}): Promise<void> {
     await there.wish(changes, { isRunning: false });
-    const open: LiveSource['open'] = (answers, until) => memoryOf(here).send(name, { answers, limits: readLiveLimits() }, until);
+    const open: LiveSource['open'] = (answers, until) =>
+      memoryOf(here).send(name, { answers, limits: readLiveLimits() }, until);
     await memoryOf(there).receive(name, { open, tell: () => undefined }, signal);
   }
 
@@ -85,7 +92,10 @@ describe('host: a virtual machine', () => {
       await here.wish({}, before);
       const end = await beginCopy();
       await here.wish();
-      assert.deepEqual([await here.readStatus(), await end(), await here.readStatus()], [status, true, 'running']);
+      assert.deepEqual(
+        [await here.readStatus(), await end(), await here.readStatus()],
+        [status, true, 'running'],
+      );
     });
   }
 
@@ -107,7 +117,9 @@ describe('host: a virtual machine', () => {
     await stop();
     assert.equal(await here.readStatus(), 'running');
     await delay(2_000);
-    await (await beginCopy())();
+    await (
+      await beginCopy()
+    )();
     await stop();
     assert.equal((await here.observe())?.state, 'Stopped');
   });
@@ -121,19 +133,34 @@ describe('host: a virtual machine', () => {
   it('is woken on neither side of a move by a host that shuts down', async () => {
     await here.wish();
     await sendOver();
-    for (const [{ driver, observe, places }, move] of [[here, 'leaving'], [there, 'arriving']] as const) {
-      const countRuns = async () => (await readFile(join(places.machines, name, 'qemu.log'), 'utf8')).match(/running 1/g)?.length ?? 0;
+    for (const [{ driver, observe, places }, move] of [
+      [here, 'leaving'],
+      [there, 'arriving'],
+    ] as const) {
+      const countRuns = async () =>
+        (await readFile(join(places.machines, name, 'qemu.log'), 'utf8')).match(/running 1/g)?.length ?? 0;
       const records = createInstanceRecords(places.records, logger);
       await records.put({ uid: 'u', object: buildInstance('vm'), move }, name);
-      await stopInstances({ clock, driver, logger, records }, new Map([[name, { priority: 0, graceMs: 500 }]]), signal);
-      assert.deepEqual([(await observe())?.state, await countRuns()], ['Stopped', move === 'leaving' ? 1 : 0]);
+      await stopInstances(
+        { clock, driver, logger, records },
+        new Map([[name, { priority: 0, graceMs: 500 }]]),
+        signal,
+      );
+      assert.deepEqual(
+        [(await observe())?.state, await countRuns()],
+        ['Stopped', move === 'leaving' ? 1 : 0],
+      );
     }
   });
 
   it('is saved by a host that shuts down, however little time it has for a shutdown', async () => {
     await here.wish({ keepsMemory: true });
     const records = { get: () => Promise.resolve(undefined) };
-    await stopInstances({ clock, driver: here.driver, logger, records }, new Map([[name, { priority: 0, graceMs: 1 }]]), signal);
+    await stopInstances(
+      { clock, driver: here.driver, logger, records },
+      new Map([[name, { priority: 0, graceMs: 1 }]]),
+      signal,
+    );
     assert((await readdir(here.rootfs)).includes('memory.json'));
   });
 
@@ -164,12 +191,16 @@ describe('host: a virtual machine', () => {
   it('goes on, and leaves no part of its memory in a pool that is too small for it', async () => {
     const pool = join(here.host.dataDir, 'pool');
     const rootfs = join(pool, 'rootfs');
-    const script = 'truncate -s 8M $0.img && mkfs.ext4 -q -m0 $0.img && mount -m -o loop $0.img $0 && mkdir $1';
+    const script =
+      'truncate -s 8M $0.img && mkfs.ext4 -q -m0 $0.img && mount -m -o loop $0.img $0 && mkdir $1';
     here.host.run('sh', '-c', script, pool, rootfs);
     await here.wish({ rootfs });
     here.host.run('fallocate', '-l', '4M', join(pool, 'others'));
     await assert.rejects(stopWithMemory({ rootfs }), /NoSpace/);
-    assert.deepEqual([await here.readStatus(), await readdir(rootfs)], ['running', ['root.img', 'uefi.vars']]);
+    assert.deepEqual(
+      [await here.readStatus(), await readdir(rootfs)],
+      ['running', ['root.img', 'uefi.vars']],
+    );
   });
 
   it('knows what it has after a change that failed in part', async () => {
@@ -189,7 +220,10 @@ describe('host: a virtual machine', () => {
     await sendOver({ limits });
     for (const { monitor, observe } of [here, there]) {
       assert.match(JSON.stringify(await monitor.ask('query-block', {}, signal)), /"iops_wr":77/);
-      assert.match(await readFile(`/proc/${(await observe())?.pid ?? 0}/status`, 'utf8'), /Cpus_allowed_list:\t0\n/);
+      assert.match(
+        await readFile(`/proc/${(await observe())?.pid ?? 0}/status`, 'utf8'),
+        /Cpus_allowed_list:\t0\n/,
+      );
     }
   });
 

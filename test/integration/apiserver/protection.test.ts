@@ -46,7 +46,10 @@ describe('apiserver: instances that are protected from deletion', () => {
     await send('POST', path, build('web', { security }), 201);
     assert.match(await send('POST', path, heir, 403), /a rename would delete instance web/);
     await send('POST', path, build('saved', { type: 'virtual-machine', statefulStop: true }), 201);
-    assert.match(await send('POST', path, build('shop', { type: 'virtual-machine', renamedFrom: 'saved' }), 403), /statefulStop/);
+    assert.match(
+      await send('POST', path, build('shop', { type: 'virtual-machine', renamedFrom: 'saved' }), 403),
+      /statefulStop/,
+    );
     await send('POST', path, build('late', {}), 201);
     assert.match(
       await send('PATCH', `${path}/late`, { spec: heir.spec }, 422),

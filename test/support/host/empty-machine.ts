@@ -13,7 +13,13 @@ import { createTestHost } from './test-host.ts';
 
 export const machineName = 'default_vm';
 export const machineLimits = { cpuCount: 1, memoryBytes: 128 * 2 ** 20, diskBytes: 2 * 2 ** 20 };
-export const machineCard: NicSpec = { type: 'nic', id: 'tap0', name: 'eth0', bridge: 'br0', hwaddr: '00:16:3e:00:00:01' };
+export const machineCard: NicSpec = {
+  type: 'nic',
+  id: 'tap0',
+  name: 'eth0',
+  bridge: 'br0',
+  hwaddr: '00:16:3e:00:00:01',
+};
 
 export type EmptyMachine = Awaited<ReturnType<typeof openEmptyMachine>>;
 
@@ -23,7 +29,12 @@ export async function openEmptyMachine(hostName: string) {
   const host = await createTestHost(hostName);
   const broker = createCommandBroker(silentLogger);
   const commands = host.inside(broker);
-  const { instances: driver, places } = await createHost({ commands, clock, dataDir: host.dataDir, parseYaml: JSON.parse });
+  const { instances: driver, places } = await createHost({
+    commands,
+    clock,
+    dataDir: host.dataDir,
+    parseYaml: JSON.parse,
+  });
   const monitor = new Monitor({ clock, commands }, join(places.machines, name));
   const rootfs = join(host.dataDir, 'volume', 'rootfs');
   const usual: InstanceSpec = {
@@ -41,7 +52,14 @@ export async function openEmptyMachine(hostName: string) {
     /** One round of the agent. */
     async wish(changes: Partial<InstanceSpec> = {}, more: Partial<InstanceWish> = {}): Promise<void> {
       const spec = { ...usual, ...changes };
-      const wish = { spec, isRunning: true, isFrozen: false, stopGraceMs: 60_000, startNotBeforeMs: 0, ...more };
+      const wish = {
+        spec,
+        isRunning: true,
+        isFrozen: false,
+        stopGraceMs: 60_000,
+        startNotBeforeMs: 0,
+        ...more,
+      };
       for (const step of planInstance(wish, await observe(), clock.now()).steps) {
         if (step.action === 'start') await driver.apply({ ...step, attachments: {} }, signal);
         else await driver.apply(step.action === 'plug' ? { ...step, attachments: [] } : step, signal);

@@ -27,10 +27,19 @@ export async function readSize(monitor: Monitor, signal: AbortSignal): Promise<I
   };
 }
 
-async function readMemory(monitor: Monitor, signal: AbortSignal): Promise<Record<'addedBytes' | 'allBytes', number>> {
-  const { 'base-memory': base, 'plugged-memory': added = 0 } = await monitor.read('query-memory-size-summary', signal);
+async function readMemory(
+  monitor: Monitor,
+  signal: AbortSignal,
+): Promise<Record<'addedBytes' | 'allBytes', number>> {
+  const { 'base-memory': base, 'plugged-memory': added = 0 } = await monitor.read(
+    'query-memory-size-summary',
+    signal,
+  );
   // Main memory may be a little larger than asked: see `sizeMainMemory`.
-  return { addedBytes: Number(added), allBytes: Math.round(Number(base) / mebibyte) * mebibyte + Number(added) };
+  return {
+    addedBytes: Number(added),
+    allBytes: Math.round(Number(base) / mebibyte) * mebibyte + Number(added),
+  };
 }
 
 export async function throttleDisk(
@@ -68,7 +77,10 @@ async function addMemory(
   if (size <= 0) return;
   const { length: slot } = await monitor.list('query-memory-devices', {}, signal);
   if (slot >= liveRoom.memorySlots || addedBytes + size > liveRoom.memoryBytes)
-    throw new HostError('NotSupported', 'adding memory: it has no room for so much more while it runs; that takes effect at the next start');
+    throw new HostError(
+      'NotSupported',
+      'adding memory: it has no room for so much more while it runs; that takes effect at the next start',
+    );
   const id = `memory${slot}`;
   if (await has(monitor, '/objects', id, signal)) await monitor.ask('object-del', { id }, signal);
   await monitor.ask('object-add', describeBackend(machine, id, size), signal);

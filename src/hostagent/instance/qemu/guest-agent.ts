@@ -48,7 +48,8 @@ export class GuestAgent {
     const untilMs = this.#clock.monotonicMs() + greetingMs;
     for (;;) {
       const link = await this.#connect();
-      if (link?.isUp === true && (await this.#answers(link, signal))) return new GuestSession(link, program, signal);
+      if (link?.isUp === true && (await this.#answers(link, signal)))
+        return new GuestSession(link, program, signal);
       if (this.#clock.monotonicMs() > untilMs) {
         throw new HostError(
           'Unavailable',
@@ -65,7 +66,11 @@ export class GuestAgent {
     if (link?.isUp !== true || this.#isPoweringOff) return;
     this.#isPoweringOff = true;
     using deadline = createDeadline(this.#clock, answerMs, 'powering a guest off');
-    const session = new GuestSession(link, { words: ['poweroff'], environment: usualEnvironment }, deadline.signal);
+    const session = new GuestSession(
+      link,
+      { words: ['poweroff'], environment: usualEnvironment },
+      deadline.signal,
+    );
     // It ends with the machine, or the machine is killed when its time is over.
     await session.ended.catch(() => undefined);
     this.#isPoweringOff = false;
@@ -122,7 +127,9 @@ export class GuestAgent {
     };
     const channel = link.open({ hear, fail: reject });
     channel.send('N');
-    return await orAborted(promise, deadline.signal).catch(() => false).finally(() => channel.close());
+    return await orAborted(promise, deadline.signal)
+      .catch(() => false)
+      .finally(() => channel.close());
   }
 
   /** One after the other: the port takes a single connection. */

@@ -47,11 +47,18 @@ async function makeBelow(parent: string, name: string): Promise<string> {
 }
 
 /** A supervisor that ends gives up its lock first, then the mounts of its jail, and only then its cgroup. */
-export async function removeMachineCgroup({ cgroup, clock }: MachineTools, name: string, made: readonly string[]): Promise<void> {
+export async function removeMachineCgroup(
+  { cgroup, clock }: MachineTools,
+  name: string,
+  made: readonly string[],
+): Promise<void> {
   const untilMs = clock.monotonicMs() + leavingMs;
   for (;;) {
     try {
-      await cgroup.remove(name, made.map((place) => dirname(place)));
+      await cgroup.remove(
+        name,
+        made.map((place) => dirname(place)),
+      );
       return;
     } catch (error) {
       if (!isHostError(error, 'Busy') || clock.monotonicMs() > untilMs) throw error;

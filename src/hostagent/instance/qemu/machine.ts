@@ -109,7 +109,9 @@ export class Machine {
     const { atMs, process, unconnected = [] } = start;
     // Its time to shut down does not pass during a copy.
     const stopRequestedAtMs =
-      start.stopRequestedAtMs === undefined ? this.#saving?.atMs : start.stopRequestedAtMs + this.pauses.stillMs - this.#stillAtStopMs;
+      start.stopRequestedAtMs === undefined
+        ? this.#saving?.atMs
+        : start.stopRequestedAtMs + this.pauses.stillMs - this.#stillAtStopMs;
     // A device that was changed during the move has to be seen, to be taken out.
     const awaitsPlug = (device: DeviceSpec): boolean =>
       unconnected.includes(device.id) && spec.devices.some((wanted) => isDeepStrictEqual(wanted, device));
@@ -161,7 +163,11 @@ export class Machine {
       await saveMemory(this.tools, run, signal);
       await work();
     });
-    if (!isInTime) throw new HostError('Unavailable', 'copying it with its memory: that took too long, and the machine went on');
+    if (!isInTime)
+      throw new HostError(
+        'Unavailable',
+        'copying it with its memory: that took too long, and the machine went on',
+      );
   }
 
   async *send(target: LiveTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
@@ -212,17 +218,17 @@ export class Machine {
 
   async #start(signal: AbortSignal): Promise<void> {
     if ((await this.findRun()) !== undefined) return;
-      const state = await this.#beginStart(signal);
-      const run = (await this.#loadMemory(state.spec, signal)) ?? {
-        ...state,
-        start: await launchMachine(this.tools, state, signal),
-      };
-      await withRevert(async (revert) => {
-        revert.add(() => endMachine(this.tools, signal));
-        await plugAtStart(this.tools, run.start, signal);
-        for (const nic of nicsOf(run.spec)) await connectTap(this.tools, nic, signal);
-        await this.#save(run);
-      });
+    const state = await this.#beginStart(signal);
+    const run = (await this.#loadMemory(state.spec, signal)) ?? {
+      ...state,
+      start: await launchMachine(this.tools, state, signal),
+    };
+    await withRevert(async (revert) => {
+      revert.add(() => endMachine(this.tools, signal));
+      await plugAtStart(this.tools, run.start, signal);
+      for (const nic of nicsOf(run.spec)) await connectTap(this.tools, nic, signal);
+      await this.#save(run);
+    });
     await this.pauses.setFrozen(false, signal);
   }
 
@@ -254,7 +260,8 @@ export class Machine {
 
   /** Snapshots come from another worker than changes do, and memory has to be saved with the hardware that is written down. */
   async #change(work: () => Promise<void>): Promise<void> {
-    if (this.#isMemoryInUse || this.pauses.isStill) throw new HostError('Busy', 'changing the machine: that waits until its snapshot is taken');
+    if (this.#isMemoryInUse || this.pauses.isStill)
+      throw new HostError('Busy', 'changing the machine: that waits until its snapshot is taken');
     const done = work();
     this.#changed = done.catch(() => undefined);
     await done;
@@ -276,7 +283,9 @@ export class Machine {
       await growMachine(monitor, { ...spec, limits }, signal);
     } catch (error) {
       // What it has got cannot be taken back. Its cgroup, and the next QEMU that gets its memory, are sized by this note.
-      await this.#note(run, { spec: { ...spec, limits: { ...limits, ...(await readSize(monitor, signal)) } } });
+      await this.#note(run, {
+        spec: { ...spec, limits: { ...limits, ...(await readSize(monitor, signal)) } },
+      });
       throw error;
     }
     await this.#note(run, { spec: { ...spec, limits } });

@@ -54,7 +54,8 @@ export class Pauses {
   /** During a copy it is only noted. */
   setFrozen(isWanted: boolean, signal: AbortSignal): Promise<void> {
     return this.#inTurn(async () => {
-      if (this.#copyCount === 0) await (isWanted ? this.#monitor.ask('stop', {}, signal) : this.#resume(signal));
+      if (this.#copyCount === 0)
+        await (isWanted ? this.#monitor.ask('stop', {}, signal) : this.#resume(signal));
       this.#isFrozen = isWanted;
     });
   }

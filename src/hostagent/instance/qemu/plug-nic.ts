@@ -68,4 +68,3 @@ async function dropTap(monitor: Monitor, id: string, signal: AbortSignal): Promi
   await monitor.ask('netdev_del', { id }, signal).catch(ignoreRefusal);
   await monitor.ask('closefd', { fdname: id }, signal).catch(ignoreRefusal);
 }
-

@@ -134,10 +134,7 @@ function describeMemory(
     JSON.stringify(describeBackend(spec.machine, id, bytes));
   return [
     ...['-object', backend('pc.ram', baseBytes), '-machine', 'memory-backend=pc.ram'],
-    ...[
-      '-m',
-      `${baseBytes}B,slots=${liveRoom.memorySlots},maxmem=${baseBytes + liveRoom.memoryBytes}B`,
-    ],
+    ...['-m', `${baseBytes}B,slots=${liveRoom.memorySlots},maxmem=${baseBytes + liveRoom.memoryBytes}B`],
     ...addedMib.flatMap((mib, index) => [
       '-object',
       backend(`memory${index}`, mib * mebibyte),

@@ -43,7 +43,11 @@ export async function takeBack(tools: MachineTools, spec: InstanceSpec, signal: 
   await monitor.ask('stop', {}, signal);
 }
 
-async function writeMemory(tools: MachineTools, run: Required<MachineState>, parent: AbortSignal): Promise<void> {
+async function writeMemory(
+  tools: MachineTools,
+  run: Required<MachineState>,
+  parent: AbortSignal,
+): Promise<void> {
   const { spec } = run.start;
   using deadline = createDeadline(tools.clock, copyMs, 'saving the memory', parent);
   const { signal } = deadline;
