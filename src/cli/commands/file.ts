@@ -13,6 +13,7 @@ import { openEditor } from '../../base/open-editor.ts';
 import { resourcePath } from '../../runtime/request.ts';
 import { sendContent, type ContentExchange } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { checkPulledTree } from '../instances/check-pulled-tree.ts';
 import { getInstance } from '../instances/instance-access.ts';
 import { startTar } from '../instances/local-tar.ts';
 import { parseRemotePath, type RemotePath } from '../instances/remote-path.ts';
@@ -134,7 +135,8 @@ async function pullTree(
   // Pulled by root, a setuid program of the instance would run as root here.
   const tar = startTar(['--extract', '--no-same-owner', '--no-same-permissions', `--directory=${target}`]);
   tar.stdout.resume();
-  await Promise.all([pipeline(answer, tar.stdin), tar.ended]);
+  const checked = Readable.from(checkPulledTree(answer, path.posix.basename(remote.path) || '.'));
+  await Promise.all([pipeline(checked, tar.stdin), tar.ended]);
 }
 
 /** In the editor of the person, and back where it was changed. */

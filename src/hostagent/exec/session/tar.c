@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -189,8 +190,9 @@ int pack(const char *path)
 	int error;
 	if (real == NULL)
 		return errno;
-	last = strrchr(real, '/') + 1;
-	strcpy(name, *last == '\0' ? "." : last);
+	/* As it was asked for: by a link, root inside would choose what it is called where it is unpacked. */
+	last = basename(strdupa(path));
+	snprintf(name, PATH_MAX, "%s", strcmp(last, "/") == 0 || strcmp(last, "..") == 0 ? "." : last);
 	error = pack_entry(AT_FDCWD, real, name);
 	return error != 0 ? error : write_all(1, end, sizeof end) ? 0 : errno;
 }

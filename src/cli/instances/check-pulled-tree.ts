@@ -1,0 +1,110 @@
+import path from 'node:path';
+import { paddedBytes, readTarHeader, tarBlockBytes, tarEnd } from '../../base/tar.ts';
+
+const types = { file: '0', link: '2', directory: '5', records: 'x' } as const;
+const mostRecordBytes = 16_384;
+
+/**
+ * Passes an archive on as long as it is what `hostagent/exec/session/tar.c` writes: one tree called `top`, of files, directories and
+ * symbolic links. In a virtual machine, root writes the archive. Whatever tar could read otherwise than we do is refused.
+ */
+export async function* checkPulledTree(chunks: AsyncIterable<Buffer>, top: string): AsyncGenerator<Buffer> {
+  const tree = new Tree(Buffer.from(top).toString('latin1'));
+  let [held, contentBytes, hasEnded] = [Buffer.alloc(0), 0, false];
+  for await (const chunk of chunks) {
+    if (!hasEnded) held = Buffer.concat([held, chunk]);
+    while (!hasEnded && held.length > 0) {
+      if (contentBytes === 0) {
+        const entry = readEntry(held);
+        hasEnded = entry === 'end';
+        if (typeof entry === 'string') break;
+        tree.enter(entry);
+        contentBytes = entry.wholeBytes;
+      }
+      const passed = held.subarray(0, contentBytes);
+      held = held.subarray(passed.length);
+      contentBytes -= passed.length;
+      yield passed;
+    }
+  }
+  if (!hasEnded) throw refusal('ends in the middle');
+  yield tarEnd;
+}
+
+interface Entry {
+  /** Its bytes, which need not be text. */
+  readonly name: string;
+  readonly type: string;
+  /** With its headers. */
+  readonly wholeBytes: number;
+}
+
+class Tree {
+  readonly #top: string;
+  /** The directories on the way to the last entry. Each comes before what is in it, and so replaces a link of an earlier pull. */
+  #open: string[] = [];
+
+  constructor(top: string) {
+    this.#top = top;
+  }
+
+  enter({ name: written, type }: Entry): void {
+    const name = type === types.directory ? written.replace(/\/$/, '') : written;
+    const [parent, last] = [path.posix.dirname(name), path.posix.basename(name)];
+    const depth = name === this.#top ? 0 : this.#open.indexOf(parent) + 1;
+    const isBelow = depth > 0 && name === `${parent}/${last}` && !['', '.', '..'].includes(last);
+    if (name !== this.#top && !isBelow) throw refusal(`has ${encodeURI(name)}, which was not asked for`);
+    this.#open = [...this.#open.slice(0, depth), ...(type === types.directory ? [name] : [])];
+  }
+}
+
+function readEntry(bytes: Buffer): Entry | 'end' | 'unfinished' {
+  const first = readHeader(bytes);
+  if (typeof first === 'string') return first;
+  const recordBytes = first.type === types.records ? first.sizeBytes : 0;
+  if (recordBytes > mostRecordBytes) throw refusal('has a name that is too long');
+  const start = recordBytes === 0 ? 0 : tarBlockBytes + paddedBytes(recordBytes);
+  const header = readHeader(bytes.subarray(start));
+  if (typeof header === 'string') return header;
+  const records = readRecords(bytes.toString('latin1', tarBlockBytes, tarBlockBytes + recordBytes));
+  const [name, sizeBytes] = [
+    records.get('path') ?? header.name,
+    Number(records.get('size') ?? header.sizeBytes),
+  ];
+  const { type } = header;
+  const isEmpty = (type === types.directory || type === types.link) && sizeBytes === 0;
+  if (type !== types.file && !isEmpty)
+    throw refusal(`has ${encodeURI(name)}, which is no file, directory or symbolic link`);
+  return { name, type, wholeBytes: start + tarBlockBytes + paddedBytes(sizeBytes) };
+}
+
+function readHeader(bytes: Buffer) {
+  if (bytes.length < tarBlockBytes) return 'unfinished';
+  const sizeBytes = readTarHeader(bytes.subarray(0, tarBlockBytes))?.sizeBytes;
+  if (sizeBytes === undefined) return 'end';
+  const text = bytes.toString('latin1', 0, tarBlockBytes);
+  // Mode, owners, size, time and sum as plain numbers, and nothing behind the format's name, where a name can have a prefix.
+  if (!/^.{100}([0-7]{7}\0){3}([0-7]{11}\0){2}[0-7]{6}\0.{102}ustar\0[0]{2}\0+$/s.test(text))
+    throw refusal('has a header of an unknown form');
+  return { name: text.slice(0, 100).replace(/\0.*/s, ''), type: text.charAt(156), sizeBytes };
+}
+
+/** Each is "LENGTH key=value\n". */
+function readRecords(text: string): ReadonlyMap<string, string> {
+  const records = new Map<string, string>();
+  for (let rest = text; rest !== '';) {
+    const record = rest.slice(0, Number.parseInt(rest, 10));
+    const [, length, key = '', value = ''] =
+      /^(\d+) (path|linkpath)=([^\0]+)\n$/.exec(record) ??
+      /^(\d+) (size|uid|gid)=(\d{1,15})\n$/.exec(record) ??
+      [];
+    if (length !== `${record.length}` || records.has(key)) throw refusal('has a record of an unknown form');
+    records.set(key, value);
+    rest = rest.slice(record.length);
+  }
+  return records;
+}
+
+function refusal(what: string): Error {
+  return new Error(`the archive that the instance has sent ${what}; the rest of it was not unpacked`);
+}
