@@ -42,7 +42,7 @@ describe('cluster: a virtual machine', function () {
   it('runs QEMU without rights, files or network of the host', async () => {
     assert.match(
       await readFile(`/proc/${pid}/status`, 'utf8'),
-      /Uid:\t\d{6,}[^]*CapEff:\t0+\n[^]*NoNewPrivs:\t1\nSeccomp:\t2/,
+      /Uid:\t\d{6,}[^]*CapEff:\t0+\n[^]*NoNewPrivs:\t1\nSeccomp:\t2\nSeccomp_filters:\t[2-9]/,
     );
     assert.deepEqual((await readdir(`/proc/${pid}/root`)).toSorted(), [
       'bin',

@@ -16,24 +16,20 @@ const mostMemoryBytes = 1024 ** 3;
 const mostDiskBytes = 2n ** 40n;
 const externalDataFile = 4n;
 
-/** Makes `rootfs/` with the disk in the jail's folder, from a file of the host or else from the `rootfs.img` that lies there. */
+/** Makes the disk in the jail's folder, from a file that everybody may read. */
 export async function unpackDisk(
   commands: CommandRunner,
   jail: Jail,
-  file: string | undefined,
+  file: string,
   tell: Tell,
   signal: AbortSignal,
 ): Promise<void> {
-  const source = file === undefined ? imageDiskFile : `/${basename(file)}`;
+  const source = `/${basename(file)}`;
   const run = (...words: readonly string[]): Promise<string> =>
-    commands.run(
-      { ...inJail(jail, words, file === undefined ? [] : [`--show=${file}`]), timeoutMs: convertMs },
-      signal,
-    );
+    commands.run({ ...inJail(jail, words, [`--show=${file}`]), timeoutMs: convertMs }, signal);
   const digits = await run('od', '-An', '-v', '-tx1', `-N${diskHeaderBytes}`, source);
   const format = checkDisk(Buffer.from(digits.replaceAll(/\s/g, ''), 'hex'));
   tell('converting the disk of its image');
-  await run('mkdir', 'rootfs');
   await run(
     'prlimit',
     `--data=${mostMemoryBytes}`,
@@ -44,7 +40,7 @@ export async function unpackDisk(
     '-O',
     'raw',
     source,
-    `rootfs/${machineDiskFile}`,
+    machineDiskFile,
   );
 }
 

@@ -51,12 +51,14 @@ export async function unpackImage(
   tell: Tell,
   signal: AbortSignal,
 ): Promise<void> {
-  if (image.compression === 'disk') {
-    await files.run('chown', [`${storedAs}:${storedAs}`, '--', folder], signal);
-    await unpackDisk(commands, { folder, ids, storedAs }, image.path, tell, signal);
-    return;
-  }
   const rootfs = join(folder, 'rootfs');
+  // The jail is rootfs/ and not the folder: an image that takes qemu-img over would put a link in its place, which root mounts later.
+  const convert = async (file: string): Promise<void> => {
+    await files.run('mkdir', ['--mode=700', '--', rootfs], signal);
+    await files.run('chown', [`${storedAs}:${storedAs}`, '--', folder, rootfs], signal);
+    await unpackDisk(commands, { folder: rootfs, ids, storedAs }, file, tell, signal);
+  };
+  if (image.compression === 'disk') return convert(image.path);
   if (image.isBare === true) await files.run('mkdir', ['--', rootfs], signal);
   const own = image.isBare === true ? [folder, rootfs] : [folder];
   await files.run('chown', [`${storedAs}:${storedAs}`, '--', ...own], signal);
@@ -70,7 +72,8 @@ export async function unpackImage(
   if ((await files.run('find', [...within, '-name', 'rootfs', '-type', 'd'], signal)) === '') {
     if ((await files.run('find', [...within, '-name', imageDiskFile, '-type', 'f'], signal)) === '')
       throw new HostError('NotSupported', `unpacking ${image.path}: it has no directory rootfs/`);
-    await unpackDisk(commands, { folder, ids, storedAs }, undefined, tell, signal);
+    await files.run('chmod', ['444', '--', join(folder, imageDiskFile)], signal);
+    await convert(join(folder, imageDiskFile));
   }
   const removal = ['-exec', 'rm', '-rf', '--one-file-system', '--', '{}', '+'];
   await files.run('find', [...within, '!', '-name', 'rootfs', ...removal], signal);

@@ -160,6 +160,7 @@ static void supervise(const struct options *options, char **words, int report)
 	for (unsigned index = 0; index < options->cgroups.count; index++)
 		join_cgroup(options->cgroups.items[index]);
 	enter_jail(options);
+	protect_taps();
 	setsid();
 	dup2(must(open("/dev/null", O_RDONLY | O_CLOEXEC), "opening", "/dev/null"), 0);
 	dup2(complaints, 1);

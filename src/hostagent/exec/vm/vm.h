@@ -38,6 +38,9 @@ void hand_over(int descriptor, const char *name);
 int open_device(const struct options *options);
 void lend(int descriptor, const char *set, const char *command);
 
+/* taps.c */
+void protect_taps(void);
+
 /* supervise.c */
 void start_machine(const struct options *options, char **words);
 int open_own(const char *name, int flags);
