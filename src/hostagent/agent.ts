@@ -290,7 +290,8 @@ function createInstanceLoop(
       addInstance(queue, hostName);
     },
   });
-  const queue = queueOf(deps, 'instances', 4, reconcile);
+  // A guest decides how long some passes take, such as by holding on to a device.
+  const queue = queueOf(deps, 'instances', 4, reconcile, 4);
   return { queue, records, strays, keys: ownKeys(informers.instances, ownReports.isNews) };
 }
 
@@ -299,8 +300,18 @@ function queueOf(
   name: string,
   workers: number,
   handle: Reconcile,
+  spareWorkers = 0,
 ): WorkQueue {
-  return createWorkQueue({ name, workers, handle, deadlineMs: longestPassMs, clock, random, logger });
+  return createWorkQueue({
+    name,
+    workers,
+    spareWorkers,
+    handle,
+    deadlineMs: longestPassMs,
+    clock,
+    random,
+    logger,
+  });
 }
 
 /**

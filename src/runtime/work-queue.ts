@@ -1,4 +1,5 @@
 import { isApiError } from '../api/api-error.ts';
+import { parseKey } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { inStepIfLong } from '../base/in-step.ts';
@@ -39,6 +40,8 @@ export interface WorkResult {
 export interface WorkQueueOptions {
   readonly name: string;
   readonly workers: number;
+  /** So many more, each for a namespace that has none at work: a tenant whose keys take long holds up only its own. */
+  readonly spareWorkers?: number;
   /** Throwing means "again, with backoff"; the queue logs it. A write conflict is not worth a line. */
   readonly handle: (key: string, signal: AbortSignal) => Promise<WorkResult | undefined>;
   /** The longest that one call of `handle` may take before its signal aborts. */
@@ -130,14 +133,20 @@ class KeyQueue implements WorkQueue {
   #fill(): void {
     const signal = this.#signal;
     if (signal === undefined) return;
+    const { spareWorkers = 0, workers } = this.#options;
     for (const key of this.#waiting) {
-      if (signal.aborted || this.#running.size >= this.#options.workers) return;
+      if (signal.aborted || this.#running.size >= workers + spareWorkers) return;
+      if (this.#running.size >= workers && this.#isServed(parseKey(key).namespace)) continue;
       this.#waiting.delete(key);
       this.#running.add(key);
       this.#timers.get(key)?.cancel();
       this.#timers.delete(key);
       void this.#work(key, signal);
     }
+  }
+
+  #isServed(namespace: string | undefined): boolean {
+    return this.#running.values().some((key) => parseKey(key).namespace === namespace);
   }
 
   async #work(key: string, signal: AbortSignal): Promise<void> {

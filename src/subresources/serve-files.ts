@@ -3,6 +3,7 @@ import { constants } from 'node:os';
 import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { StringDecoder } from 'node:string_decoder';
 import { getSystemErrorMap } from 'node:util';
 import { apiError, type StatusReason } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
@@ -22,7 +23,7 @@ const archiveType = 'application/x-tar';
 
 /**
  * `files?path=/etc/hosts`: GET reads a file, or says what is in a directory; PUT writes one; DELETE removes it. With
- * `archive=true` both carry a tar archive, of a whole tree if need be. Nothing is held in memory but lists.
+ * `archive=true` both carry a tar archive, of a whole tree if need be. Nothing is held in memory.
  */
 export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
   const { files } = driver;
@@ -77,9 +78,8 @@ async function sendEntry(session: Session, work: FileWork, response: ServerRespo
   response.statusCode = 200;
   for (const [name, value] of Object.entries(describeEntry(entry))) response.setHeader(name, value);
   if (entry.type === 'directory') {
-    const entries = (await readAll(session.stdout)).split('\0').slice(0, -1).map(parseFileEntry);
     response.setHeader('content-type', 'application/json');
-    response.end(`${JSON.stringify({ entries })}\n`);
+    await pipeline(session.stdout, formatEntries, response);
     return;
   }
   response.setHeader('content-type', 'application/octet-stream');
@@ -198,14 +198,20 @@ async function readLine(stream: Readable): Promise<string | undefined> {
   }
 }
 
-async function readAll(stream: Readable): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of stream as AsyncIterable<Buffer>) {
+/** As they come: a guest agent can invent a million of them at no cost, for each of many requests. */
+async function* formatEntries(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
+  const decoder = new StringDecoder();
+  let [rest, separator, bytes] = ['', '', 0];
+  yield '{"entries":[';
+  for await (const chunk of chunks) {
+    const lines = (rest + decoder.write(chunk)).split('\0');
+    rest = lines.pop() ?? '';
     bytes += chunk.length;
-    if (bytes > mostEntriesBytes)
-      throw apiError('RequestEntityTooLarge', 'the directory has too many entries to list');
-    chunks.push(chunk);
+    if (bytes > mostEntriesBytes || rest.length > mostLineBytes)
+      throw new Error('the directory has too many entries to list, or too long a one');
+    if (lines.length === 0) continue;
+    yield separator + lines.map((line) => JSON.stringify(parseFileEntry(line))).join();
+    separator = ',';
   }
-  return Buffer.concat(chunks).toString();
+  yield ']}\n';
 }

@@ -8,6 +8,8 @@ export interface CopyPass {
   readonly id: string;
   /** The instance stands still until it is done. */
   readonly isLast: boolean;
+  /** Unless it moves live. */
+  readonly isLive?: boolean;
   readonly work: Work;
   /** Called when it has ended. */
   readonly wake: () => void;
@@ -33,11 +35,14 @@ export class Arrivals {
   readonly #first: Jobs;
   /** Apart, so that an instance that stands still never waits behind those that run. */
   readonly #last: Jobs;
+  /** Apart, since a guest can make its own last for hours. */
+  readonly #live: Jobs;
 
   constructor(clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
     this.#first = createJobs({ mostAtOnce: 8, signal });
     this.#last = createJobs({ mostAtOnce: 16, signal });
+    this.#live = createJobs({ mostAtOnce: 16, signal });
   }
 
   /** How far the pass is; begins it if need be, and gives up another one. */
@@ -50,7 +55,8 @@ export class Arrivals {
     const tell: Tell = (message) => {
       begun.state = { kind: 'working', message };
     };
-    const jobs = pass.isLast ? this.#last : this.#first;
+    const usual = pass.isLast ? this.#last : this.#first;
+    const jobs = pass.isLive === true ? this.#live : usual;
     jobs.ensure({ on: key, doing: 'copying', wake: pass.wake }, async (_tell, signal) => {
       begun.state = await this.#persist(pass.work, tell, signal);
     });
@@ -59,7 +65,7 @@ export class Arrivals {
 
   /** Resolves when nothing writes to the copy any more. */
   async pause(key: string): Promise<void> {
-    await Promise.all([this.#first.cancel(key), this.#last.cancel(key)]);
+    await Promise.all([this.#first.cancel(key), this.#last.cancel(key), this.#live.cancel(key)]);
   }
 
   /** The move is over, in whatever way. */
@@ -73,7 +79,7 @@ export class Arrivals {
   }
 
   async ended(): Promise<void> {
-    await Promise.all([this.#first.ended(), this.#last.ended()]);
+    await Promise.all([this.#first.ended(), this.#last.ended(), this.#live.ended()]);
   }
 
   async #persist(work: Work, tell: Tell, signal: AbortSignal): Promise<CopyState> {

@@ -75,6 +75,7 @@ function describePass(
   return {
     id: `${attempt} ${phase}`,
     isLast,
+    isLive: stored.status?.move?.live === true,
     work: (tell, signal) => copy(deps, { stored, hostName, from, isLast }, tell, signal),
     wake: () => deps.wake(hostName),
     async end() {

@@ -13,7 +13,11 @@ interface World {
   readonly done: Promise<void>;
 }
 
-function start(handle: (key: string) => Promise<WorkResult | undefined>, workers = 1): World {
+function start(
+  handle: (key: string) => Promise<WorkResult | undefined>,
+  workers = 1,
+  spareWorkers = 0,
+): World {
   const clock = new FakeClock();
   const startMs = clock.now();
   const seen: string[] = [];
@@ -21,6 +25,7 @@ function start(handle: (key: string) => Promise<WorkResult | undefined>, workers
   const queue = createWorkQueue({
     name: 'test',
     workers,
+    spareWorkers,
     clock,
     random: () => 1,
     logger: silentLogger,
@@ -74,6 +79,13 @@ describe('runtime/work-queue', () => {
     gates[0]?.();
     await turn();
     assert.deepEqual(seen, ['a@0', 'b@0', 'a@0']);
+  });
+
+  it('has a spare worker for a namespace while another holds all others', async () => {
+    const { queue, seen } = start(() => new Promise(() => undefined), 2, 2);
+    for (const key of ['red/a', 'red/b', 'red/c', 'blue/a', 'blue/b', 'green/a', 'grey/a']) queue.add(key);
+    await turn();
+    assert.deepEqual(seen, ['red/a@0', 'red/b@0', 'blue/a@0', 'green/a@0']);
   });
 
   it('runs at most as many handlers as it has workers', async () => {

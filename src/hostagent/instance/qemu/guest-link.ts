@@ -21,12 +21,15 @@ export const messageBytes = 4 * chunkBytes;
 
 const longestLine = 2 * chunkBytes;
 const mostUnsentBytes = 16 * 1024 * 1024;
-const junkBeforePause = 100;
-const pauseMs = 1_000;
+const mostUnsentMessages = 4_096;
+// How long a guest has to wait for what it has sent: many times what that takes of musterd, which serves everybody in one thread.
+const priceMs = { read: 0.2, line: 0.2, byte: 1 / 2 ** 17, junk: 10, endlessLine: 1_000 };
+const creditMs = 200;
+const longestPauseMs = 5_000;
 
 /**
  * The host's end of the port that `exec/guest/main.c` describes. Root of the guest can write anything into it: all that is held
- * has a bound, and a guest that sends what nobody asked for is not listened to for a while.
+ * has a bound, and a guest that sends too much is not listened to for a while.
  */
 export class GuestLink {
   readonly #socket: Duplex;
@@ -37,7 +40,8 @@ export class GuestLink {
   #helloId = 0;
   #isUp = false;
   #rest = '';
-  #junkCount = 0;
+  #unsentCount = 0;
+  #paidAtMs = -Infinity;
 
   constructor(socket: Duplex, clock: Clock, onUp?: () => void) {
     this.#onUp = onUp;
@@ -75,23 +79,35 @@ export class GuestLink {
   }
 
   #send(type: string, id: number, bytes?: Buffer): void {
-    if (this.#socket.writableLength > mostUnsentBytes) this.#socket.destroy();
-    else this.#socket.write(`${type}${id} ${bytes?.toString('base64') ?? ''}.\n`);
+    this.#unsentCount += 1;
+    if (this.#socket.writableLength > mostUnsentBytes || this.#unsentCount > mostUnsentMessages)
+      this.#socket.destroy();
+    else
+      this.#socket.write(
+        `${type}${id} ${bytes?.toString('base64') ?? ''}.\n`,
+        () => (this.#unsentCount -= 1),
+      );
   }
 
   #read(chunk: Buffer): void {
     const [first = '', ...others] = chunk.toString('latin1').split('\n');
     const lines = [this.#rest + first, ...others];
     this.#rest = lines.pop() ?? '';
-    this.#junkCount += lines.filter((line) => !this.#hear(line)).length;
+    let costMs = priceMs.read + chunk.length * priceMs.byte;
+    for (const line of lines) costMs += this.#hear(line) ? priceMs.line : priceMs.junk;
     if (this.#rest.length > longestLine) {
       this.#rest = '';
-      this.#junkCount = junkBeforePause;
+      costMs += priceMs.endlessLine;
     }
-    if (this.#junkCount < junkBeforePause) return;
-    this.#junkCount = 0;
+    this.#charge(Math.min(costMs, longestPauseMs));
+  }
+
+  #charge(costMs: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#paidAtMs = Math.max(this.#paidAtMs, nowMs - creditMs) + costMs;
+    if (this.#paidAtMs <= nowMs) return;
     this.#socket.pause();
-    this.#clock.after(pauseMs, () => this.#socket.resume());
+    this.#clock.after(this.#paidAtMs - nowMs, () => this.#socket.resume());
   }
 
   #hear(line: string): boolean {

@@ -24,8 +24,9 @@ import type { Layout } from './layout.ts';
 
 const longestComplaint = 1_000;
 
-// In the jail: a volume may come from a tenant's backup, with links in place of these files.
+// In the jail: a volume may come from a tenant's backup, with links in place of these files, or pipes, which would be read for ever.
 const prepareScript = `
+[ -z "$(find . -maxdepth 1 -type l,p -print -quit)" ] || { echo 'its volume has links or pipes, where a virtual machine has plain files' >&2; exit 1; }
 [ -f ${machineDiskFile} ] || [ "$4" = true ] || { echo 'its volume has no disk: the image is not one of a virtual machine' >&2; exit 1; }
 [ -s "$2" ] || { cp "$1" "$2.new" && sync "$2.new" && mv "$2.new" "$2"; } || exit
 exec truncate --size=">$3" ${machineDiskFile}

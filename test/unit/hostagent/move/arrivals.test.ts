@@ -30,4 +30,19 @@ describe('hostagent/move/arrivals', () => {
       );
     });
   }
+
+  it('keeps no instance stopped behind live moves that never end', async () => {
+    const arrivals = new Arrivals(new FakeClock(), neverAborted);
+    const done = () => Promise.resolve();
+    const pass = { id: '1', isLast: true, work: done, wake: () => undefined, end: done };
+    for (let index = 0; index < 20; index += 1)
+      await arrivals.ensure(`red/${index}`, {
+        ...pass,
+        isLive: true,
+        work: () => new Promise(() => undefined),
+      });
+    await arrivals.ensure('blue/web', pass);
+    await settle();
+    assert.equal((await arrivals.ensure('blue/web', pass)).kind, 'done');
+  });
 });

@@ -54,4 +54,19 @@ describe('the link to a guest that may be hostile', () => {
       assert(host.isPaused());
     });
   }
+
+  it('stops listening after a flood of output that was asked for', async () => {
+    const { guest, host, id, session } = await openSession();
+    session.stdout.resume();
+    guest.write(`1${id} eA.\n`.repeat(3_000));
+    await settle();
+    assert(host.isPaused());
+  });
+
+  it('does not pile up answers for a guest that reads none', async () => {
+    const { guest, host } = await openSession();
+    guest.pause().write('S0 .\n'.repeat(13_000));
+    await settle();
+    assert(host.destroyed);
+  });
 });
