@@ -51,6 +51,10 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           clock,
           (instance, { key }) => isUnsettled(instance) || isBoundTo(instance, key),
         ),
+        onChange(informers.members, instances, clock, {
+          when: (change) => change.after?.spec.evacuated === true && isOtherSpec(change),
+          concerns: ({ status }, { key }) => status?.move?.live === true && status.member === key,
+        }),
         onChange(images, instances, clock, {
           when: isNewsToUsers,
           // Of one that is placed, how far the image has spread since is nothing to it.

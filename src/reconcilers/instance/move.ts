@@ -17,6 +17,7 @@ import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { unavailability } from '../member/availability.ts';
 import { settled, type Outcome, type Step } from '../step.ts';
+import { isStopMode } from '../maintenance/find-tie.ts';
 import { findWish, isWished, noteGroup } from './move-wish.ts';
 import type { PlacementDeps } from './placement.ts';
 
@@ -231,12 +232,22 @@ function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps): Obsta
     return { kind: 'unavailable', message: `member ${member} is gone` };
   if (imageDigest === undefined) return { kind: 'unfit', message: 'it has no disk yet' };
   if (renamedTo !== undefined) return { kind: 'unfit', message: 'it is being renamed' };
+  if (holdsUpStop(draft, deps))
+    return { kind: 'unavailable', message: `member ${member} is evacuated by stopping its instances` };
   const ofTarget = findTargetObstacle(draft, to, deps);
   if (ofTarget !== undefined || deps.isResolvable(draft)) return ofTarget;
   return {
     kind: 'unfit',
     message: 'something that it refers to is missing; the condition Resolved says what',
   };
+}
+
+/** A guest can make a live move last for hours, and its owner can ask for the next. */
+function holdsUpStop(draft: Draft<Instance>, { getMember, movesLive }: MoveDeps): boolean {
+  const { member = '', move: current, state } = draft.status;
+  const { evacuated, evacuation } = getMember(member)?.spec ?? {};
+  if (evacuated !== true || !isStopMode(evacuation?.mode)) return false;
+  return current === undefined ? state !== 'Stopped' && movesLive(draft) : current.live === true;
 }
 
 function findTargetObstacle(

@@ -161,6 +161,21 @@ describe('reconcilers/instance/move', () => {
     assert.equal((await run(handed)).move?.phase, 'Starting');
   });
 
+  it('lets no live move hold up an evacuation that stops instances', async () => {
+    const run = async (mode: 'auto' | 'stop', status: InstanceStatus) => {
+      const source = buildMember('a', { spec: { evacuated: true, evacuation: { mode } } });
+      const getMember = (name: string) => (name === 'a' ? source : deps.getMember(name));
+      const draft = build('b', { state: 'Running', ...status });
+      await runStep(move, draft, { ...deps, getMember, movesLive: () => true });
+      return draft.status.move?.phase;
+    };
+    assert.equal(await run('auto', at('Finishing', { live: true })), 'Finishing');
+    assert.equal(await run('stop', at('Finishing', { live: true })), undefined);
+    assert.equal(await run('stop', {}), undefined);
+    assert.equal(await run('stop', at('Copied', { live: true })), 'Starting');
+    assert.equal(await run('stop', { state: 'Stopped' }), 'Stopping');
+  });
+
   it('moves into a group that is new in its spec, and not when its member leaves one', async () => {
     const run = async (status: InstanceStatus, clusterGroup = 'far') => {
       const draft = build(undefined, status);
