@@ -350,6 +350,10 @@ spec:
                           description: An address of a member.
                           type: string
                           maxLength: 100
+                      hugePages:
+                        description: >-
+                          Whether virtual machines may take their memory from the huge pages that a member has set aside.
+                        type: boolean
                       nesting:
                         description: >-
                           Whether containers may run inside them. What runs inside sees more of the kernel, which is the

@@ -618,7 +618,7 @@ spec:
                     hugePages:
                       description: >-
                         Whether the memory of a virtual machine is taken from the huge pages of its member. Default false;
-                        containers take no notice. LXD: limits.memory.hugepages.
+                        containers take no notice. The hostAccess of the Cluster has to allow it. LXD: limits.memory.hugepages.
                       type: boolean
                     swap:
                       description: >-
@@ -1408,6 +1408,20 @@ spec:
                   description: The process id of its init, seen from its member. Absent while it does not run.
                   type: integer
                   format: int64
+                runsWith:
+                  description: >-
+                    The limits that it runs with. Where they are above those of its spec, quotas and placement count these.
+                    Absent while it does not run.
+                  type: object
+                  properties:
+                    cpus:
+                      description: How many CPUs it may use.
+                      type: integer
+                      format: int32
+                    memoryBytes:
+                      description: How much memory it may use.
+                      type: integer
+                      format: int64
                 startedAt:
                   description: When it was last started. Absent while it does not run.
                   type: string

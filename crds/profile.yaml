@@ -133,7 +133,7 @@ spec:
                     hugePages:
                       description: >-
                         Whether the memory of a virtual machine is taken from the huge pages of its member. Default false;
-                        containers take no notice. LXD: limits.memory.hugepages.
+                        containers take no notice. The hostAccess of the Cluster has to allow it. LXD: limits.memory.hugepages.
                       type: boolean
                     swap:
                       description: >-

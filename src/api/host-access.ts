@@ -13,6 +13,7 @@ export interface HostAccess {
   readonly pci: readonly string[];
   readonly usb: readonly string[];
   readonly tpm: boolean;
+  readonly hugePages: boolean;
   readonly nesting: boolean;
   readonly privileged: boolean;
 }
@@ -28,6 +29,7 @@ export function findHostAccess(cluster: Cluster | undefined, instance: ObjectNam
     pci: own.flatMap(({ pci = [] }) => pci),
     usb: own.flatMap(({ usb = [] }) => usb),
     tpm: own.some(({ tpm }) => tpm === true),
+    hugePages: own.some(({ hugePages }) => hugePages === true),
     nesting: own.some(({ nesting }) => nesting === true),
     privileged: own.some(({ privileged }) => privileged === true),
   };
@@ -82,7 +84,7 @@ function hostAddressOf({ bind, connect, listen }: InstanceDeviceProxy): string {
 
 /** What an instance asks for and may not have, in words that say what would have to be allowed. */
 export function findDenied(
-  { devices, isMachine, security }: ExpandedInstance,
+  { devices, isMachine, resources, security }: ExpandedInstance,
   access: HostAccess,
 ): readonly string[] {
   const ofDevices = [...devices.values()].flatMap(({ disk, pci, proxy, unixDevice }) => {
@@ -110,6 +112,7 @@ export function findDenied(
   return [
     ...ofDevices,
     ...ofHardware,
+    ...(isMachine && resources.hugePages === true && !access.hugePages ? ['huge pages'] : []),
     ...ofSecurity.map((right) => (right === 'nesting' ? right : 'to be privileged')),
   ];
 }

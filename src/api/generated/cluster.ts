@@ -218,6 +218,10 @@ export interface ClusterHostAcces {
    */
   addresses?: string[] | undefined;
   /**
+   * Whether virtual machines may take their memory from the huge pages that a member has set aside.
+   */
+  hugePages?: boolean | undefined;
+  /**
    * Whether containers may run inside them. What runs inside sees more of the kernel, which is the member's.
    */
   nesting?: boolean | undefined;

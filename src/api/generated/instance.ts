@@ -432,7 +432,7 @@ export interface InstanceResources {
    */
   softMemory?: string | undefined;
   /**
-   * Whether the memory of a virtual machine is taken from the huge pages of its member. Default false; containers take no notice. LXD: limits.memory.hugepages.
+   * Whether the memory of a virtual machine is taken from the huge pages of its member. Default false; containers take no notice. The hostAccess of the Cluster has to allow it. LXD: limits.memory.hugepages.
    */
   hugePages?: boolean | undefined;
   /**
@@ -891,6 +891,7 @@ export interface InstanceStatus {
    * The process id of its init, seen from its member. Absent while it does not run.
    */
   pid?: number | undefined;
+  runsWith?: InstanceStatusRunsWith | undefined;
   /**
    * When it was last started. Absent while it does not run.
    */
@@ -1085,6 +1086,19 @@ export interface InstanceStatusHealed {
    * When it was given to the other member.
    */
   at: string;
+}
+/**
+ * The limits that it runs with. Where they are above those of its spec, quotas and placement count these. Absent while it does not run.
+ */
+export interface InstanceStatusRunsWith {
+  /**
+   * How many CPUs it may use.
+   */
+  cpus?: number | undefined;
+  /**
+   * How much memory it may use.
+   */
+  memoryBytes?: number | undefined;
 }
 /**
  * One address.

@@ -77,7 +77,7 @@ export interface ProfileResources {
    */
   softMemory?: string | undefined;
   /**
-   * Whether the memory of a virtual machine is taken from the huge pages of its member. Default false; containers take no notice. LXD: limits.memory.hugepages.
+   * Whether the memory of a virtual machine is taken from the huge pages of its member. Default false; containers take no notice. The hostAccess of the Cluster has to allow it. LXD: limits.memory.hugepages.
    */
   hugePages?: boolean | undefined;
   /**

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { allocatableMemoryBytes, bookingSettings } from '../../api/allocatable.ts';
 import { instanceProfiles } from '../../api/defaults.ts';
-import { demandOf, readBytes, type Demand } from '../../api/demand.ts';
+import { readBytes, reservationOf, type Demand } from '../../api/demand.ts';
 import { expandInstance } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
@@ -126,7 +126,7 @@ function claimOfInstance(instance: Instance, { get }: StoreView): Claim {
   const getProfile = (name: string) => get(profiles, { ...metadata, name });
   const present = instanceProfiles(spec).filter((name) => getProfile(name) !== undefined);
   const expansion = expandInstance({ ...instance, spec: { ...spec, profiles: present } }, getProfile);
-  const demand = expansion.kind === 'expanded' ? demandOf(expansion.instance) : nothing;
+  const demand = expansion.kind === 'expanded' ? reservationOf(instance, expansion.instance) : nothing;
   return { ...demand, member: status?.member, target: status?.move?.to };
 }
 

@@ -1,5 +1,5 @@
 import { expandInstance } from '../../api/expand-instance.ts';
-import type { Instance } from '../../api/generated/instance.ts';
+import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { parseBytes } from '../../api/quantity.ts';
 
@@ -11,7 +11,8 @@ export interface ComputeUse {
 }
 
 /** As much of the objects as says what instances are allowed. */
-export type InstanceClaim = Pick<Instance['spec'], 'profiles' | 'resources'>;
+export type InstanceClaim = Pick<Instance['spec'], 'profiles' | 'resources'> &
+  Pick<InstanceStatus, 'runsWith'>;
 export type ProfileClaim = Pick<Profile['spec'], 'resources'>;
 
 type Change =
@@ -65,8 +66,8 @@ export class ComputeLedger {
 function measure(claim: InstanceClaim, profiles: ReadonlyMap<string, ProfileClaim>): ComputeUse {
   const { cpus, memory } = resourcesOf(claim, (name) => profiles.get(name));
   return {
-    cpu: cpus ?? 0,
-    memory: memory === undefined ? 0 : parseBytes(memory),
+    cpu: Math.max(cpus ?? 0, claim.runsWith?.cpus ?? 0),
+    memory: Math.max(memory === undefined ? 0 : parseBytes(memory), claim.runsWith?.memoryBytes ?? 0),
     unlimited: { cpu: Number(cpus === undefined), memory: Number(memory === undefined) },
   };
 }

@@ -3,7 +3,7 @@ import type { WriteOperation, StoredEntry } from '../../consensus/store/store.ts
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
 import type { JsonObject } from '../schema/json-object.ts';
-import type { ComputeUse, InstanceClaim } from './compute-ledger.ts';
+import type { ComputeUse } from './compute-ledger.ts';
 import type { QuotaMeasure } from './quota-resource.ts';
 import { instancePrefix, profilePrefix } from './prefixes.ts';
 import { claimOf, type UsageIndex } from './usage-index.ts';
@@ -58,8 +58,8 @@ function compareCompute(
 ): Difference {
   const ledger = usage.computeOf(namespace);
   const { total } = ledger;
-  const claim = readClaim(object);
-  const isUnchanged = stored !== undefined && isDeepStrictEqual(readClaim(stored.object), claim);
+  const claim = claimOf(object);
+  const isUnchanged = stored !== undefined && isDeepStrictEqual(claimOf(stored.object), claim);
   const claims = claimants.get(kind.prefix);
   if (claims === undefined || isUnchanged) return describe(total[resource], 0);
   const after: ComputeUse = ledger.totalWith({ kind: claims, name, claim });
@@ -75,7 +75,3 @@ const claimants: ReadonlyMap<string, 'instances' | 'profiles'> = new Map([
   [instancePrefix, 'instances'],
   [profilePrefix, 'profiles'],
 ]);
-
-function readClaim({ spec }: JsonObject): InstanceClaim {
-  return claimOf(spec ?? {}); // -- validated by now
-}

@@ -1,3 +1,4 @@
+import type { Instance } from '../../api/generated/instance.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
@@ -67,16 +68,16 @@ function noteClaim(ledger: ComputeLedger, key: string, entry: StoredEntry | unde
   for (const [kind, prefix] of claimPrefixes) {
     if (!key.startsWith(prefix)) continue;
     const name = key.slice(key.lastIndexOf('/') + 1);
-    ledger.note({ kind, name, claim: entry === undefined ? undefined : readClaim(entry) });
+    ledger.note({
+      kind,
+      name,
+      claim: entry === undefined ? undefined : claimOf(decodeStoredJson(entry.value)),
+    });
   }
 }
 
-function readClaim(entry: StoredEntry): InstanceClaim & ProfileClaim {
-  const { spec } = decodeStoredJson(entry.value) as { spec: InstanceClaim }; // -- validated when it was written
-  return claimOf(spec);
-}
-
-/** Without the rest, which would be kept in memory for nothing. */
-export function claimOf({ profiles, resources }: InstanceClaim): InstanceClaim {
-  return { profiles, resources };
+/** Of an instance or a profile. Without the rest, which would be kept in memory for nothing. */
+export function claimOf(object: unknown): InstanceClaim & ProfileClaim {
+  const { spec, status } = object as Partial<Instance>; // -- validated by now
+  return { profiles: spec?.profiles, resources: spec?.resources, runsWith: status?.runsWith };
 }

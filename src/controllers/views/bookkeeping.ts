@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { demandOf, readBytes } from '../../api/demand.ts';
+import { readBytes, reservationOf } from '../../api/demand.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { profiles as profileResource } from '../../api/generated/resources.ts';
@@ -50,7 +50,7 @@ export function createBookkeeping(
     else
       ledger.book(key, {
         traits: traitsOf(instance),
-        demand: demandOf(references.expand(instance)),
+        demand: reservationOf(instance, references.expand(instance)),
         member,
         target,
       });
@@ -120,6 +120,7 @@ export function isOtherBooking(change: InformerChange<Instance>): boolean {
   return (
     isOtherSpec(change) ||
     isElsewhere(change) ||
+    !isDeepStrictEqual(change.before?.status?.runsWith, change.after?.status?.runsWith) ||
     !isDeepStrictEqual(change.before?.metadata.labels, change.after?.metadata.labels)
   );
 }

@@ -65,10 +65,17 @@ export function writeRunStatus(status: NonNullable<Instance['status']>, facts: I
   const { observed } = facts;
   const isUp = observed?.state === 'Running';
   status.pid = isUp ? observed.pid : undefined;
+  status.runsWith = isUp ? sayLimits(observed) : undefined;
   status.startedAt =
     isUp && observed.startedAtMs !== undefined ? formatTimestamp(observed.startedAtMs) : undefined;
   const addresses = isUp ? nameNetworks(facts) : [];
   status.addresses = addresses.length === 0 ? undefined : addresses;
+}
+
+function sayLimits({ runsWith }: InstanceObservation): InstanceStatus['runsWith'] {
+  const { cpuCount: cpus, memoryBytes } = runsWith?.limits ?? {};
+  if ((cpus ?? memoryBytes) === undefined) return undefined;
+  return { ...(cpus === undefined ? {} : { cpus }), ...(memoryBytes === undefined ? {} : { memoryBytes }) };
 }
 
 /** Interfaces that have not got what their network gives. What is not plugged in yet cannot have it. */

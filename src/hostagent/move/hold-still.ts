@@ -21,6 +21,7 @@ const recheckMs = 500;
 const stopped: InstanceStatus = {
   state: 'Stopped',
   pid: undefined,
+  runsWith: undefined,
   startedAt: undefined,
   addresses: undefined,
 };

@@ -52,7 +52,8 @@ export function recreateOn({ metadata, status }: Draft<Instance>, member: string
   status.runLease = { epoch };
   status.healed = { from, epoch, at: formatTimestamp(nowMs) };
   status.state = 'Pending';
-  for (const field of ['imageDigest', 'pid', 'startedAt', 'addresses'] as const) status[field] = undefined;
+  for (const field of ['imageDigest', 'pid', 'runsWith', 'startedAt', 'addresses'] as const)
+    status[field] = undefined;
   const message = `member ${from} has failed; it is made anew on ${member}`;
   for (const type of ['Prepared', 'Running', 'Ready']) {
     reportCondition(metadata, status, type, { status: 'False', reason: 'Healing', message }, nowMs);

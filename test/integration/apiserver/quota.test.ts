@@ -265,4 +265,18 @@ describe('quotas and limit ranges', () => {
     });
     assert.match(body.message, /hard\[count\/instance.muster.dev\]: .*no kind with a namespace is served/);
   });
+
+  it('count a limit that was lowered for as long as the instance runs with it', async () => {
+    const tenant = await openTenant('shrunk', { cpu: '4', memory: '4Gi' });
+    const path = `${tenant.path('instances')}/first`;
+    const report = (runsWith: object | null) =>
+      admin.send('PATCH', `${path}/status`, { status: { runsWith } }, merge);
+    const small = { resources: { cpus: 1, memory: '1GiB' } };
+    await createInstance(tenant, 'first', { resources: { cpus: 4, memory: '4GiB' } });
+    await report({ cpus: 4, memoryBytes: 4 * 1024 ** 3 });
+    assert.equal((await tenant.api.send('PATCH', path, { spec: small, status: null }, merge)).code, 200);
+    assert.match((await createInstance(tenant, 'second', small)).text, /used: cpu=4,memory=4Gi/);
+    await report(null);
+    assert.equal((await createInstance(tenant, 'second', small)).code, 201);
+  });
 });

@@ -71,6 +71,7 @@ function world(more: Partial<InstanceWorld> = {}): InstanceWorld {
       pci: [],
       usb: [],
       tpm: false,
+      hugePages: false,
       nesting: false,
       privileged: false,
     },

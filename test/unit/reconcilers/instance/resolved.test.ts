@@ -194,6 +194,7 @@ describe('reconcilers/instance/resolved', () => {
           pci: [],
           usb: [],
           tpm: false,
+          hugePages: false,
           nesting: false,
           privileged: false,
         },

@@ -83,4 +83,11 @@ describe('devices of virtual machines', () => {
     const proxy = { listen: 'tcp:0.0.0.0:80', connect: 'tcp:10.0.0.2:80' };
     assert.match(sayUnserved(expand({ type: 'proxy', proxy })) ?? '', /it needs nat/);
   });
+
+  it('gives huge pages only where they are granted', () => {
+    const asked = { ...expand({ type: 'tpm' }), resources: { hugePages: true } };
+    const none = findHostAccess(undefined, { name: 'vm' });
+    assert.deepEqual(findDenied(asked, none), ['huge pages']);
+    assert.deepEqual(findDenied(asked, { ...none, hugePages: true }), []);
+  });
 });
