@@ -143,6 +143,7 @@ describe('hostagent/instance/instance-status', () => {
     writeRunStatus(status, facts({ observed: observe('Running'), addresses: [inet6, inet] }));
     assert.deepEqual(status, {
       pid: 42,
+      runsWith: undefined,
       startedAt: '2026-01-01T00:00:00Z',
       addresses: [
         { ...inet, network: 'muster0' },
@@ -169,7 +170,12 @@ describe('hostagent/instance/instance-status', () => {
   it('takes them back when it does not', () => {
     const status = { pid: 42, startedAt: 'x', addresses: [inet] };
     writeRunStatus(status, facts({ observed: observe('Stopped') }));
-    assert.deepEqual(status, { pid: undefined, startedAt: undefined, addresses: undefined });
+    assert.deepEqual(status, {
+      pid: undefined,
+      runsWith: undefined,
+      startedAt: undefined,
+      addresses: undefined,
+    });
   });
 });
 
