@@ -4,6 +4,7 @@ import { mkdir, open, readdir, readFile, rename, rm, statfs, type FileHandle } f
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import type { Image } from '../../api/generated/image.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, hostErrorFrom, systemCodeOf } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
@@ -21,6 +22,8 @@ export interface StoredImage extends ImageMetadata {
   readonly sizeBytes: number;
   /** Of an image that is two files, the size of the first one, which has the metadata. */
   readonly metadataBytes?: number;
+  /** What a unified tarball is for, by the name of its root. */
+  readonly type?: Image['spec']['type'];
   readonly file: VolumeImage;
 }
 
@@ -183,11 +186,14 @@ async function receive(
               `reading ${source.description}: it is damaged, or no archive with a metadata.yaml: ${said}`,
             );
           });
-    if (metadata !== ofPlainDisk)
-      await checkSplit(deps.commands, described, metadataBytes !== undefined, signal);
+    const type =
+      metadata === ofPlainDisk
+        ? undefined
+        : await checkSplit(deps.commands, described, metadataBytes !== undefined, signal);
     const manifest: Manifest = {
       ...{ digest, sizeBytes, ...metadata, compression },
       ...(metadataBytes === undefined ? {} : { metadataBytes }),
+      ...(type && { type }),
     };
     await writeFileAtomic(join(draft, manifestFile), JSON.stringify(manifest));
     const target = pathIn(deps.directory, digest);

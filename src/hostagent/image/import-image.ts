@@ -9,8 +9,9 @@ import { createDeadline } from '../../base/deadline.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools } from '../agent-tools.ts';
-import { isHostError } from '../exec/host-error.ts';
+import { HostError, isHostError } from '../exec/host-error.ts';
 import type { Jobs, Tell } from '../jobs.ts';
+import { findWrongType } from './find-wrong-type.ts';
 import type { ContentSource, ImageStore, StoredImage } from './image-store.ts';
 import { tell, tellFailure } from './report-image.ts';
 
@@ -129,6 +130,8 @@ async function bring(
   using arrival = holdArrival(arrivals);
   try {
     const image = await store.add(arrival.watch(source), wanted ?? source.digest, deadline.signal);
+    const wrong = findWrongType(stored, image);
+    if (wrong !== undefined) throw new HostError('NotSupported', `checking ${source.description}: ${wrong}`);
     await report(
       deps,
       stored,
@@ -183,7 +186,7 @@ async function takeFromBeside(
   using arrival = holdArrival(deps.arrivals);
   arrival.begin();
   const known = await deps.store.find(wanted);
-  if (known === undefined) return false;
+  if (known === undefined || findWrongType(stored, known) !== undefined) return false;
   await report(deps, stored, known, 'another image of the namespace has the same content', signal);
   return true;
 }

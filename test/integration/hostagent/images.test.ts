@@ -295,6 +295,34 @@ describe('hostagent/image', () => {
       assert.equal(status?.properties?.['os'], 'Small');
     });
 
+    const contents = [
+      { make: 'qemu-img create -f qcow2 it 1M', right: 'virtual-machine', wrong: 'container' },
+      {
+        make: 'touch rootfs.img; tar cf it metadata.yaml rootfs.img',
+        right: 'virtual-machine',
+        wrong: 'container',
+      },
+      {
+        make: 'mkdir rootfs; tar cf it ./metadata.yaml ./rootfs',
+        right: 'container',
+        wrong: 'virtual-machine',
+      },
+    ] as const;
+    for (const [index, { make, right, wrong }] of contents.entries()) {
+      it(`takes only for a ${right} what comes of: ${make}`, async () => {
+        const member = `typed${index}`;
+        const buildFor = (type: typeof right) =>
+          build(member, noPeer, {}, { type, source: { file: 'it', member } });
+        const mistaken = buildFor(wrong);
+        const cwd = join(directory, member, 'import', 'default');
+        execFileSync('sh', ['-ec', `echo architecture: x86_64 >metadata.yaml; ${make}`], { cwd });
+        const refused = await mistaken.run();
+        assert.equal(refused?.digest, undefined);
+        assert.match(refused?.conditions?.[0]?.message ?? '', new RegExp(`it is for a ${right}; `));
+        assert.equal((await buildFor(right).run())?.members?.[0]?.state, 'Ready');
+      });
+    }
+
     it('imports once, whatever others write into the object meanwhile', async () => {
       const agent = build('m1', noPeer);
       const { clusterApi } = agent;
