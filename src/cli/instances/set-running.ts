@@ -85,9 +85,10 @@ async function writeRunning(
   const spec = {
     running,
     ...(running && frozen === true ? { frozen: null } : {}),
-    ...(running || stateful === statefulStop ? {} : { statefulStop: stateful || null }),
+    ...((running && !isForced) || stateful === statefulStop ? {} : { statefulStop: stateful || null }),
   };
-  const patch = isForced ? { metadata: { annotations: forceStopAnnotations(status) }, spec } : { spec };
+  const patch =
+    isForced && !running ? { metadata: { annotations: forceStopAnnotations(status) }, spec } : { spec };
   await clusterApi.mergePatch(instances, { namespace, name }, patch, {}, signal);
 }
 

@@ -87,6 +87,7 @@ function addStateCommands(program: Command): void {
     .command('start [instances...]')
     .description('start instances, and wait until they run')
     .option('--all', 'all of the namespace that are stopped or frozen')
+    .option('-f, --force', 'boot a virtual machine from its disk if its saved memory no longer fits')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).startInstances, instanceCommandMs));

@@ -63,7 +63,7 @@ export function describeWait({ clock, restarts }: PlanDeps, { observed, plan, re
       return `ended by itself ${restart?.exits ?? 1} times soon after its start; it is started again at ${until}`;
     }
     case 'Stopping':
-      return `was asked to shut down; killed after ${stopGraceOf(resolution) / 1_000} s`;
+      return `was asked to ${observed?.spec?.keepsMemory === true ? 'save its memory' : 'shut down'}; killed after ${stopGraceOf(resolution) / 1_000} s`;
     case 'Queued':
       return 'instances of a higher boot priority start first';
     case 'Changing':

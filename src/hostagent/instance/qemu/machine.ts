@@ -240,7 +240,7 @@ export class Machine {
       if (spec.keepsMemory !== true) return undefined;
       throw new HostError(
         'NotSupported',
-        'going on with its saved memory (without statefulStop it boots instead)',
+        'going on with its saved memory ("muster start --force" unsets statefulStop, and it boots instead)',
         { cause },
       );
     }

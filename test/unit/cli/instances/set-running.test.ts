@@ -51,6 +51,16 @@ describe('cli/instances/set-running', () => {
     await setRunning(connection, other, true);
   });
 
+  it('insists on saved memory at a start, unless that is forced', async () => {
+    const saved = buildInstance('vm', { spec: { running: false, statefulStop: true } });
+    const start = async (force: boolean) => {
+      const connection = connect([saved]);
+      await setRunning(connection, saved, true, { force, wait: false });
+      return (await connection.clusterApi.list(instances, {})).items[0]?.spec.statefulStop;
+    };
+    assert.deepEqual([await start(false), await start(true)], [true, undefined]);
+  });
+
   it('does not wait for a member that is offline', async () => {
     const web = build('web', [offline]);
     const message = 'member n1 is offline; web is stopped when it is back';
