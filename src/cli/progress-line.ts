@@ -12,6 +12,8 @@ interface Output {
   write(text: string): unknown;
 }
 
+/** What usually takes no longer needs no words. */
+const quietMs = 3_000;
 const barWidth = 20;
 const eraseLine = '\r\u001b[K';
 
@@ -33,6 +35,11 @@ export function openProgressLine(output: Output = process.stderr): ProgressLine 
     clear,
     [Symbol.dispose]: clear,
   };
+}
+
+/** A terminal forgets the line again; a log gets only what has stood for a while. */
+export function isWorthShowing(stoodMs: number): boolean {
+  return process.stderr.isTTY || stoodMs >= quietMs;
 }
 
 function drawBar(message: string): string {

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { isTrue } from '../../api/conditions.ts';
+import { wantsRunning } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
@@ -20,6 +21,7 @@ import {
 } from '../instances/snapshot-access.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';
+import { UsageError } from '../usage-error.ts';
 
 interface SnapshotFlags {
   readonly expiry?: string;
@@ -33,9 +35,17 @@ export async function takeSnapshot(
   { expiry, stateful }: SnapshotFlags,
 ): Promise<void> {
   const instance = await getInstance(connection, name);
+  if (stateful === true) requireMemory(instance);
   const snapshot = given ?? chooseName(await listSnapshots(connection, instance));
   const taken = await takeOne(connection, instance, snapshot, expiry, stateful);
   console.error(`${name}/${shortNameOf(taken)} keeps ${name} as it is now`);
+}
+
+/** The object would stay, and be taken whenever the machine runs again. */
+function requireMemory({ metadata: { name }, spec }: Instance): void {
+  if (spec.type !== 'virtual-machine')
+    throw new UsageError(`${name} is a container, whose memory cannot be kept; leave out --stateful`);
+  if (!wantsRunning(spec)) throw new UsageError(`${name} does not run; start it, or leave out --stateful`);
 }
 
 /** The instance is stopped and started again by its member, also when this program ends before. */

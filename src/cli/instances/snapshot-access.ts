@@ -8,6 +8,7 @@ import { nameSource, nameVolumeSnapshot } from '../../api/snapshot-source.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { formatTable } from '../../base/format-table.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { isWorthShowing, openProgressLine } from '../progress-line.ts';
 import { UsageError } from '../usage-error.ts';
 
 const lookEveryMs = 300;
@@ -77,11 +78,14 @@ export async function waitForSnapshot(
   created: Snapshot,
 ): Promise<Snapshot> {
   const { name, namespace = '', uid } = created.metadata;
+  const startMs = performance.now();
+  using line = openProgressLine();
   for (;;) {
     const seen = await clusterApi.get(snapshots, { namespace, name }, signal);
     if (seen === undefined || seen.metadata.uid !== uid) throw new Error(`${name} was deleted meanwhile`);
     if (isTrue(seen.status, 'Ready')) return seen;
     if (isTrue(seen.status, 'Stalled')) throw new Error(`${name}: ${explainSnapshot(seen)}`);
+    if (isWorthShowing(performance.now() - startMs)) line.show(`${name}: ${explainSnapshot(seen)}`);
     await sleep(lookEveryMs, undefined, { signal });
   }
 }
@@ -93,12 +97,14 @@ export function explainSnapshot({ status }: Snapshot): string {
 /** The last part of `lxc info`; nothing where there is none. */
 export function describeSnapshots(known: readonly Snapshot[]): string {
   if (known.length === 0) return '';
-  const rows = known.map((one) => [
-    shortNameOf(one),
-    one.status?.takenAt ?? 'not yet',
-    one.spec.expiresAt ?? 'never',
-  ]);
+  const rows = known.map((one) => [shortNameOf(one), describeTaken(one), one.spec.expiresAt ?? 'never']);
   return `\nSnapshots:\n${formatTable(['NAME', 'TAKEN AT', 'EXPIRES AT'], rows)}\n`;
+}
+
+function describeTaken(snapshot: Snapshot): string {
+  const takenAt = snapshot.status?.takenAt;
+  if (takenAt === undefined) return `not yet: ${explainSnapshot(snapshot)}`;
+  return snapshot.spec.stateful === true ? `${takenAt} with memory` : takenAt;
 }
 
 /** As LXD: `snap0`, `snap1`, and so on. */

@@ -3,15 +3,13 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { openProgressLine } from '../progress-line.ts';
+import { isWorthShowing, openProgressLine } from '../progress-line.ts';
 import type { Progress, Waiting } from './progress.ts';
 
 const lookEveryMs = 300;
 const patienceMs = 120_000;
 /** A pool or a network that was just made takes moments; room that is lacking does not come by itself. */
 const placementPatienceMs = 10_000;
-/** What usually takes no longer needs no words. */
-const quietMs = 3_000;
 /** For the whole command: it has to be able to say what it has waited for. */
 export const instanceCommandMs = 2 * patienceMs + 30_000;
 
@@ -93,11 +91,6 @@ function refuseUnplaced({ metadata: { name }, status }: Instance): void {
   throw new Error(
     `${name}: ${message}; it goes on once a member can take it, "muster delete ${name}" gives up`,
   );
-}
-
-/** A terminal forgets the line again; a log gets only what has stood for a while. */
-function isWorthShowing(stoodMs: number): boolean {
-  return process.stderr.isTTY || stoodMs >= quietMs;
 }
 
 function explainPatience(name: string, message: string): Error {

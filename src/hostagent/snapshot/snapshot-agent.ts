@@ -184,7 +184,11 @@ async function copyAtRest(
 ): Promise<void> {
   if (stored.spec.stateful === true) {
     const [user] = users;
-    if (instances.memory === undefined || user === undefined || stored.spec.of.kind !== 'Instance')
+    const { namespace = 'default' } = stored.metadata;
+    const owner = placed.get(formatKey({ namespace, name: stored.spec.of.name }));
+    const isMachine =
+      stored.spec.of.kind === 'Instance' && (owner === undefined || owner.spec.type === 'virtual-machine');
+    if (instances.memory === undefined || user === undefined || !isMachine)
       throw new HostError('NotSupported', 'only a snapshot of a virtual machine can be stateful');
     return instances.memory.withSaved(user, copy, new AbortController().signal);
   }
