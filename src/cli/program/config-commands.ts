@@ -1,11 +1,13 @@
 import type { Command } from 'commander';
+import { profileKeys } from '../init/key-tables.ts';
 import { addDeviceCommands } from './device-commands.ts';
 import { does, doesInCluster, longestMs, namespaceOption } from './flags.ts';
 
+const keys = [...Object.keys(profileKeys.keys), 'environment.*', 'user.*'];
 const help = `
-Of an instance: limits.cpu, limits.cpu.allowance, limits.cpu.priority, limits.memory, limits.memory.swap,
-limits.processes, boot.autostart.priority, boot.autostart.delay, boot.host_shutdown_timeout, security.protection.delete,
-security.protection.start, environment.*, user.*. Limits are changed while it runs.
+Of an instance:
+${keys.join(', ').replaceAll(/(.{1,100})(?: |$)/g, '  $1\n')}
+Limits are changed while it runs; what has to wait for the next start is named.
 In place of an instance, a setting of the cluster, as with "muster cluster set".`;
 
 /** `muster config …`: what `lxc config` does for instances, and for the cluster where none is named. */

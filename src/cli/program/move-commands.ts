@@ -16,7 +16,9 @@ export function addMoveCommands(program: Command): void {
   program
     .command('move <instance> [name]')
     .alias('mv')
-    .description('move an instance with its snapshots and volumes to another member; it is restarted once')
+    .description(
+      'move an instance with its snapshots and volumes to another member; it is restarted once, unless it moves live',
+    )
     .option('--target <member>', 'where it goes, or @GROUP')
     .option('-s, --storage <pool>', 'where its root disk is on that member')
     .option('--cancel', 'let it stay where it is')

@@ -22,6 +22,7 @@ describe('cli: help', () => {
     ['help cluster group add', /^Usage: muster cluster group add /],
     ['cluster help group add', /^Usage: muster cluster group add /],
     ['cluster group help', /^Usage: muster cluster group /],
+    ['config set --help', /cloud-init\.user-data,.*migration\.stateful,.*security\.secureboot,/s],
     ['help ls', /^Usage: muster list/],
   ] as const;
   for (const [line, want] of helps) {
