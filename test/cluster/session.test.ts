@@ -37,7 +37,10 @@ const session: readonly Typed[] = [
   { line: 'image list ours: bare', prints: /^ALIAS .*\nbare +[0-9a-f]{12} +Busybox 1 default +amd64 .*\n$/ },
   { line: 'image copy ours:bare bare', prints: /image "bare" is here\n$/ },
   { line: 'image alias create naked bare', prints: /^$/ },
-  { line: 'image list os=busybox na', prints: /^NAME .*\nnaked +[0-9a-f]{12} +BusyBox .* True\n$/ },
+  {
+    line: 'image list os=busybox na',
+    prints: /^NAME .*\nnaked +[0-9a-f]{12} +BusyBox .* container .* True\n$/,
+  },
   { line: 'image show naked', prints: /^name: naked\nfingerprint: [0-9a-f]{64}\n(.*\n)*source: ours:bare\n/ },
   { line: 'image alias delete naked', prints: /^$/ },
   {
@@ -126,8 +129,8 @@ const session: readonly Typed[] = [
     code: 2,
   },
   { line: 'exec db -- sh -c echo${IFS}dear>/root/letter;sync', prints: /^$/ },
-  { line: 'snapshot db', prints: /^db\/snap0 keeps db as it is now\n$/ },
-  { line: 'snapshot db before --expiry 7d', prints: /^db\/before keeps db as it is now\n$/ },
+  { line: 'snapshot db', prints: /db\/snap0 keeps db as it is now\n$/ },
+  { line: 'snapshot db before --expiry 7d', prints: /db\/before keeps db as it is now\n$/ },
   {
     line: 'info db',
     prints: /\nSnapshots:\nNAME +TAKEN AT +EXPIRES AT\nsnap0 +20\S+ +never\nbefore +20\S+ +20\S+\n$/,

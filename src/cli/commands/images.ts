@@ -24,6 +24,7 @@ const columns: readonly Column<Image>[] = [
   { title: 'FINGERPRINT', cell: (image) => fingerprintOf(image).slice(0, shortLength) },
   { title: 'DESCRIPTION', cell: describe },
   { title: 'ARCHITECTURE', cell: ({ status }) => status?.architecture },
+  { title: 'TYPE', cell: imageType },
   { title: 'SIZE', cell: ({ status }) => sayBytes(status?.sizeBytes) },
   { title: 'READY', cell: ({ status }) => findCondition(status, readyCondition)?.status },
   { title: 'SOURCE', cell: nameSource, isWide: true },

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { imageType } from '../../api/defaults.ts';
 import { expandInstance } from '../../api/expand-instance.ts';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
 import {
@@ -36,7 +37,8 @@ export async function launchInstance(
   const image = await findImage(connection, word, given, wishes);
   await requireExisting(connection, namespace, namedIn(image, wishes));
   const devices = await readProfileDevices(connection, image, wishes);
-  const spec = buildLaunchSpec(image, wishes, (device) => devices.get(device));
+  const vm = await isMachine(connection, image, wishes);
+  const spec = buildLaunchSpec(image, { ...wishes, vm }, (device) => devices.get(device));
   const all = new Map([...devices, ...Object.entries(spec.devices ?? {})]);
   await requireExisting(connection, namespace, namedByDevices([...all.values()]));
   const name = image === undefined ? word : (given ?? makeName(image));
@@ -63,6 +65,22 @@ async function findImage(
   if (empty === true) return undefined;
   const remote = parseRemoteWord(word);
   return remote === undefined ? word : requireRemoteImage(connection, { ...remote, vm });
+}
+
+/** The image decides, as in LXD: the type of an instance cannot be mended afterwards. */
+async function isMachine(
+  connection: ClusterConnection,
+  name: string | undefined,
+  { vm = false }: LaunchWishes,
+): Promise<boolean> {
+  const known = await listIfAllowed(connection, images, connection.namespace);
+  const image = known?.find(({ metadata }) => metadata.name === name);
+  if (image === undefined) return vm;
+  if (imageType(image) === 'virtual-machine') return true;
+  if (!vm) return false;
+  throw new UsageError(
+    `image "${image.metadata.name}" is for containers; leave out --vm, or take another of "muster image list"`,
+  );
 }
 
 function namedIn(image: string | undefined, { profile, target }: LaunchWishes): readonly Named[] {
