@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, mkdtempSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { load } from 'js-yaml';
+import { systemClock } from '../../../src/base/clock.ts';
+import { silentLogger } from '../../../src/base/logger.ts';
+import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
+import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
+import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import type { VolumeImage } from '../../../src/hostagent/storage/driver.ts';
+
+/** Of 4 GiB each. */
+export const blankDisks = ['/dev/vdb', '/dev/vdc'] as const;
+/** As blank and as large, and its SMART says that it fails. */
+export const wornDisk = '/dev/nvme0n1';
+
+export interface GuestHost {
+  readonly host: Host;
+  readonly image: VolumeImage;
+  /** The same data directory, as a musterd that has just started sees it. */
+  readonly reopen: (commands?: CommandRunner) => Promise<Host>;
+  readonly run: (script: string) => string;
+}
+
+/** For the cases in `test/guest/`. Nothing is cleaned up: the whole machine goes. */
+export function useGuestHost(): GuestHost {
+  // They format disks by name.
+  assert(
+    readFileSync('/proc/mounts', 'utf8').includes('lowerdir=/host,upperdir=/changes/'),
+    'these cases run only through scripts/test-in-guest.ts',
+  );
+  const dataDir = mkdtempSync('/tmp/host-');
+  chmodSync(dataDir, 0o711);
+  const broker = createCommandBroker(silentLogger);
+  const reopen = (commands: CommandRunner = broker): Promise<Host> =>
+    createHost({ commands, clock: systemClock, dataDir, parseYaml: (text) => load(text) });
+  let host: Host | undefined;
+  before(async () => {
+    host = await reopen();
+  });
+  return {
+    get host() {
+      return host ?? assert.fail('there is no host before the first case');
+    },
+    image: { path: resolve('busybox.tar.xz'), compression: 'xz' },
+    reopen,
+    run: (script) => execFileSync('sh', ['-ec', script], { encoding: 'utf8' }),
+  };
+}
