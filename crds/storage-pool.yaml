@@ -72,9 +72,42 @@ spec:
               type: object
               required: [driver]
               x-kubernetes-validations:
-                - rule: self.driver == 'btrfs' || !has(self.size)
+                - rule: self.driver in ['btrfs', 'lvm', 'zfs'] || !has(self.size)
                   fieldPath: .size
-                  message: only a pool with the driver btrfs can be made in a file of a given size
+                  message: only a pool with the driver btrfs, lvm or zfs can be made in a file of a given size
+                - rule: self.driver in ['lvm', 'ceph'] || !has(self.volumeSize)
+                  fieldPath: .volumeSize
+                  message: only with the drivers lvm and ceph does every volume have a size
+                - rule: self.driver in ['lvm', 'zfs', 'ceph', 'cephfs'] || !has(self.takeOver)
+                  fieldPath: .takeOver
+                  message: only the drivers lvm, zfs, ceph and cephfs can take over what is there
+                - rule: self.driver in ['lvm', 'zfs'] || !has(self.members) || self.members.all(m, !has(m.source) || m.source.startsWith('/'))
+                  fieldPath: .members
+                  message: with this driver a source is an absolute path
+                - rule: self.driver == 'lvm' || !has(self.lvm)
+                  fieldPath: .lvm
+                  message: only for a pool with the driver lvm
+                - rule: has(self.lvm) == has(oldSelf.lvm) && (!has(self.lvm) || self.lvm == oldSelf.lvm)
+                  fieldPath: .lvm
+                  message: cannot be changed; make a new pool and move the volumes
+                - rule: self.driver == 'zfs' || !has(self.zfs)
+                  fieldPath: .zfs
+                  message: only for a pool with the driver zfs
+                - rule: has(self.zfs) == has(oldSelf.zfs) && (!has(self.zfs) || self.zfs == oldSelf.zfs)
+                  fieldPath: .zfs
+                  message: cannot be changed; make a new pool and move the volumes
+                - rule: self.driver == 'ceph' || !has(self.ceph)
+                  fieldPath: .ceph
+                  message: only for a pool with the driver ceph
+                - rule: has(self.ceph) == has(oldSelf.ceph) && (!has(self.ceph) || self.ceph == oldSelf.ceph)
+                  fieldPath: .ceph
+                  message: cannot be changed; make a new pool and move the volumes
+                - rule: self.driver == 'cephfs' || !has(self.cephfs)
+                  fieldPath: .cephfs
+                  message: only for a pool with the driver cephfs
+                - rule: has(self.cephfs) == has(oldSelf.cephfs) && (!has(self.cephfs) || self.cephfs == oldSelf.cephfs)
+                  fieldPath: .cephfs
+                  message: cannot be changed; make a new pool and move the volumes
               properties:
                 driver:
                   description: >-
@@ -104,12 +137,102 @@ spec:
                       message: the driver of a pool cannot be changed; make a new pool and move the volumes
                 size:
                   description: >-
-                    For btrfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a
+                    For btrfs, lvm and zfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a
                     fifth of what is free there, at least 5 and at most 30 GiB. A change does not reach files that are
                     made. LXD: size.
                   type: string
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                volumeSize:
+                  description: >-
+                    For lvm and ceph, where each volume is a disk: the size of one that names none. Default: 10GiB. A
+                    change does not reach volumes that are made. LXD: volume.size.
+                  type: string
+                  maxLength: 32
+                  pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                takeOver:
+                  description: >-
+                    Allows the use of a volume group, zpool or Ceph pool that is there already. What it holds is never
+                    touched, and it stays when this object goes. LXD: lvm.vg.force_reuse.
+                  type: boolean
+                lvm:
+                  description: >-
+                    For the driver lvm. Cannot be changed.
+                  type: object
+                  x-muster-served: []
+                  properties:
+                    provisioning:
+                      description: >-
+                        Thin, the default: volumes take what they hold, and copies are there at once. Thick: each volume
+                        and each snapshot takes its whole size. LXD: lvm.use_thinpool.
+                      type: string
+                      enum: [Thin, Thick]
+                    thinPool:
+                      description: >-
+                        The name of the thin pool in the volume group. Default: muster. LXD: lvm.thinpool_name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    metadataSize:
+                      description: >-
+                        Of a thin pool that is made. Default: LVM decides. LXD: lvm.thinpool_metadata_size.
+                      type: string
+                      maxLength: 32
+                      pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                zfs:
+                  description: >-
+                    For the driver zfs. Cannot be changed.
+                  type: object
+                  x-muster-served: []
+                  properties:
+                    poolName:
+                      description: >-
+                        The name of a zpool that is made. LXD: zfs.pool_name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                ceph:
+                  description: >-
+                    For the driver ceph. Cannot be changed.
+                  type: object
+                  x-muster-served: []
+                  properties:
+                    cluster:
+                      description: >-
+                        Each member has /etc/ceph/CLUSTER.conf. Default: ceph. LXD: ceph.cluster_name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    user:
+                      description: >-
+                        Whose keyring each member has. Default: admin. LXD: ceph.user.name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    osdPool:
+                      description: >-
+                        Default: the name of this object. LXD: ceph.osd.pool_name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                cephfs:
+                  description: >-
+                    For the driver cephfs. Cannot be changed.
+                  type: object
+                  x-muster-served: []
+                  properties:
+                    cluster:
+                      description: >-
+                        Each member has /etc/ceph/CLUSTER.conf. Default: ceph. LXD: cephfs.cluster_name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    user:
+                      description: >-
+                        Whose keyring each member has. Default: admin. LXD: cephfs.user.name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                 description:
                   description: A note for people.
                   type: string
@@ -145,11 +268,12 @@ spec:
                           What the member's part lies on. dir: the absolute path of an empty or absent folder; default
                           a folder of the member's data directory. btrfs: such a folder on btrfs, a disk (/dev/...) that
                           holds nothing, which is formatted, or a file (....img) that is made; default such a file in the
-                          member's data directory. It cannot be changed once the member has its part. LXD: source.
+                          member's data directory. lvm and zfs: such a disk or file, or with takeOver the name of a volume
+                          group or dataset. It cannot be changed once the member has its part. LXD: source.
                         type: string
                         minLength: 1
                         maxLength: 4096
-                        pattern: ^/
+                        pattern: ^(/|[A-Za-z0-9][A-Za-z0-9_./-]*$)
             status:
               description: What the members and the controllers report.
               type: object

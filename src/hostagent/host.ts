@@ -18,7 +18,7 @@ import { createBtrfsDriver } from './storage/btrfs/btrfs-driver.ts';
 import { createDirDriver } from './storage/dir/dir-driver.ts';
 import { createPoolFiles } from './storage/pool-files.ts';
 import { guardStorageDriver } from './storage/guard-driver.ts';
-import type { StorageDrivers } from './storage/pool-agent.ts';
+import type { StorageDrivers } from './storage/locate-pool.ts';
 import type { VirtualAddressDriver } from './virtual-address/driver.ts';
 import { createKeepalivedDriver } from './virtual-address/keepalived-driver.ts';
 import { readOnce } from '../base/read-once.ts';

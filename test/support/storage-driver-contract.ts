@@ -44,6 +44,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
     const find = async (volume: string, ...path: readonly string[]): Promise<string> => {
       const found = (await observe()).volumes.find((one) => one.name === volume);
       assert(found !== undefined, `there is no volume ${volume}`);
+      if (found.isDetached === true) await apply({ action: 'attachVolume', name: volume });
       return join(found.rootfs, ...path);
     };
     /** Stands for what an instance keeps on its disk. */

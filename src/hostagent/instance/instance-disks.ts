@@ -5,15 +5,14 @@ import type { JobRequest, Jobs, Tell } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';
 import type {
   PoolObservation,
-  PoolRef,
   SnapshotRef,
-  StorageDriver,
   StorageStep,
   VolumeOrigin,
 } from '../storage/driver.ts';
 import type { IdBook } from '../storage/id-book.ts';
+import { locatePool, type LocatedPool, type StorageDrivers } from '../storage/locate-pool.ts';
 import { explainMissing, planVolume, planVolumeRemoval } from '../storage/plan.ts';
-import type { PoolRecord, StorageDrivers } from '../storage/pool-agent.ts';
+import type { PoolRecord } from '../storage/pool-agent.ts';
 import type { RemoteSource } from '../transfer/remote-source.ts';
 import {
   aboutSnapshot,
@@ -27,8 +26,12 @@ import { ownerOfVolume } from './names.ts';
 
 /** Root disks of instances, in the pools of this host. A volume's name is the instance's id on it: see `volumeName`. */
 export interface InstanceDisks {
-  /** The path of the root file system; undefined when there is none. */
+  /** The path of the root file system, which is attached for that; undefined when there is none. */
   find(pool: string, volume: string, signal: AbortSignal): Promise<string | undefined>;
+  /** Attaches it although another member has it, which must have been fenced. */
+  takeOver(pool: string, volume: string, signal: AbortSignal): Promise<void>;
+  /** Until the next `find`. */
+  detach(pool: string, volume: string, signal: AbortSignal): Promise<void>;
   findImage(digest: string): Promise<StoredImage | undefined>;
   /** Makes it, which takes its time; answers how far it is. */
   create(pool: string, volume: string, from: DiskOrigin, isShared?: true): string;
@@ -91,11 +94,6 @@ export interface InstanceDisksDeps {
 
 const removing = 'removing its disk';
 
-interface Place {
-  readonly pool: PoolRef;
-  readonly driver: StorageDriver;
-}
-
 export function createInstanceDisks({
   drivers,
   records,
@@ -105,13 +103,12 @@ export function createInstanceDisks({
   onEnd,
   onTrouble,
 }: InstanceDisksDeps): InstanceDisks {
-  async function placeOf(name: string): Promise<Place | undefined> {
+  async function placeOf(name: string): Promise<LocatedPool | undefined> {
     const record = await records.get(name);
-    if (record === undefined) return undefined;
-    return { pool: { name, uid: record.uid, source: record.source }, driver: drivers[record.driver] };
+    return record && locatePool(drivers, name, record);
   }
 
-  async function requirePlace(pool: string): Promise<Place> {
+  async function requirePlace(pool: string): Promise<LocatedPool> {
     const place = await placeOf(pool);
     if (place === undefined)
       throw new HostError('NotFound', `looking for a volume: this host has no pool ${pool}`);
@@ -130,7 +127,7 @@ export function createInstanceDisks({
     return { kind: 'remote', open: () => ({ source, [Symbol.dispose]: () => undefined }) };
   }
 
-  async function look({ driver, pool }: Place, signal: AbortSignal): Promise<PoolObservation> {
+  async function look({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<PoolObservation> {
     try {
       const observed = await driver.observe(pool, signal);
       const missing = explainMissing(pool, observed);
@@ -166,7 +163,14 @@ export function createInstanceDisks({
     const place = await placeOf(pool);
     if (place === undefined) return undefined;
     const { volumes } = await look(place, signal);
-    return volumes.find(({ name }) => name === volume)?.rootfs;
+    const found = volumes.find(({ name }) => name === volume);
+    if (found?.isDetached === true) await apply(pool, { action: 'attachVolume', name: volume }, signal);
+    return found?.rootfs;
+  }
+
+  async function apply(name: string, step: StorageStep, signal: AbortSignal): Promise<void> {
+    const { driver, pool } = await requirePlace(name);
+    await driver.apply(pool, step, signal);
   }
 
   async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
@@ -179,6 +183,8 @@ export function createInstanceDisks({
 
   return {
     find,
+    takeOver: (pool, name, signal) => apply(pool, { action: 'attachVolume', name, isTakeover: true }, signal),
+    detach: (pool, name, signal) => apply(pool, { action: 'detachVolume', name }, signal),
     findImage: (digest) => store.find(digest),
 
     create(pool, volume, from, isShared) {
@@ -206,15 +212,11 @@ export function createInstanceDisks({
     isBusy: (volume) => jobs.isBusy(volume),
 
     async limit(pool, volume, sizeBytes, signal) {
-      const place = await requirePlace(pool);
       const size = sizeBytes === undefined ? {} : { sizeBytes };
-      await place.driver.apply(place.pool, { action: 'limitVolume', name: volume, ...size }, signal);
+      await apply(pool, { action: 'limitVolume', name: volume, ...size }, signal);
     },
 
-    async grow(pool, name, sizeBytes, signal) {
-      const place = await requirePlace(pool);
-      await place.driver.apply(place.pool, { action: 'growDisk', name, sizeBytes }, signal);
-    },
+    grow: (pool, name, sizeBytes, signal) => apply(pool, { action: 'growDisk', name, sizeBytes }, signal),
 
     async hasSnapshot(pool, { volume, snapshot }, signal) {
       const place = await requirePlace(pool);
@@ -268,7 +270,7 @@ export function createInstanceDisks({
 
 /** Makes a volume of one snapshot of another member or pool. */
 async function copyRemote(
-  { driver, pool }: Place,
+  { driver, pool }: LocatedPool,
   {
     volume,
     open,

@@ -11,6 +11,7 @@ import { publishSnapshot } from '../image/publish-snapshot.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
 import { findVolumePool } from '../storage/find-volume-pool.ts';
+import { locatePool } from '../storage/locate-pool.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 
@@ -34,9 +35,9 @@ export async function openSnapshotContent(
     findImage: (digest: string) => imageStore.find(digest),
     async packSnapshot(pool: string, place: Parameters<PackSnapshot>[1], until: AbortSignal) {
       const record = await pools.get(pool);
-      const pack = record && storage[record.driver].pack;
-      if (pack === undefined) throw new HostError('NotFound', `packing a snapshot: pool ${pool} is not here`);
-      return pack({ name: pool, uid: record?.uid ?? '', source: record?.source ?? '' }, place, until);
+      const found = record && locatePool(storage, pool, record);
+      if (found?.driver.pack === undefined) throw new HostError('NotFound', `packing a snapshot: pool ${pool} is not here`);
+      return found.driver.pack(found.pool, place, until);
     },
   };
   const deps = {

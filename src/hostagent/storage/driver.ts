@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { Tell } from '../jobs.ts';
 import type { Reception, TransferCall } from '../transfer/volume-transfer.ts';
 
@@ -7,7 +8,7 @@ import type { Reception, TransferCall } from '../transfer/volume-transfer.ts';
  * pool's disk is a command with a deadline: a disk that hangs may cost such a process, and never a thread of musterd.
  */
 export interface StorageDriver {
-  readonly name: 'btrfs' | 'dir';
+  readonly name: 'btrfs' | 'ceph' | 'cephfs' | 'dir' | 'lvm' | 'zfs';
 
   /** Where a pool of this name goes when nobody names a place; `directory` is the member's own for pools. */
   defaultSource(directory: string, pool: string): string;
@@ -42,7 +43,15 @@ export interface PoolRef {
   readonly uid: string;
   /** What the member's own part lies on: a folder, and with some drivers a disk or a file. */
   readonly source: string;
+  readonly settings?: PoolSettings | undefined;
+  /** The name of this member, which tells its work in a shared pool from that of others. */
+  readonly member?: string | undefined;
 }
+
+/** What the pool's object says to its driver. */
+export type PoolSettings = {
+  readonly [Key in 'ceph' | 'cephfs' | 'lvm' | 'takeOver' | 'volumeSize' | 'zfs']?: StoragePoolSpec[Key];
+};
 
 export type StorageStep =
   /**
@@ -50,12 +59,18 @@ export type StorageStep =
    * that of a file that is made for it.
    */
   | { readonly action: 'createPool'; readonly sizeBytes?: number }
-  /** Of a pool that was made: mounts what it lies on, if that is there. */
+  /** Of a pool that was made, if it is shared by any member: mounts what it lies on, if that is there. */
   | { readonly action: 'openPool' }
+  /** This host lets go of a shared pool and of its volumes. Nothing is deleted. */
+  | { readonly action: 'closePool' }
   /** Also of one that is half made. Only an empty pool goes: anything in it is `InUse`. */
   | { readonly action: 'deletePool' }
   /** Whole, or not at all. */
   | { readonly action: 'createVolume'; readonly volume: VolumeSpec }
+  /** Brings its files to `rootfs`. `InUse` while another member has it, unless it is taken over: then that one can write no more. */
+  | { readonly action: 'attachVolume'; readonly name: string; readonly isTakeover?: boolean }
+  /** All is written, and another member may attach it. `Busy` while something uses it. Also of one that is gone, or was taken over. */
+  | { readonly action: 'detachVolume'; readonly name: string }
   /** The volume begins anew and keeps its snapshots. It is as it was until the new one is whole; nothing may use it meanwhile. */
   | {
       readonly action: 'rebuildVolume';
@@ -97,6 +112,8 @@ export interface VolumeSpec {
   readonly from: VolumeOrigin;
   /** For several containers, or for root of the host: its files are stored with the ids that they have inside. */
   readonly isShared?: true;
+  /** What it will have to hold, for drivers that make a volume with a size. Only `limitVolume` sets a limit. */
+  readonly sizeBytes?: number | undefined;
 }
 
 /** What a new volume begins with. Volumes and snapshots are those of the same pool. */
@@ -137,10 +154,25 @@ export interface PoolObservation {
 export interface PoolUsage {
   readonly totalBytes: number;
   readonly usedBytes: number;
+  readonly health?: PoolHealth;
+}
+
+/** As far as the driver's tools tell it. */
+export interface PoolHealth {
+  /** How much of a thin pool's metadata is taken, from 0 to 100. */
+  readonly metadataPercent?: number;
+  /** What is wrong, each in a sentence that stays the same while it lasts. */
+  readonly faults?: readonly string[];
+  /** The disks that it lies on, such as `/dev/sdb`. */
+  readonly devices?: readonly string[];
 }
 
 export interface VolumeObservation {
   readonly name: string;
   /** Absolute path of the root file system. */
   readonly rootfs: string;
+  /** Nothing is at that path before `attachVolume`. Any step that makes, replaces or renames a volume may leave it so. */
+  readonly isDetached?: true;
+  /** Of one that is attached, where a volume is a disk and so cannot be without a limit. */
+  readonly sizeBytes?: number;
 }

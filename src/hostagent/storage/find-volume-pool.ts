@@ -4,22 +4,19 @@ import type { Host } from '../host.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
-import type { PoolRef, StorageDriver } from './driver.ts';
+import { locatePool, type LocatedPool } from './locate-pool.ts';
 import type { PoolRecord } from './pool-agent.ts';
 
 /** Where this host has made a root disk or a custom volume, for those who serve it beside the agent. */
 export async function findVolumePool(
   { places, storage }: Pick<Host, 'places' | 'storage'>,
   volume: string,
-): Promise<{ readonly driver: StorageDriver; readonly pool: PoolRef }> {
+): Promise<LocatedPool> {
   const made =
     (await createRecordStore<InstanceRecord>(join(places.records, 'instances')).get(volume))?.disk ??
     (await createRecordStore<VolumeRecord>(join(places.records, 'volumes')).get(volume));
   const record = made && (await createRecordStore<PoolRecord>(join(places.records, 'pools')).get(made.pool));
   if (made?.isMade !== true || record === undefined)
     throw new HostError('NotFound', `looking for ${volume}: this member does not have it`);
-  return {
-    driver: storage[record.driver],
-    pool: { name: made.pool, uid: record.uid, source: record.source },
-  };
+  return locatePool(storage, made.pool, record);
 }

@@ -6,16 +6,13 @@ import { uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { createMemberPartAgent } from '../member-part-agent.ts';
 import type { RecordStore } from '../record-store.ts';
-import type { PoolObservation, PoolRef, PoolUsage, StorageDriver } from './driver.ts';
+import type { PoolObservation, PoolRef, PoolSettings, PoolUsage, StorageDriver } from './driver.ts';
+import { locatePool, type StorageDrivers } from './locate-pool.ts';
 import { explainMissing, planPool } from './plan.ts';
 
-export type StorageDrivers = Readonly<Record<StorageDriver['name'], StorageDriver>>;
-
 /** What this host made of a pool. Its source stays, whatever the object says later. */
-export interface PoolRecord {
-  readonly uid: string;
+export interface PoolRecord extends Omit<PoolRef, 'name'> {
   readonly driver: StorageDriver['name'];
-  readonly source: string;
   /** Until it is made. Without it, a pool that is not there is missing: it must not be made anew over its own data. */
   readonly isBeingMade?: true;
 }
@@ -48,10 +45,11 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
 export async function tearDownPool(
   drivers: StorageDrivers,
   name: string,
-  { uid, source, driver }: PoolRecord,
+  record: PoolRecord,
   signal: AbortSignal,
 ): Promise<void> {
-  await drivers[driver].apply({ name, uid, source }, { action: 'deletePool' }, signal);
+  const { driver, pool } = locatePool(drivers, name, record);
+  await driver.apply(pool, { action: 'deletePool' }, signal);
 }
 
 async function keepPool(
@@ -63,31 +61,29 @@ async function keepPool(
   const { drivers, memberName, records } = deps;
   const { name } = stored.metadata;
   const uid = uidOf(stored);
-  const { driver } = stored.spec;
-  if (!isServed(driver, drivers)) {
-    throw new HostError('NotSupported', `creating pool ${name}: this member has no driver ${driver}`);
-  }
+  const driver = findDriver(drivers, stored);
   const wanted = stored.spec.members?.find((member) => member.name === memberName)?.source;
   const isMade = known !== undefined && known.isBeingMade !== true;
   const source = isMade
     ? known.source
-    : (wanted ?? drivers[driver].defaultSource(deps.defaultDirectory, name));
-  const pool: PoolRef = { name, uid, source };
+    : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
+  const record = { uid, driver: driver.name, source, settings: settingsOf(stored), member: memberName };
+  const { pool } = locatePool(drivers, name, record);
   if (!isMade) {
     if (known !== undefined && known.source !== source) await giveUpPlace(deps, name, known, signal);
     // Before the first step: a crash after it must not leave a directory that nobody remembers.
-    await records.put(name, { uid, driver, source, isBeingMade: true });
+    await records.put(name, { ...record, isBeingMade: true });
   }
   const { images, volumes, usage } = await converge(
-    drivers[driver],
+    driver,
     { pool, isMade, ...sizeOf(stored) },
     signal,
   );
-  if (!isMade) await records.put(name, { uid, driver, source });
+  if (JSON.stringify(known) !== JSON.stringify(record)) await records.put(name, record);
   deps.onVolumes(volumes.map((volume) => volume.name));
   for (const digest of images) {
     if (!(await deps.hasImage(digest))) {
-      await drivers[driver].apply(pool, { action: 'deleteImage', digest }, signal);
+      await driver.apply(pool, { action: 'deleteImage', digest }, signal);
     }
   }
   const told = stored.status?.members?.find((part) => part.name === memberName);
@@ -166,6 +162,12 @@ function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined)
   return { totalBytes, usedBytes: isClose ? before : usedBytes };
 }
 
-function isServed(name: string, drivers: StorageDrivers): name is StorageDriver['name'] {
-  return name in drivers;
+function settingsOf({ spec: { ceph, cephfs, lvm, takeOver, volumeSize, zfs } }: StoragePool): PoolSettings {
+  return { ceph, cephfs, lvm, takeOver, volumeSize, zfs };
+}
+
+function findDriver(drivers: StorageDrivers, { metadata, spec }: StoragePool): StorageDriver {
+  const driver = Object.values(drivers).find(({ name }) => name === spec.driver);
+  if (driver !== undefined) return driver;
+  throw new HostError('NotSupported', `creating pool ${metadata.name}: this member has no driver ${spec.driver}`);
 }

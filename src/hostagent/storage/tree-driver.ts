@@ -64,6 +64,9 @@ async function applyStep(
     case 'createPool':
       await createPool(deps, pool, signal);
       return;
+    case 'attachVolume':
+    case 'closePool':
+    case 'detachVolume':
     case 'openPool':
       return;
     case 'deletePool':

@@ -122,6 +122,9 @@ async function applyStep(
         pool.volumes[step.volume] ??= rootfsOf(ref, step.volume);
       });
       return;
+    case 'attachVolume':
+    case 'closePool':
+    case 'detachVolume':
     case 'deleteImage':
     case 'growDisk':
     case 'limitVolume':
