@@ -35,9 +35,10 @@ export async function runInVolume(
   volume: string,
   script: string,
 ): Promise<string> {
-  const { rootfs } = (await driver.observe(pool, signal)).volumes.find(({ name }) => name === volume) ?? {};
+  const { rootfs, isDetached } = (await driver.observe(pool, signal)).volumes.find(({ name }) => name === volume) ?? {};
   assert(rootfs !== undefined, `there is no volume ${volume}`);
   if (isSimulated === true) return '';
+  if (isDetached === true) await driver.apply(pool, { action: 'attachVolume', name: volume }, signal);
   const folder = dirname(rootfs);
   const owner = statSync(folder).uid;
   const tree = {

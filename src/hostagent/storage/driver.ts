@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { Tell } from '../jobs.ts';
 import type { Reception, TransferCall } from '../transfer/volume-transfer.ts';
+import type { DiskRoom } from './room-for-disk.ts';
 
 /**
  * What one storage backend implements. Deciding what to do is `plan.ts`; drivers look and act. Whatever touches a
@@ -30,6 +31,9 @@ export interface StorageDriver {
 
   /** The root file system of a snapshot as a gzipped tarball. Absent where there are no files. */
   readonly pack?: (pool: PoolRef, snapshot: SnapshotRef, signal: AbortSignal) => Promise<Readable>;
+
+  /** Lets a volume hold the disk of a machine. Asked again, it costs nothing. Absent where volumes take what they need. */
+  readonly makeRoom?: (pool: PoolRef, volume: string, room: DiskRoom, signal: AbortSignal) => Promise<void>;
 }
 
 export interface Sending {
@@ -79,7 +83,7 @@ export type StorageStep =
     }
   /** Together with its snapshots. Nothing may use it meanwhile. */
   | { readonly action: 'renameVolume'; readonly volume: string; readonly to: string }
-  /** How much it may hold, what it began with counted in; without a size as much as there is. Also while it is used. */
+  /** How much it may hold, what it began with counted in; without a size as much as there is. `Busy` where it cannot shrink while it is used. */
   | { readonly action: 'limitVolume'; readonly name: string; readonly sizeBytes?: number }
   /** Gives a block volume its disk, or a larger one. Also while it is used. */
   | { readonly action: 'growDisk'; readonly name: string; readonly sizeBytes: number }
@@ -173,6 +177,4 @@ export interface VolumeObservation {
   readonly rootfs: string;
   /** Nothing is at that path before `attachVolume`. Any step that makes, replaces or renames a volume may leave it so. */
   readonly isDetached?: true;
-  /** Of one that is attached, where a volume is a disk and so cannot be without a limit. */
-  readonly sizeBytes?: number;
 }

@@ -17,7 +17,11 @@ export async function growDisk(
   signal: AbortSignal,
 ): Promise<void> {
   const { entries } = await lookInto(files, pool, signal);
-  const disk = join(findEntry(pool, entries, name), 'rootfs', machineDiskFile);
+  await growDiskIn(files, findEntry(pool, entries, name), sizeBytes, signal);
+}
+
+export async function growDiskIn(files: PoolFiles, folder: string, sizeBytes: number, signal: AbortSignal): Promise<void> {
+  const disk = join(folder, 'rootfs', machineDiskFile);
   const had = Number(await files.run(diskProgram, ['grow', disk, `${sizeBytes}`], signal, growMs));
   if (had > sizeBytes)
     throw new HostError(

@@ -18,11 +18,9 @@ import { volumesOf } from './pool-files.ts';
 import { createPool, deletePool, letPass } from './pool-place.ts';
 import { volumeOfTransfer } from '../transfer/transfer-entries.ts';
 import {
-  digestPrefix,
-  draftPrefix,
+  describeEntries,
   findEntry,
   findLeftovers,
-  imagePrefix,
   lookInto,
   nameImage,
   nameSnapshot,
@@ -30,6 +28,7 @@ import {
   removeEntry,
   removeImages,
   removeLeftovers,
+  requireRoomToRename,
   withDraft,
 } from './tree-entries.ts';
 import { giveTo, readIds, readOwned, sharedIds } from './tree-owners.ts';
@@ -120,22 +119,12 @@ async function observe(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Pr
     const nothing = { volumes: [], snapshots: [], images: [], hasLeftovers: false };
     return { exists: false, ...nothing, ...(mark === undefined ? {} : { occupant: mark }) };
   }
-  const isImage = (name: string): boolean => name.startsWith(imagePrefix);
-  const names = entries.filter((name) => !name.startsWith('.') && !isImage(name));
-  const snapshots = names.map(parseSnapshot).filter((snapshot) => snapshot !== undefined);
-  const volumes = names
-    .filter((name) => parseSnapshot(name) === undefined)
-    .map((name) => ({ name, rootfs: join(volumesOf(pool), name, 'rootfs') }));
-  const images = entries.filter(isImage).map((name) => digestPrefix + name.slice(imagePrefix.length));
-  const hasLeftovers = findLeftovers(deps, pool, entries).length > 0;
-  const inTransfer = [...new Set(entries.flatMap((name) => volumeOfTransfer(name) ?? []))];
+  const { volumes, ...others } = describeEntries(entries);
   return {
     exists: true,
-    volumes,
-    snapshots,
-    images,
-    hasLeftovers,
-    ...(inTransfer.length === 0 ? {} : { inTransfer }),
+    ...others,
+    volumes: volumes.map((name) => ({ name, rootfs: join(volumesOf(pool), name, 'rootfs') })),
+    hasLeftovers: findLeftovers(deps, pool, entries).length > 0,
   };
 }
 
@@ -248,14 +237,7 @@ async function renameVolume(
   if (!isNamed) findEntry(pool, entries, volume);
   // Snapshots without their volume are those of a rename that was cut off, and is undone by this one.
   const snapshots = entries.filter((name) => parseSnapshot(name)?.volume === volume);
-  // One that fills its name may have been cut to fit, and would not be found beside a volume of another length.
-  const room = 255 - draftPrefix.length - Math.max(0, to.length - volume.length);
-  const long = snapshots.find((name) => name.length >= room);
-  if (long !== undefined)
-    throw new HostError(
-      'NotSupported',
-      `renaming ${volume}: the name of ${long} is too long; delete it first`,
-    );
+  requireRoomToRename(snapshots, volume, to);
   await ids.share(volume, to);
   for (const entry of isNamed ? snapshots : [...snapshots, volume]) {
     const paths = [entry, to + entry.slice(volume.length)].map((name) => join(volumesOf(pool), name));

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { HostError } from '../exec/host-error.ts';
 import { withRevert } from '../exec/revert.ts';
-import type { PoolRef, SnapshotRef } from './driver.ts';
+import type { PoolObservation, PoolRef, SnapshotRef } from './driver.ts';
 import { volumesOf, type PoolFiles, type PoolPlace } from './pool-files.ts';
-import { isAbandoned } from '../transfer/transfer-entries.ts';
+import { isAbandoned, volumeOfTransfer } from '../transfer/transfer-entries.ts';
 import type { TreeDriverDeps, TreeDriver } from './trees.ts';
 
 // Names of volumes never start with a dot, and hold no @: that stands between a volume and its snapshot.
 export const draftPrefix = '.new-';
 const doomedPrefix = '.old-';
 export const imagePrefix = 'image@';
-export const digestPrefix = 'sha256:';
+const digestPrefix = 'sha256:';
 const tidyMs = 10_000;
 
 export function nameImage(digest: string): string {
@@ -24,6 +24,32 @@ export function nameSnapshot({ volume, snapshot }: SnapshotRef): string {
 export function parseSnapshot(name: string): SnapshotRef | undefined {
   const [volume = '', snapshot] = name.split('@');
   return snapshot === undefined ? undefined : { volume, snapshot };
+}
+
+/** What the names in a pool stand for. */
+export function describeEntries(
+  entries: readonly string[],
+): Pick<PoolObservation, 'images' | 'inTransfer' | 'snapshots'> & { readonly volumes: readonly string[] } {
+  const isImage = (name: string): boolean => name.startsWith(imagePrefix);
+  const names = entries.filter((name) => !name.startsWith('.') && !isImage(name));
+  const inTransfer = [...new Set(entries.flatMap((name) => volumeOfTransfer(name) ?? []))];
+  return {
+    volumes: names.filter((name) => parseSnapshot(name) === undefined),
+    snapshots: names.map(parseSnapshot).filter((snapshot) => snapshot !== undefined),
+    images: entries.filter(isImage).map((name) => digestPrefix + name.slice(imagePrefix.length)),
+    ...(inTransfer.length === 0 ? {} : { inTransfer }),
+  };
+}
+
+export function requireRoomToRename(snapshots: readonly string[], volume: string, to: string): void {
+  // One that fills its name may have been cut to fit, and would not be found beside a volume of another length.
+  const room = 255 - draftPrefix.length - Math.max(0, to.length - volume.length);
+  const long = snapshots.find((name) => name.length >= room);
+  if (long !== undefined)
+    throw new HostError(
+      'NotSupported',
+      `renaming ${volume}: the name of ${long} is too long; delete it first`,
+    );
 }
 
 /** Renamed first: a deletion that is cut off never leaves half a volume under its name. */

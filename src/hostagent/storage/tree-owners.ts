@@ -6,11 +6,13 @@ import { diskProgram } from './disk-program.ts';
 import type { PoolFiles } from './pool-files.ts';
 import type { TreeDriverDeps } from './trees.ts';
 
+export type OwnerTools = Pick<TreeDriverDeps, 'files' | 'idMap'>;
+
 /** Nobody's in particular: each container's mount shows them as its own. */
 export const sharedIds: IdMap = { base: 0, count: 65_536 };
 
 export async function readIds(
-  { files, idMap }: TreeDriverDeps,
+  { files, idMap }: OwnerTools,
   folder: string,
   signal: AbortSignal,
 ): Promise<IdMap> {
@@ -20,7 +22,7 @@ export async function readIds(
 
 /** Of any pool: some store files with the ids of the container, and some with those that they have inside. */
 async function readStored(
-  { files, idMap }: TreeDriverDeps,
+  { files, idMap }: OwnerTools,
   folder: string,
   signal: AbortSignal,
 ): Promise<StoredTree> {
@@ -30,7 +32,7 @@ async function readStored(
 }
 
 export async function readOwned(
-  deps: TreeDriverDeps,
+  deps: OwnerTools,
   folder: string,
   signal: AbortSignal,
 ): Promise<OwnedTree> {

@@ -15,9 +15,11 @@ import type { Reception, VolumeSource } from './volume-transfer.ts';
 const tellEveryMs = 1_000;
 const flushMs = 30 * 60_000;
 
+export const dropIndexScript = `rm -f -- "$1"/${indexFile}* "$1"/sort* "$1"/sed*`;
+
 // The sender may delete its own once this has a name, so a power failure must lose neither the files nor the name.
 const placeScript = `
-rm -f -- "$1"/${indexFile}* "$1"/sort* "$1"/sed* && sync -f -- "$1" && mv -T -- "$1" "$2" && exec sync -- "$2/.."
+${dropIndexScript} && sync -f -- "$1" && mv -T -- "$1" "$2" && exec sync -- "$2/.."
 `;
 
 /** One tree of a reception: a snapshot, or the volume itself. */
@@ -150,7 +152,7 @@ async function tidy(
 }
 
 /** Seldom: each new figure is a write to the API, which brings another look at the figure. */
-function counted({ clock }: TreeTransferDeps, source: VolumeSource, tell: Tell): VolumeSource {
+export function counted({ clock }: Pick<TreeTransferDeps, 'clock'>, source: VolumeSource, tell: Tell): VolumeSource {
   let bytes = 0;
   let toldMs = -Infinity;
   return async function* (call, signal, input) {

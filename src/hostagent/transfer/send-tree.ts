@@ -4,7 +4,7 @@ import { readCommand, type StreamedCommand } from '../exec/stream-command.ts';
 import type { PoolRef, Sending } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { findEntry, lookInto, nameSnapshot, parseSnapshot } from '../storage/tree-entries.ts';
-import { readOwned } from '../storage/tree-owners.ts';
+import { readOwned, type OwnerTools } from '../storage/tree-owners.ts';
 import { describeIndexing, describePackingState, describeSending } from './sync-files.ts';
 import { nameSent } from './transfer-entries.ts';
 import type { TreeTransferDeps } from './tree-streams.ts';
@@ -69,13 +69,17 @@ async function describeCall(
     entries,
     snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }),
   );
-  if (call.kind === 'index') return describeIndexing(await readOwned(deps, folder, signal), call.isChanging);
-  if (call.kind === 'state') return describePackingState(folder);
-  if (call.kind === 'files') return describeSending(await readOwned(deps, folder, signal), call);
+  if (call.kind !== 'stream') return describeFilesCall(deps, folder, call, signal);
   if (deps.streams === undefined)
     throw new HostError('NotSupported', `sending ${volume}: pool ${pool.name} makes no streams`);
   const pathOf = (tag: string): string => join(volumesOf(pool), nameSent(volume, tag));
   const { tag, parent } = call;
   const hasParent = parent !== undefined && entries.includes(nameSent(volume, parent));
   return deps.streams.describeSending(folder, pathOf(tag), hasParent ? pathOf(parent) : undefined);
+}
+
+export async function describeFilesCall(deps: OwnerTools, folder: string, call: Extract<TransferCall, { kind: 'files' | 'index' | 'state' }>, signal: AbortSignal): Promise<StreamedCommand> {
+  if (call.kind === 'index') return describeIndexing(await readOwned(deps, folder, signal), call.isChanging);
+  if (call.kind === 'state') return describePackingState(folder);
+  return describeSending(await readOwned(deps, folder, signal), call);
 }

@@ -47,6 +47,8 @@ export interface VolumeOffer {
   readonly hasState: boolean;
   /** Of the streams that the sender can make of this volume; absent when there are only its files. */
   readonly format?: string | undefined;
+  /** Of a volume that is a disk. */
+  readonly sizeBytes?: number | undefined;
 }
 
 /** One pass of a transfer. After a failure the next one goes on with what has arrived; `deleteVolume` removes that. */
@@ -57,6 +59,8 @@ export interface Reception {
   readonly offer: VolumeOffer;
   /** Tells this receiver from others of the same volume: see `tagReceiver`. */
   readonly tag: string;
+  /** See `VolumeSpec`; by default that of the offer. */
+  readonly sizeBytes?: number | undefined;
   /** Only the snapshots are fetched: the volume itself comes by another way. */
   readonly isLeftOut?: boolean;
   /** The source is still being written to: this pass only makes the next one short, and no volume appears. */
@@ -72,7 +76,7 @@ export function tagReceiver(name: string): string {
 
 export async function readOffer(source: VolumeSource, signal: AbortSignal): Promise<VolumeOffer> {
   const offer = await json(source({ kind: 'offer' }, signal));
-  const { snapshots, isShared, hasState, format } = isRecord(offer) ? offer : {};
+  const { snapshots, isShared, hasState, format, sizeBytes } = isRecord(offer) ? offer : {};
   if (!Array.isArray(snapshots))
     throw new HostError('NotSupported', 'reading the offer of a volume: it lists no snapshots');
   return {
@@ -80,6 +84,7 @@ export async function readOffer(source: VolumeSource, signal: AbortSignal): Prom
     isShared: isShared === true,
     hasState: hasState === true,
     format: readOptional(format),
+    ...(typeof sizeBytes === 'number' ? { sizeBytes } : {}),
   };
 }
 

@@ -41,7 +41,7 @@ describe('host: hostagent: transfers', function () {
       dataDir: test.dataDir,
       parseYaml: (text) => load(text),
     });
-    for (const driver of Object.values(storage)) {
+    for (const driver of drivers.map((name) => storage[name])) {
       for (const name of [`from-${driver.name}`, `to-${driver.name}`]) {
         const pool = { name, uid: crypto.randomUUID(), source: driver.defaultSource(places.pools, name) };
         await driver.apply(pool, { action: 'createPool', sizeBytes: 256 * mib }, signal);

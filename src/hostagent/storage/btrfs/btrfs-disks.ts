@@ -1,14 +1,7 @@
-import { HostError, isHostError } from '../../exec/host-error.ts';
+import { HostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-
-/** What a pool lies on: a folder on btrfs, a disk that we format, or a file that we make and format. */
-export type Ground = 'disk' | 'file' | 'folder';
-
-export function lieOn(source: string): Ground {
-  if (source.startsWith('/dev/')) return 'disk';
-  return source.endsWith('.img') ? 'file' : 'folder';
-}
+import { chooseFileSize, describeGround, identify, lieOn, occupied, requireBlank } from '../pool-ground.ts';
 
 /** Brings a pool's file system to its place. The uid of the pool is that of the file system, which says whose it is. */
 export interface BtrfsDisks {
@@ -23,17 +16,6 @@ export interface BtrfsDisks {
 const formatMs = 60_000;
 // So much of the UUID of a file is the pool's uid. The rest differs: members may share a kernel, which takes each UUID once.
 const ownChars = 24;
-const gibibyte = 1024 ** 3;
-// As LXD: a fifth of what is free, within these.
-const leastBytes = 5 * gibibyte;
-const mostBytes = 30 * gibibyte;
-
-// Of the file system on which the path is, or would be.
-const ancestorScript = `
-path=$1
-while [ ! -e "$path" ]; do path=$(dirname -- "$path"); done
-exec stat --file-system --format="$2" -- "$path"
-`;
 
 // Beside its place first: a file with the name is whole.
 const makeFileScript = `
@@ -80,24 +62,8 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
   const script = (text: string, args: readonly string[], signal: AbortSignal, timeoutMs?: number) =>
     files.run('sh', ['-c', text, 'disk', ...args], signal, timeoutMs);
 
-  /** What `blkid` finds in a disk or a file; nothing when it is not there or holds nothing that is known. */
-  async function identify(path: string, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
-    const text = await files
-      .run('blkid', ['--probe', '--output', 'export', path], signal)
-      .catch((error: unknown) => {
-        if (isHostError(error) && error.failed?.exitCode === 2) return '';
-        throw error;
-      });
-    return new Map(
-      text
-        .split('\n')
-        .filter((line) => line.includes('='))
-        .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)] as const),
-    );
-  }
-
   const isOurs = async ({ source, uid }: PoolRef, signal: AbortSignal): Promise<boolean> =>
-    (await identify(source, signal)).get('UUID')?.slice(0, ownChars) === uid.slice(0, ownChars);
+    (await identify(files, source, signal)).get('UUID')?.slice(0, ownChars) === uid.slice(0, ownChars);
 
   async function mount(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void> {
     const { source, uid } = pool;
@@ -110,33 +76,14 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
   async function makeFile(pool: PoolRef, sizeBytes: number | undefined, signal: AbortSignal): Promise<void> {
     const { name, source, uid } = pool;
     if ((await files.list(source, signal)).length > 0) throw occupied(pool, 'there is a file already');
-    const size = sizeBytes ?? chooseSize(pool, await measureFree(source, signal));
+    const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
     const uuid = uid.slice(0, ownChars) + crypto.randomUUID().slice(ownChars);
     await script(makeFileScript, [source, `${size}`, uuid, name], signal, formatMs);
   }
 
-  async function measureFree(path: string, signal: AbortSignal): Promise<number> {
-    const answer = await script(ancestorScript, [path, '%S %a'], signal);
-    const [blockBytes = 0, free = 0] = answer.trim().split(' ').map(Number);
-    return blockBytes * free;
-  }
-
   async function formatDisk(pool: PoolRef, signal: AbortSignal): Promise<void> {
     const { name, source, uid } = pool;
-    const found = await identify(source, signal);
-    const content = found.get('TYPE') ?? found.get('PTTYPE');
-    if (content !== undefined) throw occupied(pool, `it holds ${content}`);
-    // What nobody knows may be somebody's all the same.
-    const isBlank = await files
-      .run('cmp', ['--quiet', '--bytes=4194304', '--', source, '/dev/zero'], signal)
-      .then(
-        () => true,
-        (error: unknown) => {
-          if (isHostError(error) && error.failed?.exitCode === 1) return false;
-          throw error;
-        },
-      );
-    if (!isBlank) throw occupied(pool, 'it is not empty');
+    await requireBlank(files, pool, signal);
     await files.run(
       'mkfs.btrfs',
       ['--quiet', '--uuid', uid, '--label', name, '--', source],
@@ -151,7 +98,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     async make(pool, directory, sizeBytes, signal) {
       const ground = lieOn(pool.source);
       if (ground === 'folder') {
-        const type = (await script(ancestorScript, [pool.source, '%T'], signal)).trim();
+        const type = await describeGround(files, pool.source, '%T', signal);
         if (type !== 'btrfs') throw new HostError('NotSupported', sayNoBtrfs(pool, type));
         return;
       }
@@ -177,24 +124,6 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       await files.run(program, [...args, '--', place], signal);
     },
   };
-}
-
-function chooseSize({ name, source }: PoolRef, freeBytes: number): number {
-  if (freeBytes < leastBytes) {
-    const free = `${Math.floor(freeBytes / 1024 ** 2)} MiB`;
-    throw new HostError(
-      'NoSpace',
-      `making a file for pool ${name} at ${source}: ${free} are free, and it takes 5 GiB unless spec.size says less`,
-    );
-  }
-  const size = Math.min(mostBytes, Math.max(leastBytes, freeBytes / 5));
-  return Math.floor(size / gibibyte) * gibibyte;
-}
-
-function occupied({ name, source }: PoolRef, why: string): HostError {
-  const advice =
-    'nothing is formatted that may be somebody’s; "wipefs --all" and zeros in its first 4 MiB make it free';
-  return new HostError('InUse', `using ${source} for pool ${name}: ${why}; ${advice}`);
 }
 
 function sayNoBtrfs({ name, source }: PoolRef, type: string): string {

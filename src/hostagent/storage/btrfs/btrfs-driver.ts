@@ -6,7 +6,8 @@ import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
 import { createTreeDriver } from '../tree-driver.ts';
 import type { TreeDriverDeps, Trees } from '../trees.ts';
-import { createBtrfsDisks, lieOn } from './btrfs-disks.ts';
+import { lieOn } from '../pool-ground.ts';
+import { createBtrfsDisks } from './btrfs-disks.ts';
 import { createBtrfsStreams } from './btrfs-streams.ts';
 
 export interface BtrfsDriverDeps extends Omit<TreeDriverDeps, 'trees'> {

@@ -15,6 +15,8 @@
  *       How much such a folder may hold; 0 for no limit. Prints "no-quotas" or "no-project" where it cannot have one.
  *   muster-disk grow FILE BYTES
  *       Makes a sparse file, or makes it larger; a link is refused. Prints the size that it had.
+ *   muster-disk idle DEVICE
+ *       Prints "busy" if the device stays mounted for a second, in whatever namespace.
  *   muster-disk map FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
  *       Runs the program. To it, and to nobody else, what belongs to the ids from FROM on in the directory belongs to
  *       those from TO on; what it makes there is stored the same way back.
@@ -107,6 +109,17 @@ static void grow(const char *path, off_t bytes)
 	printf("%lld\n", (long long)had);
 }
 
+/* The mounts of a container go a moment after its last process. */
+static void await_idle(const char *device)
+{
+	for (int tries = 0; tries < 50; tries++) {
+		if (open(device, O_RDONLY | O_EXCL) >= 0 || errno != EBUSY)
+			return;
+		usleep(20000);
+	}
+	puts("busy");
+}
+
 int main(int argc, char **argv)
 {
 	if (argc == 4 && strcmp(argv[1], "look") == 0) {
@@ -136,6 +149,10 @@ int main(int argc, char **argv)
 	}
 	if (argc == 4 && strcmp(argv[1], "grow") == 0) {
 		grow(argv[2], atoll(argv[3]));
+		return 0;
+	}
+	if (argc == 3 && strcmp(argv[1], "idle") == 0) {
+		await_idle(argv[2]);
 		return 0;
 	}
 	if (argc > 6 && (strcmp(argv[1], "map") == 0 || strcmp(argv[1], "confine") == 0)) {

@@ -1,0 +1,81 @@
+import { parseBytes, sayBytes } from '../../../api/quantity.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import type { PoolRef, StorageDriver } from '../driver.ts';
+import type { FileSystems } from '../mounted/file-systems.ts';
+import { createMountedDriver, type MountedDriverDeps } from '../mounted/mounted-driver.ts';
+import type { PoolFiles } from '../pool-files.ts';
+import type { BlockDevices } from './block-devices.ts';
+
+const stepBytes = 4 * 1024 ** 2;
+const leastBytes = 4 * stepBytes; // with room for a journal
+const blockBytes = 4096;
+const mountMs = 2 * 60_000;
+const resizeMs = 30 * 60_000;
+const gently = { isTakeover: false };
+
+// A small one is laid out as a large one, which it may become. Tables are not zeroed, now or later: in a thin pool that
+// would cost each volume 2 % of its size, and checksums tell what is in use.
+const formatArgs = [
+  ...['-q', '-F', '-T', 'default', '-b', `${blockBytes}`, '-m', '0', '-O', 'metadata_csum'],
+  ...['-E', 'nodiscard,lazy_itable_init=1,lazy_journal_init=1'],
+];
+const mountOptions = 'discard,noinit_itable,errors=remount-ro';
+
+// With 1, e2fsck says that it has put something right.
+const shrinkScript = 'e2fsck -f -p -- "$1" >&2 || [ $? = 1 ] && exec resize2fs -- "$1" "$2"';
+
+/** A driver of disks that each hold an ext4. Only hosts write those: a guest's disk is a file in one. */
+export function createBlockDriver({ devices, ...deps }: Omit<MountedDriverDeps, 'fileSystems'> & { readonly devices: BlockDevices }): StorageDriver {
+  const { files } = deps;
+  const fileSystems: FileSystems = {
+    ...devices,
+    room: createSizes(files, devices),
+    async create(pool, name, sizeBytes, signal) {
+      const bytes = chooseSize(pool, sizeBytes);
+      const disk = await devices.create(pool, name, bytes, signal);
+      const device = await devices.map(pool, disk, gently, signal);
+      await files.run('mkfs.ext4', [...formatArgs, '--', device, `${bytes / blockBytes}`], signal, mountMs);
+      return disk;
+    },
+    async mount(pool, disk, { folder, isTakeover }, signal) {
+      const device = await devices.map(pool, disk, { isTakeover }, signal);
+      await files.run('mount', ['-t', 'ext4', '-o', mountOptions, '--', device, folder], signal, mountMs);
+    },
+  };
+  return createMountedDriver({ ...deps, fileSystems });
+}
+
+function chooseSize({ settings }: PoolRef, sizeBytes = parseBytes(settings?.volumeSize ?? '10GiB')): number {
+  return Math.max(leastBytes, Math.ceil(sizeBytes / stepBytes) * stepBytes);
+}
+
+function createSizes(files: PoolFiles, devices: BlockDevices): FileSystems['room'] {
+  /** Of the file system: its disk is larger when growing was cut off. */
+  async function read(device: string, signal: AbortSignal): Promise<number> {
+    const [, blocks] = /^Block count: +(\d+)$/m.exec(await files.run('dumpe2fs', ['-h', '--', device], signal)) ?? [];
+    if (blocks === undefined) throw new HostError('CommandFailed', `measuring ${device}: dumpe2fs tells no block count`);
+    return Number(blocks) * blockBytes;
+  }
+  return {
+    kind: 'sizes',
+    choose: chooseSize,
+    read: async (pool, disk, signal) => read(await devices.map(pool, disk, gently, signal), signal),
+    async grow(pool, disk, sizeBytes, signal) {
+      const device = await devices.map(pool, disk, gently, signal);
+      if ((await read(device, signal)) >= sizeBytes) return;
+      if (Number(await files.run('blockdev', ['--getsize64', device], signal)) < sizeBytes)
+        await devices.resize(pool, disk, sizeBytes, signal);
+      await files.run('resize2fs', ['--', device, `${sizeBytes / blockBytes}`], signal, resizeMs);
+    },
+    async shrink(pool, disk, sizeBytes, signal) {
+      const device = await devices.map(pool, disk, gently, signal);
+      const args = ['-c', shrinkScript, 'shrink', device, `${sizeBytes / blockBytes}`];
+      await files.run('sh', args, signal, resizeMs).catch((error: unknown) => {
+        const [, least] = /smaller than minimum \((\d+)\)/.exec(isHostError(error) ? (error.failed?.stderrTail ?? '') : '') ?? [];
+        if (least === undefined) throw error;
+        throw new HostError('NoSpace', `shrinking a volume to ${sayBytes(sizeBytes)}: what it holds needs ${sayBytes(Number(least) * blockBytes)}`);
+      });
+      await devices.resize(pool, disk, sizeBytes, signal);
+    },
+  };
+}

@@ -1,0 +1,57 @@
+import { withRevert } from '../../exec/revert.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
+import { flushMs, listMounted, unmount } from './mounts.ts';
+import { findDisk, folderOf, look, regardless, type PoolWork, type Turn } from './pool-work.ts';
+
+/** One task at a time works on a volume or an image, and none finds it half replaced. */
+export function inTurn<T>(work: PoolWork, subject: string, task: (turn: Turn) => Promise<T>): Promise<T> {
+  return work.turns.take(folderOf(work, subject), work.signal, async () => {
+    const turn = await look(work);
+    return task((await succeed(turn, subject)) ? await look(work) : turn);
+  });
+}
+
+/** Works under another name, so that what has this one is whole. What had it until then is replaced. */
+export async function withDraft(turn: Turn, name: string, make: (draft: string) => Promise<Disk>): Promise<void> {
+  const draft = nameDraft(turn.pool, subjectOf(name));
+  await discard(turn, draft);
+  await withRevert(async (revert) => {
+    revert.add(async () => discard(await look(regardless(turn)), draft));
+    await place(turn, await make(draft), name);
+  });
+}
+
+export async function place(turn: Turn, draft: Disk, name: string): Promise<void> {
+  const isTaken = findDisk(turn, name) !== undefined;
+  await unmount(turn, draft.name, draft);
+  await unmount(turn, name);
+  turn.signal.throwIfAborted();
+  // Not called off halfway: the answer and the pool have to agree.
+  await turn.fileSystems.rename(turn.pool, draft, isTaken ? nameSuccessor(name) : name, regardless(turn).signal);
+  if (isTaken) await succeed(await look(turn), name);
+}
+
+/** False where the volume has no successor. */
+async function succeed(turn: Turn, volume: string): Promise<boolean> {
+  const successor = findDisk(turn, nameSuccessor(volume));
+  if (successor === undefined) return false;
+  await discard(turn, volume);
+  await turn.fileSystems.rename(turn.pool, successor, volume, turn.signal);
+  return true;
+}
+
+/** Also of what is not there. */
+export async function discard(turn: Turn, name: string): Promise<void> {
+  await unmount(turn, name);
+  const disk = findDisk(turn, name);
+  if (disk !== undefined) await turn.fileSystems.remove(turn.pool, disk, turn.signal);
+}
+
+/** With all that was written to it. It is not frozen for that: nobody would thaw it if this process ended. */
+export async function clone(work: PoolWork, from: Disk, name: string): Promise<Disk> {
+  const { files, fileSystems, pool, signal } = work;
+  if ((await listMounted(work)).has(from.name))
+    await files.run('sync', ['-f', '--', folderOf(work, from.name)], signal, flushMs);
+  return fileSystems.clone(pool, from, name, signal);
+}

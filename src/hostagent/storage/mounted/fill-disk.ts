@@ -1,0 +1,80 @@
+import { isHostError } from '../../exec/host-error.ts';
+import type { Disk } from '../block/block-devices.ts';
+import type { VolumeImage, VolumeOrigin } from '../driver.ts';
+import { nameImage, nameSnapshot } from '../tree-entries.ts';
+import { giveTo, sharedIds, workerOf } from '../tree-owners.ts';
+import { unpackImage } from '../unpack-image.ts';
+import { nameSuccessor } from './disk-names.ts';
+import { clone, inTurn, withDraft } from './drafts.ts';
+import { flushMs, mount } from './mounts.ts';
+import { findDisk, folderOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+
+/** See `VolumeSpec`. */
+export interface Shape {
+  readonly isShared?: boolean;
+  readonly sizeBytes?: number | undefined;
+}
+
+type ImageOrigin = Extract<VolumeOrigin, { kind: 'image' }>;
+
+const beginScript = 'cd -- "$1" && chmod 700 . && rm -df lost+found';
+
+export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, shape: Shape): Promise<Disk> {
+  if (from.kind === 'nothing') return unpack(turn, name, undefined, shape);
+  if (from.kind === 'image') {
+    const kept = await findKept(turn, from, shape);
+    if (kept === undefined) return unpack(turn, name, from.image, shape);
+    const disk = await clone(turn, kept, name);
+    return shape.isShared === true ? markOwner(turn, disk, shape) : disk;
+  }
+  const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.volume;
+  const disk = await clone(turn, findDisk(turn, nameSuccessor(origin)) ?? requireDisk(turn, origin), name);
+  return markOwner(turn, disk, shape);
+}
+
+/** Mounted, and closed to everybody else. */
+export async function createEmpty(work: PoolWork, name: string, sizeBytes: number | undefined): Promise<Disk> {
+  const disk = await work.fileSystems.create(work.pool, name, sizeBytes, work.signal);
+  await work.files.run('sh', ['-c', beginScript, 'begin', await mount(work, disk)], work.signal);
+  return disk;
+}
+
+/** Any owner but root says that it gets ids of its own where it is attached. */
+export async function markOwner(work: PoolWork, disk: Disk, { isShared }: Shape): Promise<Disk> {
+  const folder = await mount(work, disk);
+  await giveTo(work.files, isShared === true ? sharedIds : work.idMap, folder, work.signal);
+  // Unlike umount, it tells when what was written has found no room in a thin pool.
+  await work.files.run('sync', ['-f', '--', folder], work.signal, flushMs);
+  return disk;
+}
+
+async function unpack(work: PoolWork, name: string, image: VolumeImage | undefined, shape: Shape): Promise<Disk> {
+  const { files, idMap, signal, tell } = work;
+  const disk = await createEmpty(work, name, shape.sizeBytes);
+  const folder = folderOf(work, name);
+  if (image === undefined) await files.run('mkdir', ['--mode=755', '--', `${folder}/rootfs`], signal);
+  else await unpackImage(work, image, { folder, ids: workerOf(sharedIds, idMap), storedAs: 0 }, tell, signal);
+  return markOwner(work, disk, shape);
+}
+
+/** The disk of an image that volumes are clones of; undefined where this one is better unpacked by itself. */
+async function findKept(turn: Turn, from: ImageOrigin, { sizeBytes }: Shape): Promise<Disk | undefined> {
+  const { fileSystems, pool } = turn;
+  const { room } = fileSystems;
+  const moreBytes = room.kind === 'sizes' ? room.choose(pool, sizeBytes) - room.choose(pool) : 0;
+  if (!fileSystems.areClonedAtOnce(pool) || from.image.isData === true || moreBytes < 0) return undefined;
+  const name = nameImage(from.digest);
+  try {
+    return findDisk(turn, name) ?? (await inTurn(turn, name, (own) => keep(own, name, from.image)));
+  } catch (error) {
+    // Another member may have been first.
+    const other = findDisk(await look(turn), name);
+    if (other !== undefined || (moreBytes > 0 && isHostError(error, 'NoSpace'))) return other;
+    throw error;
+  }
+}
+
+async function keep(turn: Turn, name: string, image: VolumeImage): Promise<Disk> {
+  if (findDisk(turn, name) === undefined) await withDraft(turn, name, (draft) => unpack(turn, draft, image, {}));
+  return requireDisk(await look(turn), name);
+}

@@ -1,0 +1,49 @@
+import { Readable } from 'node:stream';
+import { Turns } from '../../../base/turns.ts';
+import type { Tell } from '../../jobs.ts';
+import type { PoolRef, StorageDriver, StorageStep } from '../driver.ts';
+import { nameSnapshot } from '../tree-entries.ts';
+import { inTurn } from './drafts.ts';
+import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
+import { folderOf, look, requireDisk, type MountedTools, type PoolWork } from './pool-work.ts';
+import { receiveDisk } from './receive-disk.ts';
+import { packDisk, sendDisk } from './send-disk.ts';
+import { makeRoom } from './sizes.ts';
+import { applyVolumeStep } from './volume-steps.ts';
+
+export type MountedDriverDeps = MountedTools & Pick<StorageDriver, 'defaultSource' | 'name'>;
+
+/** Each volume and each snapshot is a file system. Mounted, it looks as the folder of a volume on btrfs does. */
+export function createMountedDriver({ name, defaultSource, ...tools }: MountedDriverDeps): StorageDriver {
+  const known: Pick<PoolWork, 'attached' | 'readers' | 'turns'> = { attached: new Map(), readers: new Map(), turns: new Turns() };
+  const begin = (pool: PoolRef, signal: AbortSignal, tell: Tell = () => undefined): PoolWork => ({ ...tools, ...known, pool, signal, tell });
+  return {
+    name,
+    defaultSource,
+    observe: (pool, signal) => observePool(begin(pool, signal)),
+    measure: (pool, signal) => tools.fileSystems.measure(pool, signal),
+    apply: (pool, step, signal, tell) => applyStep(begin(pool, signal, tell), step),
+    send: (pool, sending, signal) => sendDisk(begin(pool, signal), sending),
+    receive: (pool, reception, signal, tell) =>
+      inTurn(begin(pool, signal, tell), reception.volume, (turn) => receiveDisk(turn, reception)),
+    async pack(pool, snapshot, signal) {
+      const work = await look(begin(pool, signal));
+      requireDisk(work, nameSnapshot(snapshot));
+      return Readable.from(packDisk(work, snapshot), { objectMode: false });
+    },
+    async makeRoom(pool, volume, wanted, signal) {
+      const work = begin(pool, signal);
+      const room = JSON.stringify(wanted);
+      if (known.attached.get(folderOf(work, volume))?.room === room) return;
+      await inTurn(work, volume, async (turn) => known.attached.set(await makeRoom(turn, volume, wanted), { room }));
+    },
+  };
+}
+
+function applyStep(work: PoolWork, step: StorageStep): Promise<void> {
+  if (step.action === 'createPool' || step.action === 'openPool') return work.fileSystems.apply(work.pool, step, work.signal);
+  if (step.action === 'closePool') return closePool(work);
+  if (step.action === 'deletePool') return deletePool(work);
+  if (step.action === 'removeLeftovers') return removeLeftovers(work);
+  return applyVolumeStep(work, step);
+}

@@ -1,0 +1,75 @@
+import { chmod, mkdir, readFile, realpath, rmdir } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
+import { HostError, isHostError, systemCodeOf } from '../../exec/host-error.ts';
+import { listDirectory } from '../../exec/list-directory.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { giveTo, readIds, sharedIds } from '../tree-owners.ts';
+import { subjectOf } from './disk-names.ts';
+import { findDisk, folderOf, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+
+export const flushMs = 10 * 60_000;
+
+/** The names of those disks. The kernel tells them without asking any. */
+export async function listMounted(work: PoolWork): Promise<ReadonlySet<string>> {
+  const parent = join(await realpath(work.directory), relative(work.directory, folderOf(work)), '/');
+  const folders = (await readFile('/proc/self/mounts', 'utf8'))
+    .split('\n')
+    .map((line) => (line.split(' ')[1] ?? '').replaceAll(/\\(\d{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8))));
+  return new Set(folders.filter((one) => one.startsWith(parent)).map((one) => one.slice(parent.length)));
+}
+
+/** The names of disks that may be mapped here: each has its folder from before that until afterwards. */
+export function listHeld(work: PoolWork): Promise<readonly string[]> {
+  return listDirectory(folderOf(work));
+}
+
+/** Answers its folder. */
+export async function mount(work: PoolWork, disk: Disk, { isTakeover = false } = {}): Promise<string> {
+  const folder = folderOf(work, disk.name);
+  if ((await listMounted(work)).has(disk.name)) return folder;
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  // The root of each container has to pass.
+  for (const parent of [folderOf(work), dirname(folderOf(work))]) await chmod(parent, 0o711);
+  await work.fileSystems.mount(work.pool, disk, { folder, isTakeover }, work.signal);
+  return folder;
+}
+
+/** Ids are each host's own, and a clone comes with those of its origin. Only the folder has them: files are stored as they are inside. */
+export async function mountAsOwn(work: PoolWork, disk: Disk, how?: { readonly isTakeover?: boolean }): Promise<string> {
+  const { files, ids, signal } = work;
+  const folder = await mount(work, disk, how);
+  const { base } = await readIds(work, folder, signal);
+  const own = base === sharedIds.base ? sharedIds : await ids.take(subjectOf(disk.name));
+  if (own.base !== base) await giveTo(files, own, folder, signal);
+  return folder;
+}
+
+export async function attach(turn: Turn, volume: string, how?: { readonly isTakeover?: boolean }): Promise<string> {
+  const folder = await mountAsOwn(turn, requireDisk(turn, volume), how);
+  turn.attached.set(folder, {});
+  return folder;
+}
+
+/** Also of what is not mounted, or not in the pool any more. */
+export async function unmount(turn: Turn, name: string, disk = findDisk(turn, name)): Promise<void> {
+  const { attached, files, fileSystems, pool, signal } = turn;
+  const folder = folderOf(turn, name);
+  if ((await listMounted(turn)).has(name)) {
+    await files.run('umount', ['--', folder], signal, flushMs).catch((cause: unknown) => {
+      const isBusy = isHostError(cause) && cause.failed?.stderrTail.includes('busy') === true;
+      throw isBusy ? new HostError('Busy', `unmounting ${folder}: something uses it`, { cause }) : cause;
+    });
+    // Mount namespaces that began meanwhile have a copy of the mount, which goes with its folder.
+    await rmdir(folder);
+    await mkdir(folder, { mode: 0o700 });
+  }
+  attached.delete(folder);
+  if (disk !== undefined) await fileSystems.unmap(pool, disk, signal);
+  await removeFolder(folder);
+}
+
+export async function removeFolder(folder: string): Promise<void> {
+  await rmdir(folder).catch((error: unknown) => {
+    if (systemCodeOf(error) !== 'ENOENT') throw error;
+  });
+}

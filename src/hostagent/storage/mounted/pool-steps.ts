@@ -1,0 +1,84 @@
+import { dirname, join } from 'node:path';
+import { HostError } from '../../exec/host-error.ts';
+import type { PoolObservation } from '../driver.ts';
+import { describeEntries, draftPrefix, imagePrefix } from '../tree-entries.ts';
+import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
+import { discard, inTurn } from './drafts.ts';
+import { listHeld, listMounted, removeFolder, unmount } from './mounts.ts';
+import { folderOf, type PoolWork, type Turn } from './pool-work.ts';
+
+export async function observePool(work: PoolWork): Promise<PoolObservation> {
+  const { attached, fileSystems, pool, signal } = work;
+  const { mark, disks, hasLeftovers = false } = await fileSystems.list(pool, signal);
+  if (mark !== pool.uid) {
+    const nothing = { volumes: [], snapshots: [], images: [], hasLeftovers: false };
+    return { exists: false, ...nothing, ...(mark === undefined ? {} : { occupant: mark }) };
+  }
+  const names = disks.map(({ name }) => (name === nameSuccessor(subjectOf(name)) ? subjectOf(name) : name));
+  const { volumes, ...others } = describeEntries([...new Set(names)].toSorted());
+  const mounted = await listMounted(work);
+  return {
+    exists: true,
+    ...others,
+    volumes: volumes.map((name) => ({
+      name,
+      rootfs: join(folderOf(work, name), 'rootfs'),
+      ...(mounted.has(name) && attached.has(folderOf(work, name)) ? {} : { isDetached: true }),
+    })),
+    hasLeftovers: hasLeftovers || (await findUntidy({ ...work, disks })).length > 0,
+  };
+}
+
+export async function removeLeftovers(work: PoolWork): Promise<void> {
+  const { fileSystems, pool, signal } = work;
+  const { mark, disks } = await fileSystems.list(pool, signal);
+  if (mark !== pool.uid) return;
+  for (const subject of await findUntidy({ ...work, disks })) {
+    await inTurn(work, subject, async (turn) => {
+      for (const name of await listUnread(turn)) if (subjectOf(name) === subject) await unmount(turn, name);
+      await discard(turn, nameDraft(pool, subject));
+    });
+  }
+  await fileSystems.apply(pool, { action: 'removeLeftovers' }, signal);
+}
+
+/** Volumes and images that nobody works on, of which this member has left a draft or a mount. */
+async function findUntidy(turn: Turn): Promise<readonly string[]> {
+  const drafts = turn.disks.map(({ name }) => name).filter((name) => name.startsWith(nameDraft(turn.pool, '')));
+  const subjects = new Set([...drafts, ...(await listUnread(turn))].map(subjectOf));
+  return [...subjects].filter((subject) => !turn.turns.isTaken(folderOf(turn, subject)));
+}
+
+async function listUnread(work: PoolWork): Promise<readonly string[]> {
+  return (await listHeld(work)).filter((name) => name !== subjectOf(name) && !work.readers.has(folderOf(work, name)));
+}
+
+export async function closePool(work: PoolWork): Promise<void> {
+  const { fileSystems, pool, signal } = work;
+  await letGo({ ...work, disks: await listOwn(work) });
+  await fileSystems.apply(pool, { action: 'closePool' }, signal);
+}
+
+export async function deletePool(work: PoolWork): Promise<void> {
+  const { fileSystems, pool, signal } = work;
+  await fileSystems.apply(pool, { action: 'openPool' }, signal);
+  const turn = { ...work, disks: await listOwn(work) };
+  const names = turn.disks.map(({ name }) => name);
+  const kept = names.filter((name) => !name.startsWith(draftPrefix) && !name.startsWith(imagePrefix));
+  if (kept.length > 0) throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${kept.slice(0, 5).join(', ')}`);
+  for (const name of names) await discard(turn, name);
+  await letGo(turn);
+  await fileSystems.apply(pool, { action: 'deletePool' }, signal);
+}
+
+async function listOwn({ fileSystems, pool, signal }: PoolWork): Promise<Turn['disks']> {
+  const { mark, disks } = await fileSystems.list(pool, signal);
+  return mark === pool.uid ? disks : [];
+}
+
+async function letGo(turn: Turn): Promise<void> {
+  for (const name of await listHeld(turn)) await unmount(turn, name);
+  await removeFolder(folderOf(turn));
+  // The backend may keep something of its own there.
+  await removeFolder(dirname(folderOf(turn))).catch(() => undefined);
+}

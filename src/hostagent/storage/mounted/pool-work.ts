@@ -1,0 +1,61 @@
+import { join } from 'node:path';
+import type { Turns } from '../../../base/turns.ts';
+import { HostError } from '../../exec/host-error.ts';
+import type { Tell } from '../../jobs.ts';
+import type { Disk } from '../block/block-devices.ts';
+import type { PoolRef } from '../driver.ts';
+import { volumesFolder } from '../pool-files.ts';
+import type { TreeDriverDeps } from '../trees.ts';
+import type { FileSystems } from './file-systems.ts';
+
+export interface MountedTools extends Omit<TreeDriverDeps, 'trees'> {
+  /** Each pool has a folder in it, in which its volumes are mounted. */
+  readonly directory: string;
+  readonly fileSystems: FileSystems;
+}
+
+/** One call of the driver, with what this process knows of each folder. */
+export interface PoolWork extends MountedTools {
+  readonly pool: PoolRef;
+  readonly signal: AbortSignal;
+  readonly tell: Tell;
+  readonly turns: Turns;
+  /** Volumes that have their owners on this host, and the room that was made in each. */
+  readonly attached: Map<string, { room?: string }>;
+  /** How many read what is mounted only for them. */
+  readonly readers: Map<string, number>;
+}
+
+/** The turn of one volume or image, with what the pool held when it began. */
+export interface Turn extends PoolWork {
+  readonly disks: readonly Disk[];
+}
+
+const tidyMs = 60_000;
+
+export function folderOf({ directory, pool }: PoolWork, name = ''): string {
+  return join(directory, pool.name, volumesFolder, name);
+}
+
+/** For what has to be done also when the call was given up. */
+export function regardless<Work extends PoolWork>(work: Work): Work {
+  return { ...work, signal: AbortSignal.timeout(tidyMs) };
+}
+
+/** Never into another pool, or one whose disk is not there. */
+export async function look(work: PoolWork): Promise<Turn> {
+  const { fileSystems, pool, signal } = work;
+  const { mark, disks } = await fileSystems.list(pool, signal);
+  if (mark === pool.uid) return { ...work, disks };
+  throw new HostError('NotFound', `looking for pool ${pool.name}: it is not at ${pool.source}`);
+}
+
+export function findDisk({ disks }: Turn, name: string): Disk | undefined {
+  return disks.find((disk) => disk.name === name);
+}
+
+export function requireDisk(turn: Turn, name: string): Disk {
+  const disk = findDisk(turn, name);
+  if (disk !== undefined) return disk;
+  throw new HostError('NotFound', `looking for ${name}: it is not in pool ${turn.pool.name}`);
+}

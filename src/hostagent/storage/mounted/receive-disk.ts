@@ -1,0 +1,77 @@
+import { isHostError } from '../../exec/host-error.ts';
+import { counted, dropIndexScript } from '../../transfer/receive-tree.ts';
+import { receiveFiles, receiveState, type FilesPass } from '../../transfer/sync-files.ts';
+import { nameArriving, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
+import type { Reception } from '../../transfer/volume-transfer.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { nameSnapshot, parseSnapshot } from '../tree-entries.ts';
+import { giveTo, sharedIds, workerOf } from '../tree-owners.ts';
+import { clone, discard, place, withDraft } from './drafts.ts';
+import { createEmpty, markOwner } from './fill-disk.ts';
+import { mount, unmount } from './mounts.ts';
+import { findDisk, look, requireDisk, type Turn } from './pool-work.ts';
+
+/** The snapshots that are not here yet, and then the volume. Each gets its name only when it is whole. */
+export async function receiveDisk(turn: Turn, reception: Reception): Promise<void> {
+  const { volume, offer, isChanging } = reception;
+  for (const [index, snapshot] of offer.snapshots.entries()) {
+    if (findDisk(turn, nameSnapshot({ volume, snapshot })) !== undefined) continue;
+    const tell = (progress: string): void => turn.tell(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`);
+    await receivePart(await look({ ...turn, tell }), { ...reception, isChanging: false }, snapshot);
+  }
+  if (reception.isLeftOut !== true) await receivePart(await look(turn), reception, undefined);
+  if (isChanging) return;
+  const now = await look(turn);
+  for (const { name } of now.disks) {
+    const found = parseSnapshot(name);
+    const isDeleted = found?.volume === volume && !offer.snapshots.includes(found.snapshot);
+    if (isDeleted || volumeOfTransfer(name) === volume) await discard(now, name);
+  }
+}
+
+async function receivePart(turn: Turn, reception: Reception, snapshot: string | undefined): Promise<void> {
+  const { files, idMap, sessions, signal } = turn;
+  const { volume, offer, isChanging, sizeBytes = offer.sizeBytes } = reception;
+  const name = snapshot === undefined ? volume : nameSnapshot({ volume, snapshot });
+  const begun = findDisk(turn, nameArriving(name));
+  const disk = begun ?? (await begin(turn, name, sizeBytes));
+  const folder = await mount(turn, disk);
+  await giveTo(files, sharedIds, folder, signal);
+  const pass = {
+    draft: { folder, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) },
+    source: counted(turn, reception.source, turn.tell),
+    isFirst: (begun ?? findDisk(turn, name)) === undefined,
+    snapshot,
+    isChanging,
+  };
+  await receiveGrowing(turn, disk, pass);
+  if (isChanging) return unmount(turn, disk.name, disk);
+  if (offer.hasState) await receiveState(sessions, pass, signal);
+  await files.run('sh', ['-c', dropIndexScript, 'tidy', folder], signal);
+  await place(turn, await markOwner(turn, disk, offer), name);
+}
+
+/** Of a volume that is here, most is still right. */
+async function begin(turn: Turn, name: string, sizeBytes: number | undefined): Promise<Disk> {
+  const earlier = findDisk(turn, name);
+  await withDraft(turn, nameArriving(name), (draft) =>
+    earlier === undefined ? createEmpty(turn, draft, sizeBytes) : clone(turn, earlier, draft),
+  );
+  return requireDisk(await look(turn), nameArriving(name));
+}
+
+/** A volume without a limit does not say how much it holds, and a file that has changed is here twice for a while. */
+async function receiveGrowing(turn: Turn, disk: Disk, pass: FilesPass): Promise<void> {
+  const { fileSystems, pool, sessions, signal } = turn;
+  const { room } = fileSystems;
+  try {
+    await receiveFiles(sessions, pass, signal);
+  } catch (error) {
+    if (room.kind !== 'sizes' || !isHostError(error, 'NoSpace')) throw error;
+    const had = await room.read(pool, disk, signal);
+    const { totalBytes, usedBytes } = await fileSystems.measure(pool, signal);
+    if (had > totalBytes - usedBytes) throw error;
+    await room.grow(pool, disk, room.choose(pool, 2 * had), signal);
+    await receiveGrowing(turn, disk, { ...pass, isFirst: false });
+  }
+}

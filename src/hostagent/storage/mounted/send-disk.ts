@@ -1,0 +1,56 @@
+import { HostError } from '../../exec/host-error.ts';
+import { readCommand } from '../../exec/stream-command.ts';
+import { describeFilesCall } from '../../transfer/send-tree.ts';
+import type { VolumeOffer } from '../../transfer/volume-transfer.ts';
+import type { Sending, SnapshotRef } from '../driver.ts';
+import { packTree } from '../pack-tree.ts';
+import { nameSnapshot, parseSnapshot } from '../tree-entries.ts';
+import { readOwned } from '../tree-owners.ts';
+import { subjectOf } from './disk-names.ts';
+import { inTurn } from './drafts.ts';
+import { listMounted, mountAsOwn, unmount } from './mounts.ts';
+import { folderOf, regardless, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { readShape } from './sizes.ts';
+
+/** As files, which every driver can receive. */
+export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending): AsyncGenerator<Buffer> {
+  const { pool, sessions, signal } = work;
+  if (call.kind === 'end') return;
+  if (call.kind === 'stream') throw new HostError('NotSupported', `sending ${volume}: pool ${pool.name} makes no streams`);
+  const snapshot = call.kind === 'offer' ? undefined : call.snapshot;
+  await using read = await borrow(work, snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }));
+  if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(read.turn, volume)));
+  else yield* readCommand(sessions, await describeFilesCall(work, read.folder, call, signal), signal, input);
+}
+
+export async function* packDisk(work: PoolWork, snapshot: SnapshotRef): AsyncGenerator<Buffer> {
+  await using read = await borrow(work, nameSnapshot(snapshot));
+  yield* packTree(work.sessions, await readOwned(work, read.folder, work.signal), work.signal);
+}
+
+async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
+  const snapshots = turn.disks.flatMap(({ name }) => parseSnapshot(name) ?? []).filter((one) => one.volume === volume);
+  const shape = await readShape(turn, requireDisk(turn, volume));
+  return { ...shape, snapshots: snapshots.map(({ snapshot }) => snapshot), hasState: true };
+}
+
+/** What was not mounted is so until its last reader is done. */
+function borrow(work: PoolWork, name: string): Promise<AsyncDisposable & { readonly folder: string; readonly turn: Turn }> {
+  const { attached, readers } = work;
+  const folder = folderOf(work, name);
+  async function giveBack(): Promise<void> {
+    const others = (readers.get(folder) ?? 1) - 1;
+    if (others > 0) readers.set(folder, others);
+    else readers.delete(folder);
+    // All was read. A mount that stays goes as a leftover, or with its volume.
+    await inTurn(regardless(work), subjectOf(name), async (turn) => {
+      if (!readers.has(folder) && !attached.has(folder)) await unmount(turn, name);
+    }).catch(() => undefined);
+  }
+  return inTurn(work, subjectOf(name), async (turn) => {
+    const isInUse = name === subjectOf(name) && !readers.has(folder) && (await listMounted(turn)).has(name);
+    await mountAsOwn(turn, requireDisk(turn, name));
+    if (!isInUse) readers.set(folder, (readers.get(folder) ?? 0) + 1);
+    return { folder, turn, [Symbol.asyncDispose]: isInUse ? () => Promise.resolve() : giveBack };
+  });
+}

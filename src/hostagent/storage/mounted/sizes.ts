@@ -1,0 +1,60 @@
+import { join } from 'node:path';
+import { sayBytes } from '../../../api/quantity.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { roomForDisk, type DiskRoom } from '../room-for-disk.ts';
+import { readIds, sharedIds } from '../tree-owners.ts';
+import { machineDiskFile } from '../unpack-disk.ts';
+import { clone, withDraft } from './drafts.ts';
+import type { Shape } from './fill-disk.ts';
+import { attach, unmount } from './mounts.ts';
+import { findDisk, folderOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { nameSuccessor } from './disk-names.ts';
+
+/** Of one that is mounted. */
+export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Shape>> {
+  const { fileSystems: { room }, pool, signal } = work;
+  const { base } = await readIds(work, folderOf(work, disk.name), signal);
+  const sizeBytes = room.kind === 'sizes' ? await room.read(pool, disk, signal) : undefined;
+  return { isShared: base === sharedIds.base, sizeBytes };
+}
+
+/** One that cannot be without a size keeps what it has when none is asked for. */
+export async function limitVolume(turn: Turn, name: string, sizeBytes: number | undefined): Promise<void> {
+  const { fileSystems: { room }, pool, signal } = turn;
+  const disk = requireDisk(turn, name);
+  if (room.kind === 'quotas') return room.limit(pool, disk, sizeBytes, signal);
+  if (sizeBytes === undefined) return;
+  const wanted = room.choose(pool, sizeBytes);
+  await attach(turn, name);
+  const had = await room.read(pool, disk, signal);
+  if (had < wanted) await room.grow(pool, disk, wanted, signal);
+  if (had <= wanted) return;
+  try {
+    await unmount(turn, name);
+    await withDraft(turn, name, async (draft) => {
+      const copy = await clone(turn, disk, draft);
+      await room.shrink(pool, copy, wanted, signal);
+      return copy;
+    });
+  } catch (error) {
+    if (!isHostError(error, 'Busy')) throw error;
+    const doing = `shrinking a volume from ${sayBytes(had)} to ${sayBytes(wanted)}`;
+    throw new HostError('Busy', `${doing}: in pool ${pool.name} that waits until no running instance uses it`);
+  } finally {
+    const now = await look(turn);
+    // What is written to one that has a successor would be lost.
+    if (findDisk(now, nameSuccessor(name)) === undefined) await attach(now, name);
+  }
+}
+
+/** Answers its folder. An image may have brought a larger disk than is asked for. */
+export async function makeRoom(turn: Turn, name: string, wanted: DiskRoom): Promise<string> {
+  const { files, fileSystems: { room }, pool, signal } = turn;
+  const folder = await attach(turn, name);
+  if (room.kind === 'quotas') return folder;
+  const search = [join(folder, 'rootfs'), '-maxdepth', '1', '-name', machineDiskFile, '-printf', '%s'];
+  const diskBytes = Math.max(wanted.diskBytes, Number(await files.run('find', search, signal)));
+  await room.grow(pool, requireDisk(turn, name), room.choose(pool, roomForDisk({ ...wanted, diskBytes })), signal);
+  return folder;
+}

@@ -1,0 +1,100 @@
+import { HostError } from '../../exec/host-error.ts';
+import type { PoolStep } from '../block/block-devices.ts';
+import type { StorageStep, VolumeOrigin } from '../driver.ts';
+import { growDiskIn } from '../grow-disk.ts';
+import { nameImage, nameSnapshot, parseSnapshot, requireRoomToRename } from '../tree-entries.ts';
+import { subjectOf } from './disk-names.ts';
+import { clone, discard, inTurn, withDraft } from './drafts.ts';
+import { fillDisk } from './fill-disk.ts';
+import { attach, listHeld, unmount } from './mounts.ts';
+import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { limitVolume, makeRoom, readShape } from './sizes.ts';
+
+type VolumeStep = Exclude<StorageStep, PoolStep>;
+
+export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void> {
+  const subject = subjectOfStep(step);
+  return inTurn(work, subject, (turn) => apply(turn, subject, step));
+}
+
+function subjectOfStep(step: VolumeStep): string {
+  if (step.action === 'deleteImage') return nameImage(step.digest);
+  if (step.action === 'createVolume') return step.volume.name;
+  return 'name' in step ? step.name : step.volume;
+}
+
+async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> {
+  switch (step.action) {
+    case 'createVolume':
+      if (findDisk(turn, name) !== undefined) return;
+      return withDraft(turn, name, (draft) => fillDisk(turn, draft, step.volume.from, step.volume));
+    case 'attachVolume':
+      await attach(turn, name, step);
+      return;
+    case 'detachVolume':
+      await detach(turn, name);
+      return turn.ids.release(name);
+    case 'rebuildVolume':
+      return fillLike(turn, name, name, step.from);
+    case 'renameVolume':
+      return rename(turn, name, step.to);
+    case 'limitVolume':
+      return limitVolume(turn, name, step.sizeBytes);
+    case 'growDisk':
+      return growDiskIn(turn.files, await makeRoom(turn, name, { diskBytes: step.sizeBytes }), step.sizeBytes, turn.signal);
+    case 'deleteVolume':
+      return deleteVolume(turn, name);
+    case 'createSnapshot':
+      return createSnapshot(turn, step);
+    case 'deleteSnapshot':
+      return discard(turn, nameSnapshot(step));
+    case 'restoreSnapshot':
+      return copy(turn, nameSnapshot(step), name);
+    case 'deleteImage':
+      return discard(turn, name);
+  }
+}
+
+async function createSnapshot(turn: Turn, step: Extract<StorageStep, { action: 'createSnapshot' }>): Promise<void> {
+  const name = nameSnapshot(step);
+  if (findDisk(turn, name) !== undefined) return;
+  await (step.from === undefined ? copy(turn, step.volume, name) : fillLike(turn, step.volume, name, step.from));
+}
+
+function copy(turn: Turn, from: string, name: string): Promise<void> {
+  const origin = requireDisk(turn, from);
+  return withDraft(turn, name, (draft) => clone(turn, origin, draft));
+}
+
+async function fillLike(turn: Turn, volume: string, name: string, from: VolumeOrigin): Promise<void> {
+  await attach(turn, volume);
+  const shape = await readShape(turn, requireDisk(turn, volume));
+  await withDraft(turn, name, (draft) => fillDisk(turn, draft, from, shape));
+}
+
+async function detach(turn: Turn, volume: string): Promise<void> {
+  const held = (await listHeld(turn)).filter((name) => subjectOf(name) === volume);
+  for (const name of new Set([volume, ...held])) await unmount(turn, name);
+}
+
+/** The volume last: once it has its new name, so has everything. */
+async function rename(turn: Turn, volume: string, to: string): Promise<void> {
+  const { disks, fileSystems, ids, pool, signal } = turn;
+  const isNamed = findDisk(turn, to) !== undefined;
+  if (isNamed && findDisk(turn, volume) !== undefined)
+    throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} has ${to} already`);
+  const own = isNamed ? [] : [requireDisk(turn, volume)];
+  const snapshots = disks.filter(({ name }) => parseSnapshot(name)?.volume === volume);
+  requireRoomToRename(snapshots.map(({ name }) => name), volume, to);
+  await detach(turn, volume);
+  await ids.share(volume, to);
+  for (const disk of [...snapshots, ...own]) await fileSystems.rename(pool, disk, to + disk.name.slice(volume.length), signal);
+  await ids.release(volume);
+}
+
+/** The volume first: while anybody uses it, it refuses, and nothing else is lost. Snapshots that stay are seen without it. */
+async function deleteVolume(turn: Turn, volume: string): Promise<void> {
+  const names = turn.disks.map(({ name }) => name).filter((name) => subjectOf(name) === volume);
+  for (const name of new Set([volume, ...names])) await discard(turn, name);
+  await turn.ids.release(volume);
+}

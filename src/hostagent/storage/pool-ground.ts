@@ -1,0 +1,83 @@
+import { HostError, isHostError } from '../exec/host-error.ts';
+import type { PoolRef } from './driver.ts';
+import type { PoolFiles } from './pool-files.ts';
+
+/** What a pool lies on: a folder, a disk that we format, or a file that we make and format. */
+type Ground = 'disk' | 'file' | 'folder';
+
+export function lieOn(source: string): Ground {
+  if (source.startsWith('/dev/')) return 'disk';
+  return source.endsWith('.img') ? 'file' : 'folder';
+}
+
+const gibibyte = 1024 ** 3;
+// As LXD: a fifth of what is free, within these.
+const leastBytes = 5 * gibibyte;
+const mostBytes = 30 * gibibyte;
+
+// Of the file system on which the path is, or would be.
+const ancestorScript = `
+path=$1
+while [ ! -e "$path" ]; do path=$(dirname -- "$path"); done
+exec stat --file-system --format="$2" -- "$path"
+`;
+
+  /** What `blkid` finds in a disk or a file; nothing when it is not there or holds nothing that is known. */
+  export async function identify(files: PoolFiles, path: string, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
+    const text = await files
+      .run('blkid', ['--probe', '--output', 'export', path], signal)
+      .catch((error: unknown) => {
+        if (isHostError(error) && error.failed?.exitCode === 2) return '';
+        throw error;
+      });
+    return new Map(
+      text
+        .split('\n')
+        .filter((line) => line.includes('='))
+        .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)] as const),
+    );
+  }
+
+export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
+  const { source } = pool;
+    const found = await identify(files, source, signal);
+    const content = found.get('TYPE') ?? found.get('PTTYPE');
+    if (content !== undefined) throw occupied(pool, `it holds ${content}`);
+    // What nobody knows may be somebody's all the same.
+    const isBlank = await files
+      .run('cmp', ['--quiet', '--bytes=4194304', '--', source, '/dev/zero'], signal)
+      .then(
+        () => true,
+        (error: unknown) => {
+          if (isHostError(error) && error.failed?.exitCode === 1) return false;
+          throw error;
+        },
+      );
+    if (!isBlank) throw occupied(pool, 'it is not empty');
+}
+
+/** In a format of `stat --file-system`. */
+export async function describeGround(files: PoolFiles, path: string, format: string, signal: AbortSignal): Promise<string> {
+  return (await files.run('sh', ['-c', ancestorScript, 'disk', path, format], signal)).trim();
+}
+
+export async function chooseFileSize(files: PoolFiles, { name, source }: PoolRef, signal: AbortSignal): Promise<number> {
+  const [blockBytes = 0, blocks = 0] = (await describeGround(files, source, '%S %a', signal)).split(' ').map(Number);
+  const freeBytes = blockBytes * blocks;
+  if (freeBytes < leastBytes) {
+    const free = `${Math.floor(freeBytes / 1024 ** 2)} MiB`;
+    throw new HostError(
+      'NoSpace',
+      `making a file for pool ${name} at ${source}: ${free} are free, and it takes 5 GiB unless spec.size says less`,
+    );
+  }
+  const size = Math.min(mostBytes, Math.max(leastBytes, freeBytes / 5));
+  return Math.floor(size / gibibyte) * gibibyte;
+}
+
+export function occupied({ name, source }: PoolRef, why: string): HostError {
+  const advice =
+    'nothing is formatted that may be somebody’s; "wipefs --all" and zeros in its first 4 MiB make it free';
+  return new HostError('InUse', `using ${source} for pool ${name}: ${why}; ${advice}`);
+}
+
