@@ -16,6 +16,7 @@ import { createRecordStore } from './record-store.ts';
 import { createIdBook, type IdBook } from './storage/id-book.ts';
 import { createBtrfsDriver } from './storage/btrfs/btrfs-driver.ts';
 import { createDirDriver } from './storage/dir/dir-driver.ts';
+import { createLvmDriver } from './storage/lvm/lvm-driver.ts';
 import { createPoolFiles } from './storage/pool-files.ts';
 import { guardStorageDriver } from './storage/guard-driver.ts';
 import type { StorageDrivers } from './storage/locate-pool.ts';
@@ -79,6 +80,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     storage: {
       btrfs: guardStorageDriver(createBtrfsDriver({ ...trees, directory: places.pools }), clock),
       dir: guardStorageDriver(createDirDriver(trees), clock),
+      lvm: guardStorageDriver(createLvmDriver({ ...trees, directory: places.pools }), clock),
     },
     networks: {
       bridge: createBridgeDriver({

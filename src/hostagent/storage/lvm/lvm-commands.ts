@@ -1,0 +1,55 @@
+import { createHash } from 'node:crypto';
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import type { PoolRef } from '../driver.ts';
+import type { PoolFiles } from '../pool-files.ts';
+import { parseReport, type Row } from './lvm-report.ts';
+
+/** The volume group of one pool, for one call. */
+export interface Group {
+  readonly pool: PoolRef;
+  readonly name: string;
+  /** Made for the pool, and not taken over. */
+  readonly isOwn: boolean;
+  /** Of the physical volume that is made for it. */
+  readonly uuid: string;
+  /** Undefined where volumes are thick. */
+  readonly thinPool: string | undefined;
+  readonly files: PoolFiles;
+  readonly signal: AbortSignal;
+}
+
+const reportMs = 30_000; // it waits for every change that was before it
+const changeMs = 5 * 60_000;
+// Otherwise each change leaves a copy of all metadata in /etc for a month. The newest is kept all the same.
+const noArchive = ['--config', 'backup/archive=0'];
+
+/** Members may share a kernel, so a group is named by its place, too. */
+export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Group {
+  const { uid, source, settings } = pool;
+  const { provisioning, thinPool = 'muster' } = settings?.lvm ?? {};
+  const digest = createHash('sha256').update(`${uid} ${source}`).digest('hex');
+  const isOwn = source.startsWith('/');
+  return {
+    ...{ pool, files, signal, isOwn },
+    name: isOwn ? `muster_${digest.slice(0, 12)}` : source,
+    uuid: digest.replace(/^(.{6})(.{4})(.{4})(.{4})(.{4})(.{4})(.{6}).*/, '$1-$2-$3-$4-$5-$6-$7'),
+    thinPool: provisioning === 'Thick' ? undefined : thinPool,
+  };
+}
+
+/** No rows where the group is not there. */
+export async function report({ files, name, signal }: Group, command: 'lvs' | 'pvs' | 'vgs', fields: string, volume?: string): Promise<readonly Row[]> {
+  const selection = `vg_name="${name}"${volume === undefined ? '' : ` && lv_name="${volume}"`}`;
+  const args = [command, '--reportformat=json', '--units=b', '--nosuffix', '--binary', '-o', fields, '-S', selection];
+  return parseReport(await files.run('lvm', args, signal, reportMs));
+}
+
+/** Never killed, not by the end of musterd either: halfway, it may have the disk of a running instance suspended. */
+export async function change({ files, pool, signal }: Group, ...args: readonly string[]): Promise<void> {
+  signal.throwIfAborted();
+  const words = ['--fork', '--wait', 'env', '--ignore-signal=PIPE', 'lvm', ...args, ...noArchive];
+  await files.run('setsid', words, new AbortController().signal, changeMs).catch((cause: unknown) => {
+    const isFull = isHostError(cause) && /insufficient free|reached threshold|out of data space/i.test(cause.failed?.stderrTail ?? '');
+    throw isFull ? new HostError('NoSpace', `using pool ${pool.name}: it has no room for that`, { cause }) : cause;
+  });
+}

@@ -1,0 +1,80 @@
+import { join } from 'node:path';
+import type { BlockDevices, DiskListing, PoolStep } from '../block/block-devices.ts';
+import { createBlockDriver } from '../block/block-driver.ts';
+import type { PoolRef, PoolUsage, StorageDriver } from '../driver.ts';
+import type { MountedTools } from '../mounted/pool-work.ts';
+import { change, describeGroup, report, type Group } from './lvm-commands.ts';
+import { createPool, deletePool, openPool } from './lvm-pool.ts';
+import { poolTag, readDisks, readTag, readUsage, scratchTag, type Row } from './lvm-report.ts';
+import { activate, cloneThick, cloneThin, createVolume, deactivate, removeVolume, renameVolume, resizeVolume } from './lvm-volumes.ts';
+
+const listed = 'vg_tags,lv_name,lv_tags,lv_suspended';
+
+/** A pool is a volume group, and each disk a logical volume in it. */
+export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): StorageDriver {
+  const at = (pool: PoolRef, signal: AbortSignal): Group => describeGroup(deps.files, pool, signal);
+  const isThin = ({ settings }: PoolRef): boolean => settings?.lvm?.provisioning !== 'Thick';
+  const scratchInUse = new Set<string>();
+  const devices: BlockDevices = {
+    areClonedAtOnce: isThin,
+    list: (pool, signal) => list(at(pool, signal), scratchInUse),
+    measure: (pool, signal) => measure(at(pool, signal)),
+    apply: (pool, step, signal) => apply(at(pool, signal), step, scratchInUse),
+    create: (pool, name, sizeBytes, signal) => createVolume(at(pool, signal), name, sizeBytes),
+    clone: (pool, from, name, signal) =>
+      isThin(pool) ? cloneThin(at(pool, signal), from, name) : cloneThick(at(pool, signal), from, name, scratchInUse),
+    rename: (pool, disk, name, signal) => renameVolume(at(pool, signal), disk, name),
+    resize: (pool, disk, sizeBytes, signal) => resizeVolume(at(pool, signal), disk, sizeBytes),
+    remove: (pool, { id }, signal) => removeVolume(at(pool, signal), id),
+    map: (pool, disk, _how, signal) => activate(at(pool, signal), disk),
+    unmap: (pool, disk, signal) => deactivate(at(pool, signal), disk),
+  };
+  return createBlockDriver({ ...deps, devices, name: 'lvm', defaultSource: (own, name) => join(own, `${name}.img`) });
+}
+
+async function list(group: Group, scratchInUse: ReadonlySet<string>): Promise<DiskListing> {
+  const rows = await report(group, 'lvs', listed);
+  const [first] = rows.length > 0 ? rows : await report(group, 'vgs', 'vg_tags');
+  const mark = readTag(first?.['vg_tags'], poolTag);
+  if (mark === undefined) return { disks: [] };
+  const { suspended, scratch } = findLeftovers(group, rows, scratchInUse);
+  return { mark, disks: readDisks(group.pool.uid, rows), hasLeftovers: suspended.length + scratch.length > 0 };
+}
+
+/** A report waits for changes, so what it finds suspended was left so by one that somebody killed. */
+function findLeftovers({ pool }: Group, rows: readonly Row[], scratchInUse: ReadonlySet<string>) {
+  return {
+    suspended: readDisks(pool.uid, rows.filter((row) => row['lv_suspended'] === '1')),
+    scratch: rows.flatMap(({ lv_name: id = '', lv_tags: tags }) => (tags === scratchTag && !scratchInUse.has(id) ? [id] : [])),
+  };
+}
+
+async function apply(group: Group, step: PoolStep, scratchInUse: ReadonlySet<string>): Promise<void> {
+  switch (step.action) {
+    case 'createPool':
+      return createPool(group, step.sizeBytes);
+    case 'openPool':
+      return openPool(group);
+    case 'closePool':
+      return;
+    case 'deletePool':
+      return deletePool(group);
+    case 'removeLeftovers': {
+      const { suspended, scratch } = findLeftovers(group, await report(group, 'lvs', listed), scratchInUse);
+      for (const { id } of suspended) await change(group, 'lvchange', '--refresh', `${group.name}/${id}`);
+      for (const id of scratch) await removeVolume(group, id);
+    }
+  }
+}
+
+async function measure(group: Group): Promise<PoolUsage> {
+  const disks = await report(group, 'pvs', 'pv_name,vg_size,vg_free,vg_missing_pv_count');
+  const { name, thinPool } = group;
+  if (thinPool === undefined) return readUsage(disks, undefined);
+  const fields = 'lv_size,data_percent,metadata_percent,lv_health_status,lv_active_locally';
+  const [thin] = await report(group, 'lvs', fields, thinPool);
+  if (thin?.['lv_active_locally'] === '1') return readUsage(disks, thin);
+  // Only the kernel knows how full it is.
+  await change(group, 'lvchange', '--activate=y', `${name}/${thinPool}`);
+  return readUsage(disks, (await report(group, 'lvs', fields, thinPool))[0]);
+}

@@ -1,0 +1,119 @@
+import { parseBytes } from '../../../api/quantity.ts';
+import { HostError } from '../../exec/host-error.ts';
+import { chooseFileSize, identify, lieOn, occupied, requireBlank } from '../pool-ground.ts';
+import { change, report, type Group } from './lvm-commands.ts';
+import { madeTag, parseReport, poolTag, readTag } from './lvm-report.ts';
+
+const diskMs = 60_000;
+
+// One that has no block is what an earlier try has left.
+const makeFileScript = `
+[ ! -e "$1" ] || [ "$(stat --format='%b' -- "$1")" = 0 -a -f "$1" ] || { echo taken; exit; }
+umask 077
+mkdir -p -- "$(dirname -- "$1")" && truncate --size="$2" -- "$1" && exec sync -- "$1" "$(dirname -- "$1")"
+`;
+const attachScript = `
+losetup --find --nooverlap --direct-io=on --show -- "$1" 2>/dev/null || exec losetup --find --nooverlap --show -- "$1"
+`;
+const removeFileScript = `
+losetup --noheadings --output NAME --associated "$1" | xargs -r losetup --detach && exec rm -- "$1"
+`;
+const blankScript = 'exec dd if=/dev/zero of="$1" bs=4M count=1 conv=fsync,nocreat status=none';
+
+/** The tag comes last: a group that has it is ready. */
+export async function createPool(group: Group, sizeBytes: number | undefined): Promise<void> {
+  const { name, pool } = group;
+  const [found] = await report(group, 'vgs', 'vg_tags');
+  const mark = readTag(found?.['vg_tags'], poolTag);
+  if (mark === pool.uid) return;
+  const doing = `using volume group ${name} for pool ${pool.name}`;
+  if (mark !== undefined) throw new HostError('InUse', `${doing}: it belongs to another pool`);
+  if (group.isOwn) await createGroup(group, sizeBytes);
+  else if (found === undefined) throw new HostError('NotFound', `${doing}: this member has none of that name`);
+  else if (pool.settings?.takeOver !== true)
+    throw new HostError('InUse', `${doing}: it was not made for it; "takeOver: true" allows that`);
+  if (group.thinPool !== undefined) await createThinPool(group, group.thinPool);
+  await change(group, 'vgchange', '--addtag', poolTag + pool.uid, name);
+}
+
+async function createGroup(group: Group, sizeBytes: number | undefined): Promise<void> {
+  const isBegun = await isOurs(group);
+  if (!isBegun) await prepareGround(group, sizeBytes);
+  const { source } = group.pool;
+  const device = lieOn(source) === 'file' ? await script(group, attachScript, source) : source;
+  if (!isBegun) await change(group, 'pvcreate', '--norestorefile', '--uuid', group.uuid, device);
+  if ((await report(group, 'vgs', 'vg_name')).length === 0) await change(group, 'vgcreate', group.name, device);
+}
+
+async function prepareGround(group: Group, sizeBytes: number | undefined): Promise<void> {
+  const { files, pool, signal } = group;
+  if (lieOn(pool.source) === 'disk') return requireBlank(files, pool, signal);
+  if (lieOn(pool.source) === 'folder') {
+    const advice = 'name a disk (/dev/...), a file to be made (....img), a volume group, or no source at all';
+    throw new HostError('NotSupported', `using ${pool.source} for pool ${pool.name}: LVM cannot lie in a folder; ${advice}`);
+  }
+  const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
+  if ((await script(group, makeFileScript, pool.source, `${size}`)) !== '') throw occupied(pool, 'there is a file already');
+}
+
+async function createThinPool(group: Group, thinPool: string): Promise<void> {
+  const { name, pool } = group;
+  const [found] = await report(group, 'lvs', 'segtype', thinPool);
+  if (found?.['segtype'] === 'thin-pool') return;
+  if (found !== undefined)
+    throw new HostError('InUse', `using ${name}/${thinPool} for pool ${pool.name}: it is no thin pool; name another in lvm.thinPool`);
+  const metadataSize = pool.settings?.lvm?.metadataSize;
+  await change(
+    group,
+    ...['lvcreate', '--yes', '--type=thin-pool', '--extents=100%FREE', '--name', thinPool, name],
+    // When it is full, a write fails at once; by itself it would hang for a minute first.
+    ...['--errorwhenfull=y', '--addtag', madeTag + pool.uid],
+    ...(metadataSize === undefined ? [] : [`--poolmetadatasize=${Math.ceil(parseBytes(metadataSize) / 1024)}k`]),
+  );
+}
+
+/** LVM finds disks by itself. */
+export async function openPool(group: Group): Promise<void> {
+  const { source } = group.pool;
+  if (group.isOwn && lieOn(source) === 'file' && (await isOurs(group))) await script(group, attachScript, source);
+}
+
+/** Takes only what was made for it, and none of that while something of somebody else's lies in it. */
+export async function deletePool(group: Group): Promise<void> {
+  const { name, pool } = group;
+  const [found] = await report(group, 'vgs', 'vg_tags');
+  const mark = readTag(found?.['vg_tags'], poolTag);
+  if (mark !== undefined && mark !== pool.uid) return;
+  const rows = await report(group, 'lvs', 'lv_name,lv_tags,pool_lv');
+  const made = rows.find((row) => readTag(row['lv_tags'], madeTag) === pool.uid)?.['lv_name'];
+  if (!group.isOwn) {
+    if (mark !== undefined) await change(group, 'vgchange', '--deltag', poolTag + pool.uid, name);
+    if (made !== undefined && !rows.some((row) => row['pool_lv'] === made)) await change(group, 'lvremove', '--yes', `${name}/${made}`);
+    return;
+  }
+  const others = rows.map((row) => row['lv_name']).filter((volume) => volume !== made);
+  if (others.length > 0)
+    throw new HostError('InUse', `deleting pool ${pool.name}: somebody has put ${others.slice(0, 5).join(', ')} into ${name}`);
+  if (found !== undefined) await change(group, 'vgremove', '--yes', '--force', name);
+  await freeGround(group);
+}
+
+async function freeGround(group: Group): Promise<void> {
+  const { files, pool, signal, uuid } = group;
+  const ask = ['pvs', '--reportformat=json', '-o', 'pv_name,vg_name', '-S', `pv_uuid="${uuid}"`];
+  // Only what LVM shows to be free, under the name that it has since the host was started.
+  const { pv_name: device, vg_name: user = '' } = parseReport(await files.run('lvm', ask, signal, diskMs))[0] ?? {};
+  if (device === undefined) return;
+  // As when somebody has renamed the group.
+  if (user !== '') throw new HostError('InUse', `deleting pool ${pool.name}: ${pool.source} belongs to volume group ${user} now`);
+  if (lieOn(pool.source) === 'disk') await script(group, blankScript, device);
+  else if (await isOurs(group)) await script(group, removeFileScript, pool.source);
+}
+
+async function isOurs({ files, pool, signal, uuid }: Group): Promise<boolean> {
+  return lieOn(pool.source) !== 'folder' && (await identify(files, pool.source, signal)).get('UUID') === uuid;
+}
+
+async function script({ files, signal }: Group, text: string, ...args: readonly string[]): Promise<string> {
+  return (await files.run('sh', ['-c', text, 'disk', ...args], signal, diskMs)).trim();
+}

@@ -1,0 +1,57 @@
+import type { Disk } from '../block/block-devices.ts';
+import type { PoolUsage } from '../driver.ts';
+
+/** One line of `lvs`, `vgs` or `pvs`, with the fields that were asked for. */
+export type Row = Readonly<Partial<Record<string, string>>>;
+
+/** On a volume group: the uid of the pool that it is. */
+export const poolTag = 'muster.pool=';
+/** On a thin pool that was made for the pool with this uid. */
+export const madeTag = 'muster.made=';
+/** On a snapshot that is there only while a thick volume is copied. */
+export const scratchTag = 'muster.scratch';
+
+export function parseReport(text: string): readonly Row[] {
+  const { report } = JSON.parse(text) as { report: Record<string, Row[]>[] }; // as lvmreport(7) has it
+  return report.flatMap((part) => Object.values(part).flat());
+}
+
+/** What follows the prefix. */
+export function readTag(tags: string | undefined, prefix: string): string | undefined {
+  return tags?.split(',').find((tag) => tag.startsWith(prefix))?.slice(prefix.length);
+}
+
+/** The name of a logical volume is too short for that of a disk. A tag is not, but holds no @. */
+export function tagDisk(uid: string, name: string): string {
+  return `muster.${uid}=${name.replaceAll('@', '/')}`;
+}
+
+/** Whatever has no tag of this very pool is somebody else's. */
+export function readDisks(uid: string, rows: readonly Row[]): readonly Disk[] {
+  return rows.flatMap(({ lv_name: id = '', lv_tags: tags }) => {
+    const name = readTag(tags, tagDisk(uid, ''))?.replaceAll('/', '@');
+    return name === undefined ? [] : [{ name, id }];
+  });
+}
+
+const thinFaults: Row = {
+  out_of_data: 'the thin pool is full, and writes to new blocks fail: delete something, or enlarge it with lvextend',
+  metadata_read_only: 'the thin pool cannot write its metadata: enlarge that with "lvextend --poolmetadatasize"',
+  failed: 'the thin pool has failed: see the log of the kernel, and "lvconvert --repair"',
+};
+
+export function readUsage(disks: readonly Row[], thin: Row | undefined): PoolUsage {
+  const { vg_size: size, vg_free: free, vg_missing_pv_count: missing } = disks[0] ?? {};
+  const devices = disks.flatMap(({ pv_name: name = '' }) => (name.startsWith('/') ? [name] : []));
+  const faults = [
+    Number(missing) > 0 ? 'a disk of the volume group is missing: "pvs" tells which' : undefined,
+    thinFaults[thin?.['lv_health_status'] ?? ''],
+  ].filter((fault) => fault !== undefined);
+  if (thin === undefined) return { totalBytes: Number(size), usedBytes: Number(size) - Number(free), health: { devices, faults } };
+  const totalBytes = Number(thin['lv_size']);
+  return {
+    totalBytes,
+    usedBytes: Math.round((totalBytes * Number(thin['data_percent'])) / 100),
+    health: { devices, faults, metadataPercent: Number(thin['metadata_percent']) },
+  };
+}

@@ -1,0 +1,102 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { HostError } from '../../exec/host-error.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { diskProgram } from '../disk-program.ts';
+import { change, report, type Group } from './lvm-commands.ts';
+import { scratchTag, tagDisk } from './lvm-report.ts';
+
+const copyMs = 60 * 60_000;
+// The host activates none of them when it starts.
+const skipped = '--setactivationskip=y';
+
+// Only blocks that are in use, which the tables tell once the journal has been played back. e2image goes on after a block
+// that it could not read; a snapshot that has run over fails every read from then on.
+const copyScript = `
+e2fsck -p -E journal_only -- "$1" >&2 || [ $? = 1 ] || exit
+said=$(e2image -ra -- "$1" "$2" 2>&1) && ! printf %s "$said" | grep -qi error || { printf %s "$said" | tail -n 3 >&2; exit 1; }
+dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct status=none && exec sync -- "$2"
+`;
+
+export async function createVolume(group: Group, name: string, sizeBytes: number): Promise<Disk> {
+  const place = group.thinPool === undefined
+    ? [`--size=${sizeBytes}b`, '--wipesignatures=n', group.name]
+    : [`--virtualsize=${sizeBytes}b`, '--thin', `${group.name}/${group.thinPool}`];
+  return add(group, name, ['--ignoreactivationskip', ...place]);
+}
+
+export function cloneThin(group: Group, from: Disk, name: string): Promise<Disk> {
+  return add(group, name, ['--snapshot', pathOf(group, from.id)]);
+}
+
+/** A snapshot of LVM's own would slow each write down for as long as it is kept, and go with its origin. */
+export async function cloneThick(group: Group, from: Disk, name: string, inUse: Set<string>): Promise<Disk> {
+  const disk = await createVolume(group, name, (await readSize(group, from)).bytes);
+  const scratch = chooseId();
+  const wasActive = existsSync(deviceOf(group, from.id));
+  const regardless = { ...group, signal: new AbortController().signal };
+  await using undo = new AsyncDisposableStack();
+  inUse.add(scratch);
+  undo.defer(() => void inUse.delete(scratch));
+  await activate(group, from);
+  // Somebody may have mounted it meanwhile.
+  if (!wasActive) undo.defer(() => deactivate(regardless, from).catch(() => undefined));
+  await change(group, 'lvcreate', '--yes', '--snapshot', '--extents=20%ORIGIN', '--name', scratch, '--addtag', scratchTag, pathOf(group, from.id));
+  undo.defer(() => removeVolume(regardless, scratch));
+  await group.files.run('sh', ['-c', copyScript, 'copy', deviceOf(group, scratch), deviceOf(group, disk.id)], group.signal, copyMs);
+  return disk;
+}
+
+export function renameVolume(group: Group, disk: Disk, name: string): Promise<void> {
+  const { uid } = group.pool;
+  return change(group, 'lvchange', '--deltag', tagDisk(uid, disk.name), '--addtag', tagDisk(uid, name), pathOf(group, disk.id));
+}
+
+export async function resizeVolume(group: Group, disk: Disk, sizeBytes: number): Promise<void> {
+  const { bytes, extentBytes } = await readSize(group, disk);
+  const wanted = Math.ceil(sizeBytes / extentBytes) * extentBytes;
+  if (wanted !== bytes) await change(group, 'lvresize', '--yes', '--force', `--size=${wanted}b`, pathOf(group, disk.id));
+}
+
+export function removeVolume(group: Group, id: string): Promise<void> {
+  return change(group, 'lvremove', '--yes', pathOf(group, id));
+}
+
+/** Answers its device. */
+export async function activate(group: Group, { id }: Disk): Promise<string> {
+  const device = deviceOf(group, id);
+  if (!existsSync(device)) await change(group, 'lvchange', '--yes', '--activate=y', '--ignoreactivationskip', pathOf(group, id));
+  return device;
+}
+
+export async function deactivate(group: Group, { id, name }: Disk): Promise<void> {
+  const device = deviceOf(group, id);
+  if (!existsSync(device)) return;
+  if ((await group.files.run(diskProgram, ['idle', device], group.signal)) !== '')
+    throw new HostError('Busy', `letting go of ${name} in pool ${group.pool.name}: it is still mounted somewhere`);
+  await change(group, 'lvchange', '--yes', '--activate=n', pathOf(group, id));
+}
+
+async function add(group: Group, name: string, args: readonly string[]): Promise<Disk> {
+  const id = chooseId();
+  await change(group, 'lvcreate', '--yes', skipped, '--name', id, '--addtag', tagDisk(group.pool.uid, name), ...args);
+  return { name, id };
+}
+
+async function readSize(group: Group, { id, name }: Disk): Promise<{ readonly bytes: number; readonly extentBytes: number }> {
+  const [row] = await report(group, 'lvs', 'lv_size,vg_extent_size', id);
+  if (row === undefined) throw new HostError('NotFound', `looking for ${name}: it is not in pool ${group.pool.name}`);
+  return { bytes: Number(row['lv_size']), extentBytes: Number(row['vg_extent_size']) };
+}
+
+function chooseId(): string {
+  return `muster_${randomBytes(8).toString('hex')}`;
+}
+
+function pathOf({ name }: Group, id: string): string {
+  return `${name}/${id}`;
+}
+
+function deviceOf({ name }: Group, id: string): string {
+  return `/dev/mapper/${name.replaceAll('-', '--')}-${id}`;
+}
