@@ -8,11 +8,13 @@ import type {
   SnapshotRef,
   StorageStep,
   VolumeOrigin,
+  VolumeSpec,
 } from '../storage/driver.ts';
 import type { IdBook } from '../storage/id-book.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../storage/locate-pool.ts';
 import { explainMissing, planVolume, planVolumeRemoval } from '../storage/plan.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
+import type { DiskRoom } from '../storage/room-for-disk.ts';
 import type { RemoteSource } from '../transfer/remote-source.ts';
 import {
   aboutSnapshot,
@@ -34,12 +36,14 @@ export interface InstanceDisks {
   detach(pool: string, volume: string, signal: AbortSignal): Promise<void>;
   findImage(digest: string): Promise<StoredImage | undefined>;
   /** Makes it, which takes its time; answers how far it is. */
-  create(pool: string, volume: string, from: DiskOrigin, isShared?: true): string;
+  create(pool: string, volume: string, from: DiskOrigin, shape?: Pick<VolumeSpec, 'isShared' | 'sizeBytes'>): string;
   /** One pass of a transfer, which takes its time: for a job of the caller's. */
   receive(pool: string, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
   /** Whether any job works on it. */
   isBusy(volume: string): boolean;
   limit(pool: string, volume: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
+  /** For the root disk of a virtual machine; a container needs none. */
+  makeRoom(pool: string, volume: string, room: DiskRoom | undefined, signal: AbortSignal): Promise<void>;
   /** Of a block volume. */
   grow(pool: string, volume: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
   /** Also gives up its making. `pool` says in which one it is, where that is known. */
@@ -187,17 +191,17 @@ export function createInstanceDisks({
     detach: (pool, name, signal) => apply(pool, { action: 'detachVolume', name }, signal),
     findImage: (digest) => store.find(digest),
 
-    create(pool, volume, from, isShared) {
+    create(pool, volume, from, shape) {
       const request = { on: volume, doing: 'making its disk', wake: () => onEnd?.(volume) };
       return jobs.ensure(request, async (tell, signal) => {
         const place = await requirePlace(pool);
         const origin = await findOrigin(pool, from);
         if (origin.kind === 'remote') {
           if ((await find(pool, volume, signal)) === undefined)
-            await copyRemote(place, { volume, open: origin.open, isShared: isShared === true }, signal, tell);
+            await copyRemote(place, { volume, open: origin.open, isShared: shape?.isShared === true, sizeBytes: shape?.sizeBytes }, signal, tell);
           return;
         }
-        const wanted = { name: volume, from: origin, ...(isShared === undefined ? {} : { isShared }) };
+        const wanted = { name: volume, from: origin, ...shape };
         for (const step of planVolume(wanted, await look(place, signal))) {
           await place.driver.apply(place.pool, step, signal, tell);
         }
@@ -214,6 +218,12 @@ export function createInstanceDisks({
     async limit(pool, volume, sizeBytes, signal) {
       const size = sizeBytes === undefined ? {} : { sizeBytes };
       await apply(pool, { action: 'limitVolume', name: volume, ...size }, signal);
+    },
+
+    async makeRoom(name, volume, room, signal) {
+      if (room === undefined) return;
+      const { driver, pool } = await requirePlace(name);
+      await driver.makeRoom?.(pool, volume, room, signal);
     },
 
     grow: (pool, name, sizeBytes, signal) => apply(pool, { action: 'growDisk', name, sizeBytes }, signal),
@@ -275,10 +285,12 @@ async function copyRemote(
     volume,
     open,
     isShared,
+    sizeBytes,
   }: {
     readonly volume: string;
     readonly open: () => Omit<RemoteSource, 'machine'>;
     readonly isShared: boolean;
+    readonly sizeBytes: number | undefined;
   },
   signal: AbortSignal,
   tell: Tell,
@@ -288,7 +300,7 @@ async function copyRemote(
   const tag = tagReceiver(volume);
   const offer = { ...(await readOffer(source, signal)), snapshots: [], isShared };
   try {
-    await driver.receive(pool, { volume, source, tag, offer, isChanging: false }, signal, tell);
+    await driver.receive(pool, { volume, source, tag, offer, sizeBytes, isChanging: false }, signal, tell);
   } finally {
     await endTransfer(source, tag);
   }

@@ -3,6 +3,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { formatKey } from '../../api/resource.ts';
 import { uidOf } from '../agent-tools.ts';
+import { isHostError } from '../exec/host-error.ts';
 import type { InstanceInformers } from './instance-agent-deps.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
 import type { DiskOrigin, InstanceDisks } from './instance-disks.ts';
@@ -17,6 +18,7 @@ import { volumeName } from './names.ts';
 import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
 import type { InstanceParts, Resolution } from './resolve-instance.ts';
 import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
+import { roomOf, rootSizeOf } from './root-size.ts';
 
 // That the status has a digest tells everybody that the disk was made.
 const noImageDigest = 'none';
@@ -76,12 +78,14 @@ export async function prepareDisk(
     const restored = known?.isMade === true ? known.restored : stored.spec.restore;
     const rebuilt = known?.isMade === true ? known.rebuilt : stored.spec.rebuild;
     const isCopy = known?.isMade === false && stored.spec.from !== undefined; // with the limit of what it is one of
-    if (isCopy || known?.sizeBytes !== rootBytes) await disks.limit(poolName, volume, rootBytes, signal);
+    const isDue = isCopy || known?.sizeBytes !== rootBytes;
+    const isSized = !isDue || (await unlessBusy(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
+    await disks.makeRoom(poolName, volume, roomOf(parts), signal);
     const disk = {
       pool: poolName,
       imageDigest: madeFrom,
       isMade: true,
-      sizeBytes: rootBytes,
+      sizeBytes: isSized ? rootBytes : known?.sizeBytes,
       restored,
       rebuilt,
     };
@@ -95,9 +99,23 @@ export async function prepareDisk(
   const origin = await findOrigin(deps, stored, imageDigest, signal);
   if (origin.kind === 'blocked') return origin;
   await remember({ pool: poolName, imageDigest: origin.digest, isMade: false });
-  // Its files belong to root itself.
-  const progress = disks.create(poolName, volume, origin.from, isPrivileged ? true : undefined);
+  const progress = disks.create(poolName, volume, origin.from, {
+ sizeBytes: rootSizeOf(parts),
+ // Its files belong to root itself.
+ ...(isPrivileged ? { isShared: true } : {}) });
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
+}
+
+/** A disk that shrinks only at rest must not keep its instance from being stopped. */
+async function unlessBusy({ events }: PrepareDiskDeps, stored: Instance, sizing: Promise<void>): Promise<boolean> {
+  try {
+    await sizing;
+    return true;
+  } catch (error) {
+    if (!isHostError(error, 'Busy')) throw error;
+    events.record(stored, 'Warning', 'ShrinkPending', 'its root disk keeps its size until the instance is stopped');
+    return false;
+  }
 }
 
 function sayOrigin({ from, image }: Instance['spec']): string {

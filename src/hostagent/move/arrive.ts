@@ -18,6 +18,7 @@ import { listInstanceIds } from '../instance/list-instance-ids.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
 import { removeForGood } from '../instance/remove-instance.ts';
 import { resolveInstance, type InstanceParts } from '../instance/resolve-instance.ts';
+import { rootSizeOf } from '../instance/root-size.ts';
 import { worldOf } from '../instance/world-of.ts';
 import type { Tell } from '../jobs.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
@@ -109,7 +110,7 @@ async function copy(
   const isLive = stored.status?.move?.live === true;
   await disks.receive(
     pool,
-    { volume, source, offer, tag: tagReceiver(memberName), isChanging: !isLast, isLeftOut: isLive },
+    { volume, source, offer, tag: tagReceiver(memberName), isChanging: !isLast, isLeftOut: isLive, sizeBytes: rootSizeOf(parts) },
     signal,
     tell,
   );

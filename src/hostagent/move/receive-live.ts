@@ -4,6 +4,7 @@ import type { LiveSource } from '../instance/driver.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import { buildSpec } from '../instance/plan-with-restarts.ts';
 import type { InstanceParts } from '../instance/resolve-instance.ts';
+import { rootSizeOf } from '../instance/root-size.ts';
 
 const volumeRecheckMs = 100;
 
@@ -51,7 +52,7 @@ async function makeVolume(
   for (;;) {
     const rootfs = await disks.find(pool, volume, signal);
     if (rootfs !== undefined) return rootfs;
-    disks.create(pool, volume, { kind: 'nothing' });
+    disks.create(pool, volume, { kind: 'nothing' }, { sizeBytes: rootSizeOf(parts) });
     await clock.sleep(volumeRecheckMs, signal);
   }
 }

@@ -1,12 +1,20 @@
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../api/quantity.ts';
 import type { InstanceDisks } from '../instance/instance-disks.ts';
+import { roomForDisk } from '../storage/room-for-disk.ts';
 
 const mebibyte = 1024 ** 2;
 
 /** Of a block volume, in whole MiB. */
 export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']): number | undefined {
   return contentType === 'block' ? Math.max(1, Math.ceil(parseBytes(size) / mebibyte)) * mebibyte : undefined;
+}
+
+/** See `VolumeSpec.sizeBytes`. */
+export function volumeSizeOf(spec: StorageVolume['spec']): number | undefined {
+  const diskBytes = diskBytesOf(spec);
+  if (diskBytes !== undefined) return roomForDisk({ diskBytes });
+  return spec.size === undefined ? undefined : parseBytes(spec.size);
 }
 
 /** The size of files is a limit, and that of a disk its length. */
@@ -19,5 +27,5 @@ export function sizeVolume(
 ): Promise<void> {
   const diskBytes = diskBytesOf(spec);
   if (diskBytes !== undefined) return disks.grow(pool, id, diskBytes, signal);
-  return disks.limit(pool, id, spec.size === undefined ? undefined : parseBytes(spec.size), signal);
+  return disks.limit(pool, id, volumeSizeOf(spec), signal);
 }

@@ -17,7 +17,7 @@ import { findVolumeRestore, lastRestoreOf, restoreVolume, type RestoreVolumeDeps
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
-import { diskBytesOf, sizeVolume } from './size-volume.ts';
+import { diskBytesOf, sizeVolume, volumeSizeOf } from './size-volume.ts';
 import { isHostError } from '../exec/host-error.ts';
 
 export interface VolumeAgentDeps extends AgentTools, RestoreVolumeDeps, SnapshotOriginDeps {
@@ -98,7 +98,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     return { recheckMs: restoreRecheckMs };
   }
   await records.put(id, { pool, isMade: false });
-  const message = disks.create(pool, id, from, true);
+  const message = disks.create(pool, id, from, { isShared: true, sizeBytes: volumeSizeOf(stored.spec) });
   await tell(deps, stored, { status: 'False', reason: 'Making', message }, signal);
   return { recheckMs: workRecheckMs };
 }

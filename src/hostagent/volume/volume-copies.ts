@@ -15,7 +15,7 @@ import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer
 import { judgeVolumeCopy } from './judge-volume-copy.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
-import { sizeVolume } from './size-volume.ts';
+import { sizeVolume, volumeSizeOf } from './size-volume.ts';
 
 interface VolumeCopiesDeps extends AgentTools {
   readonly disks: Pick<InstanceDisks, 'grow' | 'limit' | 'receive' | 'remove'>;
@@ -102,7 +102,7 @@ export class VolumeCopies {
     const record = { pool, epoch: epoch + 1, arrivesWith: carrier.metadata.name, restored };
     await records.put(id, { ...record, isMade: false });
     const reception = { volume: id, source, offer, tag: tagReceiver(memberName), isChanging: !isLast };
-    await disks.receive(pool, reception, signal, (progress) =>
+    await disks.receive(pool, { ...reception, sizeBytes: volumeSizeOf(volume.spec) }, signal, (progress) =>
       tell(`volume ${volume.metadata.name}, ${progress}`),
     );
     if (!isLast) return;
