@@ -14,6 +14,7 @@ import { createUploads } from '../../../src/hostagent/image/uploads.ts';
 import { createInformer } from '../../../src/runtime/create-informer.ts';
 import { MemoryClusterApi } from '../memory-cluster-api.ts';
 import { killAt } from './kill-points.ts';
+import { createLoopDriver } from './loop-driver.ts';
 
 export type AgentCommand =
   | {
@@ -78,7 +79,7 @@ const running = runHostAgent(
     isReady: () => Promise.resolve(true),
     memberName,
     clusterApi,
-    host,
+    host: { ...host, storage: { ...host.storage, lvm: await createLoopDriver(host) } },
     version: '0.0.0-test',
     featureLevels: { newest: 1, oldest: 1 },
     clock,

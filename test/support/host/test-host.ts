@@ -115,6 +115,7 @@ export async function createTestHost(name: string): Promise<TestHost> {
       execFileSync('ip', ['netns', 'delete', namespace]);
       for (const path of cgroupsOf(join(dataDir, 'instances'))) removeCgroup(path);
       for (const mounted of mountsBelow(dataDir)) execFileSync('umount', ['-l', mounted]);
+      for (const loop of loopsBelow(dataDir)) spawnSync('losetup', ['--detach', loop]);
       rmSync(dataDir, { recursive: true, force: true, maxRetries: 5 });
     },
   };
@@ -172,6 +173,13 @@ function mountsBelow(dataDir: string): readonly string[] {
     .split('\n')
     .map((line) => line.split(' ')[1] ?? '')
     .filter((mounted) => mounted.startsWith(`${dataDir}/`));
+}
+
+function loopsBelow(dataDir: string): readonly string[] {
+  return execFileSync('losetup', ['--noheadings', '--output=NAME,BACK-FILE,AUTOCLEAR'], { encoding: 'utf8' })
+    .split('\n')
+    .filter((line) => line.includes(` ${dataDir}/`) && line.endsWith(' 0'))
+    .map((line) => line.replace(/ .*/, ''));
 }
 
 /** What ends at this moment still holds its own, which costs nothing. */

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { load } from 'js-yaml';
+import { systemClock } from '../../../src/base/clock.ts';
+import { silentLogger } from '../../../src/base/logger.ts';
+import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
+import { createHost } from '../../../src/hostagent/host.ts';
+import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
+import { nameDraft } from '../../../src/hostagent/storage/mounted/disk-names.ts';
+import { describeBlockDriver } from '../../support/block-driver-contract.ts';
+import { createLoopDriver } from '../../support/host/loop-driver.ts';
+import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
+import { describeStorageDriver } from '../../support/storage-driver-contract.ts';
+import { describeTransfer, received, runInVolume, sent, transferOnce, type TransferEnd } from '../../support/transfer-contract.ts';
+
+const signal = new AbortController().signal;
+
+describe('host: hostagent: volumes that are disks', function () {
+  this.timeout(120_000);
+  let test: TestHost;
+  let broker: CommandBroker;
+  let loop: StorageDriver;
+  let dir: StorageDriver;
+  const end = (name: string, driver = loop): TransferEnd => ({
+    driver,
+    pool: { name, uid: name, source: join(test.dataDir, name), settings: { volumeSize: '32MiB' }, member: 'm1' },
+  });
+  const disks = () => end('disks');
+  const folders = () => end('folders', dir);
+  const apply = ({ driver, pool }: TransferEnd, step: StorageStep) => driver.apply(pool, step, signal);
+
+  before(async () => {
+    broker = createCommandBroker(silentLogger);
+    test = await createTestHost('block');
+    const host = await createHost({ commands: broker, clock: systemClock, dataDir: test.dataDir, parseYaml: (text) => load(text) });
+    [loop, dir] = [await createLoopDriver(host), host.storage.dir];
+    for (const one of [disks(), folders()]) await apply(one, { action: 'createPool' });
+  });
+  after(() => {
+    broker.close();
+    test.dispose();
+  });
+
+  describeStorageDriver('loop files', () => ({ ...end('new'), image: { path: test.image, compression: 'xz' } }));
+  describeBlockDriver('loop files', disks);
+  describeTransfer('disks to dir', disks, folders);
+  describeTransfer('dir to disks', folders, disks);
+
+  it('receives more than a volume holds by default', async () => {
+    await apply(folders(), { action: 'createVolume', volume: { name: sent, from: { kind: 'nothing' } } });
+    const sum = await runInVolume(folders(), sent, 'yes | head -c 40M >large; cksum large');
+    await transferOnce(folders(), disks(), false);
+    assert.equal(await runInVolume(disks(), received, 'cksum large'), sum);
+    await apply(folders(), { action: 'deleteVolume', name: sent });
+    await apply(disks(), { action: 'deleteVolume', name: received });
+  });
+
+  it('leaves the draft of another member to that one', async () => {
+    const other = { ...disks().pool, member: 'm2' };
+    writeFileSync(join(other.source, nameDraft(other, sent)), '');
+    await apply(disks(), { action: 'removeLeftovers' });
+    assert.equal((await loop.observe(other, signal)).hasLeftovers, true);
+    await loop.apply(other, { action: 'removeLeftovers' }, signal);
+    assert.equal((await loop.observe(other, signal)).hasLeftovers, false);
+  });
+});

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isTrue } from '../../../src/api/conditions.ts';
+import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
+import { buildPlacedInstance, createSurroundings, getInstance } from '../../support/host/host-objects.ts';
+import { createTestHost, eventually, type TestAgent, type TestHost } from '../../support/host/test-host.ts';
+
+const waitMs = 60_000;
+const web = { namespace: 'default', name: 'web' };
+const data = { namespace: 'default', name: 'data' };
+
+describe('host: a container whose volumes are disks', function () {
+  this.timeout(150_000);
+  let host: TestHost;
+  let agent: TestAgent;
+  const until = (state: string) =>
+    eventually(
+      () => getInstance(agent, 'web'),
+      (seen) => seen?.status?.state === state && isTrue(seen.status, 'Ready') && seen.status.observedGeneration === seen.metadata.generation,
+      waitMs,
+    );
+  const change = (spec: object) => agent.ask({ verb: 'patch', resource: instances, name: web, patch: { spec } });
+  const resize = (size: string) => change({ devices: { root: { type: 'disk', disk: { path: '/', pool: 'default', size } } } });
+  async function run(script: string): Promise<string> {
+    const { pid = 0 } = (await until('Running'))?.status ?? {};
+    return execFileSync('nsenter', ['-t', `${pid}`, '-p', '-U', '-m', '-r', '-w', '/bin/sh', '-ec', script], { encoding: 'utf8' });
+  }
+  const measureMib = async () => Number(await run('stat -f -c %b /')) / 256;
+  const listMounts = () => readFileSync('/proc/mounts', 'utf8').split(' ').filter((word) => word.startsWith(`${host.dataDir}/pools/`));
+
+  before(async () => {
+    host = await createTestHost('on-disks');
+    agent = await host.startAgent();
+    await createSurroundings(agent, '10.91.193.1/24', { driver: 'lvm', volumeSize: '64MiB' });
+  });
+  after(async () => {
+    await agent.stop();
+    host.dispose();
+  });
+
+  it('runs, and writes to its root disk and to a volume', async () => {
+    const { apiVersion, kind } = storageVolumes;
+    const metadata = { ...data, finalizers: ['muster.dev/volume'] };
+    const object = { apiVersion, kind, metadata, spec: { pool: 'default' }, status: { member: 'm1' } };
+    await agent.ask({ verb: 'create', resource: storageVolumes, object });
+    const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } };
+    await agent.ask({ verb: 'create', resource: instances, object: buildPlacedInstance('web', { devices }) });
+    assert.equal(await run('echo one >/letter; echo two >/srv/letter; stat -c %u /letter /srv/letter'), '0\n0\n');
+  });
+
+  it('gets a larger disk at once, and a smaller one when it is stopped', async () => {
+    await resize('128MiB');
+    await eventually(measureMib, (mib) => mib > 100, waitMs);
+    await resize('48MiB');
+    assert((await measureMib()) > 100);
+    await change({ state: 'Stopped' });
+    await until('Stopped');
+    await change({ state: 'Running' });
+    assert((await measureMib()) < 48);
+  });
+
+  it('finds both again after the host was started', async () => {
+    await change({ state: 'Stopped' });
+    await until('Stopped');
+    await agent.kill();
+    execFileSync('umount', listMounts());
+    agent = await host.startAgent();
+    await change({ state: 'Running' });
+    assert.equal(await run('cat /letter /srv/letter'), 'one\ntwo\n');
+  });
+
+  it('leaves no disk and no mount', async () => {
+    await agent.ask({ verb: 'delete', resource: instances, name: web });
+    await agent.ask({ verb: 'delete', resource: storageVolumes, name: data });
+    await eventually(
+      () => [...listMounts(), ...readdirSync(join(host.dataDir, 'pools', 'default.disks'))],
+      (left) => left.every((name) => name.startsWith('image@')),
+      waitMs,
+    );
+  });
+});

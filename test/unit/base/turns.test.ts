@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
+import { Turns } from '../../../src/base/turns.ts';
+
+describe('base/turns', () => {
+  it('lets nobody in early when one that waits gives up, and goes on after a failure', async () => {
+    const turns = new Turns();
+    const { signal } = new AbortController();
+    const done: string[] = [];
+    const note = (key: string, name: string, until = signal) => turns.take(key, until, () => Promise.resolve(done.push(name)));
+    const slow = Promise.withResolvers<never>();
+    const first = turns.take('a', signal, () => slow.promise);
+    await assert.rejects(note('a', 'impatient', AbortSignal.abort()));
+    const last = note('a', 'last');
+    await note('b', 'other');
+    await setImmediate();
+    assert.deepEqual([done, turns.isTaken('a'), turns.isTaken('b')], [['other'], true, false]);
+    slow.reject(new Error('failed'));
+    await assert.rejects(first);
+    await last;
+    assert.deepEqual(done, ['other', 'last']);
+  });
+});
