@@ -78,6 +78,9 @@ spec:
                 - rule: self.driver in ['lvm', 'ceph'] || !has(self.volumeSize)
                   fieldPath: .volumeSize
                   message: only with the drivers lvm and ceph does every volume have a size
+                - rule: has(self.volumeSize) == has(oldSelf.volumeSize) && (!has(self.volumeSize) || self.volumeSize == oldSelf.volumeSize)
+                  fieldPath: .volumeSize
+                  message: cannot be changed; give the root disk of a profile a size
                 - rule: self.driver in ['lvm', 'zfs', 'ceph', 'cephfs'] || !has(self.takeOver)
                   fieldPath: .takeOver
                   message: only the drivers lvm, zfs, ceph and cephfs can take over what is there
@@ -145,8 +148,8 @@ spec:
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                 volumeSize:
                   description: >-
-                    For lvm and ceph, where each volume is a disk: the size of one that names none. Default: 10GiB. A
-                    change does not reach volumes that are made. LXD: volume.size.
+                    For lvm and ceph, where each volume is a disk: the size of one that names none. Default: 10GiB. Cannot be
+                    changed. LXD: volume.size.
                   type: string
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$

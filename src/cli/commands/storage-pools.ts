@@ -8,6 +8,7 @@ import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntilReady } from '../wait-until-ready.ts';
+import { readPoolSettings } from './pool-settings.ts';
 
 const columns: readonly Column<StoragePool>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
@@ -41,7 +42,7 @@ export async function printPool({ clusterApi, signal }: ClusterConnection, name:
   console.log(formatTable(['MEMBER', 'STATE', 'USED', 'TOTAL', 'SOURCE', 'MESSAGE'], rows));
 }
 
-/** In LXD's words: `size` and `source`; with `--target`, the source is that member's alone. */
+/** In LXD's words; with `--target`, the source is that member's alone. */
 export async function createPool(
   connection: ClusterConnection,
   name: string,
@@ -49,17 +50,15 @@ export async function createPool(
   words: readonly string[],
   { target }: { readonly target?: string },
 ): Promise<void> {
-  const { source, size, ...others } = Object.fromEntries(readKeyValues(words));
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined)
-    throw new UsageError(`a storage pool has no setting "${unknown}"; there are size, source`);
+  const { source, ...others } = Object.fromEntries(readKeyValues(words));
+  const settings = readPoolSettings(others);
   if ((source === undefined) !== (target === undefined))
     throw new UsageError('source=... is what one member has: name it with --target MEMBER');
   const { apiVersion, kind } = storagePools;
   const members = target === undefined ? {} : { members: [{ name: target, source }] };
   const spec = {
     driver: driver as StoragePool['spec']['driver'],
-    ...(size === undefined ? {} : { size }),
+    ...settings,
     ...members,
   }; // the API refuses others
   const pool = { apiVersion, kind, metadata: { name }, spec };

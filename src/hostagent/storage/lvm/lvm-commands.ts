@@ -22,6 +22,8 @@ const reportMs = 30_000; // it waits for every change that was before it
 const changeMs = 5 * 60_000;
 // Otherwise each change leaves a copy of all metadata in /etc for a month. The newest is kept all the same.
 const noArchive = ['--config', 'backup/archive=0'];
+// The shell stays, and holds the lock: LVM closes what it inherits.
+const lvmScript = 'trap "" PIPE; LVM_SUPPRESS_FD_WARNINGS=1 lvm "$@"; exit';
 
 /** Members may share a kernel, so a group is named by its place, too. */
 export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Group {
@@ -38,18 +40,23 @@ export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSign
 }
 
 /** No rows where the group is not there. */
-export async function report({ files, name, signal }: Group, command: 'lvs' | 'pvs' | 'vgs', fields: string, volume?: string): Promise<readonly Row[]> {
+export async function report({ files, name, signal, uuid }: Group, command: 'lvs' | 'pvs' | 'vgs', fields: string, volume?: string): Promise<readonly Row[]> {
   const selection = `vg_name="${name}"${volume === undefined ? '' : ` && lv_name="${volume}"`}`;
   const args = [command, '--reportformat=json', '--units=b', '--nosuffix', '--binary', '-o', fields, '-S', selection];
-  return parseReport(await files.run('lvm', args, signal, reportMs));
+  return parseReport(await files.run('flock', [lockOf(uuid), 'sh', '-c', lvmScript, 'lvm', ...args], signal, reportMs));
 }
 
 /** Never killed, not by the end of musterd either: halfway, it may have the disk of a running instance suspended. */
-export async function change({ files, pool, signal }: Group, ...args: readonly string[]): Promise<void> {
+export async function change({ files, pool, signal, uuid }: Group, ...args: readonly string[]): Promise<void> {
   signal.throwIfAborted();
-  const words = ['--fork', '--wait', 'env', '--ignore-signal=PIPE', 'lvm', ...args, ...noArchive];
-  await files.run('setsid', words, new AbortController().signal, changeMs).catch((cause: unknown) => {
+  const words = [lockOf(uuid), 'setsid', '--fork', '--wait', 'sh', '-c', lvmScript, 'lvm', ...args, ...noArchive];
+  await files.run('flock', words, new AbortController().signal, changeMs).catch((cause: unknown) => {
     const isFull = isHostError(cause) && /insufficient free|reached threshold|out of data space/i.test(cause.failed?.stderrTail ?? '');
     throw isFull ? new HostError('NoSpace', `using pool ${pool.name}: it has no room for that`, { cause }) : cause;
   });
+}
+
+/** Whoever looks next waits for a change that has outlived its caller, also for one that has yet to take LVM's own lock. */
+function lockOf(uuid: string): string {
+  return `/run/muster-lvm-${uuid}.lock`;
 }

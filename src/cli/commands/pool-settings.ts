@@ -1,0 +1,34 @@
+import { UsageError } from '../usage-error.ts';
+
+type Key = readonly [field: string, read?: (value: string, key: string) => unknown];
+
+/** LXD's keys of a pool, and the fields of the spec that they are here. The API says which driver has which. */
+const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
+  ['size', ['size']],
+  ['volume.size', ['volumeSize']],
+  ['lvm.use_thinpool', ['lvm.provisioning', (value, key) => (readSwitch(value, key) ? 'Thin' : 'Thick')]],
+  ['lvm.thinpool_name', ['lvm.thinPool']],
+  ['lvm.thinpool_metadata_size', ['lvm.metadataSize']],
+  ['lvm.vg.force_reuse', ['takeOver', readSwitch]],
+]);
+
+/** A part of a StoragePool's spec. */
+export function readPoolSettings(settings: Readonly<Record<string, string>>): object {
+  const plain: Record<string, unknown> = {};
+  const groups: Record<string, object> = {};
+  for (const [key, text] of Object.entries(settings)) {
+    const [field, read] = keys.get(key) ?? [];
+    if (field === undefined)
+      throw new UsageError(`a storage pool has no setting "${key}"; there are ${[...keys.keys(), 'source'].join(', ')}`);
+    const value = read === undefined ? text : read(text, key);
+    const [outer = '', inner] = field.split('.');
+    if (inner === undefined) plain[outer] = value;
+    else groups[outer] = { ...groups[outer], [inner]: value };
+  }
+  return { ...plain, ...groups };
+}
+
+function readSwitch(value: string, key: string): boolean {
+  if (value !== 'true' && value !== 'false') throw new UsageError(`${key} is true or false, not "${value}"`);
+  return value === 'true';
+}
