@@ -36,7 +36,10 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
     }
 
     it('holds no more than its size, and grows while it is used', async () => {
-      await apply({ action: 'createVolume', volume: { name, from: { kind: 'nothing' }, sizeBytes: 32 * mib } });
+      await apply({
+        action: 'createVolume',
+        volume: { name, from: { kind: 'nothing' }, sizeBytes: 32 * mib },
+      });
       await run('echo kept >letter');
       await apply({ action: 'createSnapshot', ...first });
       assert.match(await fill(40), /No space/);
@@ -74,7 +77,8 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
     });
 
     it('packs a snapshot for two at once, and lets go of it', async () => {
-      const pack = async () => buffer((await open().driver.pack?.(open().pool, first, signal)) ?? assert.fail());
+      const pack = async () =>
+        buffer((await open().driver.pack?.(open().pool, first, signal)) ?? assert.fail());
       for (const input of await Promise.all([pack(), pack()]))
         assert.equal(execFileSync('tar', ['-xzO', './letter'], { input, encoding: 'utf8' }), 'kept\n');
       assert.equal((await observe()).hasLeftovers, false);

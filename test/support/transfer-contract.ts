@@ -35,7 +35,8 @@ export async function runInVolume(
   volume: string,
   script: string,
 ): Promise<string> {
-  const { rootfs, isDetached } = (await driver.observe(pool, signal)).volumes.find(({ name }) => name === volume) ?? {};
+  const { rootfs, isDetached } =
+    (await driver.observe(pool, signal)).volumes.find(({ name }) => name === volume) ?? {};
   assert(rootfs !== undefined, `there is no volume ${volume}`);
   if (isSimulated === true) return '';
   if (isDetached === true) await driver.apply(pool, { action: 'attachVolume', name: volume }, signal);

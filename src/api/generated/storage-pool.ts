@@ -33,9 +33,21 @@ export interface StoragePoolSpec {
     | 'alletra'
     | 'truenas';
   /**
-   * For btrfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a fifth of what is free there, at least 5 and at most 30 GiB. A change does not reach files that are made. LXD: size.
+   * For btrfs, lvm and zfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a fifth of what is free there, at least 5 and at most 30 GiB. A change does not reach files that are made. LXD: size.
    */
   size?: string | undefined;
+  /**
+   * For lvm and ceph, where each volume is a disk: the size of one that names none. Default: 10GiB. Cannot be changed. LXD: volume.size.
+   */
+  volumeSize?: string | undefined;
+  /**
+   * Allows the use of a volume group, zpool or Ceph pool that is there already. What it holds is never touched, and it stays when this object goes. LXD: lvm.vg.force_reuse.
+   */
+  takeOver?: boolean | undefined;
+  lvm?: StoragePoolLvm | undefined;
+  zfs?: StoragePoolZfs | undefined;
+  ceph?: StoragePoolCeph | undefined;
+  cephfs?: StoragePoolCephfs | undefined;
   /**
    * A note for people.
    */
@@ -56,6 +68,62 @@ export interface StoragePoolSpec {
   members?: StoragePoolMember[] | undefined;
 }
 /**
+ * For the driver lvm. Cannot be changed.
+ */
+export interface StoragePoolLvm {
+  /**
+   * Thin, the default: volumes take what they hold, and copies are there at once. Thick: each volume and each snapshot takes its whole size. LXD: lvm.use_thinpool.
+   */
+  provisioning?: ('Thin' | 'Thick') | undefined;
+  /**
+   * The name of the thin pool in the volume group. Default: muster. LXD: lvm.thinpool_name.
+   */
+  thinPool?: string | undefined;
+  /**
+   * Of a thin pool that is made. Default: LVM decides. LXD: lvm.thinpool_metadata_size.
+   */
+  metadataSize?: string | undefined;
+}
+/**
+ * For the driver zfs. Cannot be changed.
+ */
+export interface StoragePoolZfs {
+  /**
+   * The name of a zpool that is made. LXD: zfs.pool_name.
+   */
+  poolName?: string | undefined;
+}
+/**
+ * For the driver ceph. Cannot be changed.
+ */
+export interface StoragePoolCeph {
+  /**
+   * Each member has /etc/ceph/CLUSTER.conf. Default: ceph. LXD: ceph.cluster_name.
+   */
+  cluster?: string | undefined;
+  /**
+   * Whose keyring each member has. Default: admin. LXD: ceph.user.name.
+   */
+  user?: string | undefined;
+  /**
+   * Default: the name of this object. LXD: ceph.osd.pool_name.
+   */
+  osdPool?: string | undefined;
+}
+/**
+ * For the driver cephfs. Cannot be changed.
+ */
+export interface StoragePoolCephfs {
+  /**
+   * Each member has /etc/ceph/CLUSTER.conf. Default: ceph. LXD: cephfs.cluster_name.
+   */
+  cluster?: string | undefined;
+  /**
+   * Whose keyring each member has. Default: admin. LXD: cephfs.user.name.
+   */
+  user?: string | undefined;
+}
+/**
  * One member's part.
  */
 export interface StoragePoolMember {
@@ -64,7 +132,7 @@ export interface StoragePoolMember {
    */
   name: string;
   /**
-   * What the member's part lies on. dir: the absolute path of an empty or absent folder; default a folder of the member's data directory. btrfs: such a folder on btrfs, a disk (/dev/...) that holds nothing, which is formatted, or a file (....img) that is made; default such a file in the member's data directory. It cannot be changed once the member has its part. LXD: source.
+   * What the member's part lies on. dir: the absolute path of an empty or absent folder; default a folder of the member's data directory. btrfs: such a folder on btrfs, a disk (/dev/...) that holds nothing, which is formatted, or a file (....img) that is made; default such a file in the member's data directory. lvm and zfs: such a disk or file, or with takeOver the name of a volume group or dataset. It cannot be changed once the member has its part. LXD: source.
    */
   source?: string | undefined;
 }

@@ -19,7 +19,9 @@ export function readPoolSettings(settings: Readonly<Record<string, string>>): ob
   for (const [key, text] of Object.entries(settings)) {
     const [field, read] = keys.get(key) ?? [];
     if (field === undefined)
-      throw new UsageError(`a storage pool has no setting "${key}"; there are ${[...keys.keys(), 'source'].join(', ')}`);
+      throw new UsageError(
+        `a storage pool has no setting "${key}"; there are ${[...keys.keys(), 'source'].join(', ')}`,
+      );
     const value = read === undefined ? text : read(text, key);
     const [outer = '', inner] = field.split('.');
     if (inner === undefined) plain[outer] = value;

@@ -36,7 +36,12 @@ export interface InstanceDisks {
   detach(pool: string, volume: string, signal: AbortSignal): Promise<void>;
   findImage(digest: string): Promise<StoredImage | undefined>;
   /** Makes it, which takes its time; answers how far it is. */
-  create(pool: string, volume: string, from: DiskOrigin, shape?: Pick<VolumeSpec, 'isShared' | 'sizeBytes'>): string;
+  create(
+    pool: string,
+    volume: string,
+    from: DiskOrigin,
+    shape?: Pick<VolumeSpec, 'isShared' | 'sizeBytes'>,
+  ): string;
   /** One pass of a transfer, which takes its time: for a job of the caller's. */
   receive(pool: string, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
   /** Whether any job works on it. */
@@ -198,7 +203,12 @@ export function createInstanceDisks({
         const origin = await findOrigin(pool, from);
         if (origin.kind === 'remote') {
           if ((await find(pool, volume, signal)) === undefined)
-            await copyRemote(place, { volume, open: origin.open, isShared: shape?.isShared === true, sizeBytes: shape?.sizeBytes }, signal, tell);
+            await copyRemote(
+              place,
+              { volume, open: origin.open, isShared: shape?.isShared === true, sizeBytes: shape?.sizeBytes },
+              signal,
+              tell,
+            );
           return;
         }
         const wanted = { name: volume, from: origin, ...shape };

@@ -79,7 +79,8 @@ export async function prepareDisk(
     const rebuilt = known?.isMade === true ? known.rebuilt : stored.spec.rebuild;
     const isCopy = known?.isMade === false && stored.spec.from !== undefined; // with the limit of what it is one of
     const isDue = isCopy || known?.sizeBytes !== rootBytes;
-    const isSized = !isDue || (await unlessBusy(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
+    const isSized =
+      !isDue || (await unlessBusy(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
     await disks.makeRoom(poolName, volume, roomOf(parts), signal);
     const disk = {
       pool: poolName,
@@ -100,20 +101,30 @@ export async function prepareDisk(
   if (origin.kind === 'blocked') return origin;
   await remember({ pool: poolName, imageDigest: origin.digest, isMade: false });
   const progress = disks.create(poolName, volume, origin.from, {
- sizeBytes: rootSizeOf(parts),
- // Its files belong to root itself.
- ...(isPrivileged ? { isShared: true } : {}) });
+    sizeBytes: rootSizeOf(parts),
+    // Its files belong to root itself.
+    ...(isPrivileged ? { isShared: true } : {}),
+  });
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
 }
 
 /** A disk that shrinks only at rest must not keep its instance from being stopped. */
-async function unlessBusy({ events }: PrepareDiskDeps, stored: Instance, sizing: Promise<void>): Promise<boolean> {
+async function unlessBusy(
+  { events }: PrepareDiskDeps,
+  stored: Instance,
+  sizing: Promise<void>,
+): Promise<boolean> {
   try {
     await sizing;
     return true;
   } catch (error) {
     if (!isHostError(error, 'Busy')) throw error;
-    events.record(stored, 'Warning', 'ShrinkPending', 'its root disk keeps its size until the instance is stopped');
+    events.record(
+      stored,
+      'Warning',
+      'ShrinkPending',
+      'its root disk keeps its size until the instance is stopped',
+    );
     return false;
   }
 }

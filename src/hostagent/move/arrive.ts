@@ -110,7 +110,15 @@ async function copy(
   const isLive = stored.status?.move?.live === true;
   await disks.receive(
     pool,
-    { volume, source, offer, tag: tagReceiver(memberName), isChanging: !isLast, isLeftOut: isLive, sizeBytes: rootSizeOf(parts) },
+    {
+      volume,
+      source,
+      offer,
+      tag: tagReceiver(memberName),
+      isChanging: !isLast,
+      isLeftOut: isLive,
+      sizeBytes: rootSizeOf(parts),
+    },
     signal,
     tell,
   );

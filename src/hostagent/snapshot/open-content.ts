@@ -36,7 +36,8 @@ export async function openSnapshotContent(
     async packSnapshot(pool: string, place: Parameters<PackSnapshot>[1], until: AbortSignal) {
       const record = await pools.get(pool);
       const found = record && locatePool(storage, pool, record);
-      if (found?.driver.pack === undefined) throw new HostError('NotFound', `packing a snapshot: pool ${pool} is not here`);
+      if (found?.driver.pack === undefined)
+        throw new HostError('NotFound', `packing a snapshot: pool ${pool} is not here`);
       return found.driver.pack(found.pool, place, until);
     },
   };

@@ -20,7 +20,12 @@ export async function growDisk(
   await growDiskIn(files, findEntry(pool, entries, name), sizeBytes, signal);
 }
 
-export async function growDiskIn(files: PoolFiles, folder: string, sizeBytes: number, signal: AbortSignal): Promise<void> {
+export async function growDiskIn(
+  files: PoolFiles,
+  folder: string,
+  sizeBytes: number,
+  signal: AbortSignal,
+): Promise<void> {
   const disk = join(folder, 'rootfs', machineDiskFile);
   const had = Number(await files.run(diskProgram, ['grow', disk, `${sizeBytes}`], signal, growMs));
   if (had > sizeBytes)

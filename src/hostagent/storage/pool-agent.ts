@@ -64,9 +64,7 @@ async function keepPool(
   const driver = findDriver(drivers, stored);
   const wanted = stored.spec.members?.find((member) => member.name === memberName)?.source;
   const isMade = known !== undefined && known.isBeingMade !== true;
-  const source = isMade
-    ? known.source
-    : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
+  const source = isMade ? known.source : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
   const record = { uid, driver: driver.name, source, settings: settingsOf(stored), member: memberName };
   const { pool } = locatePool(drivers, name, record);
   if (!isMade) {
@@ -74,11 +72,7 @@ async function keepPool(
     // Before the first step: a crash after it must not leave a directory that nobody remembers.
     await records.put(name, { ...record, isBeingMade: true });
   }
-  const { images, volumes, usage } = await converge(
-    driver,
-    { pool, isMade, ...sizeOf(stored) },
-    signal,
-  );
+  const { images, volumes, usage } = await converge(driver, { pool, isMade, ...sizeOf(stored) }, signal);
   if (JSON.stringify(known) !== JSON.stringify(record)) await records.put(name, record);
   deps.onVolumes(volumes.map((volume) => volume.name));
   for (const digest of images) {
@@ -169,5 +163,8 @@ function settingsOf({ spec: { ceph, cephfs, lvm, takeOver, volumeSize, zfs } }: 
 function findDriver(drivers: StorageDrivers, { metadata, spec }: StoragePool): StorageDriver {
   const driver = Object.values(drivers).find(({ name }) => name === spec.driver);
   if (driver !== undefined) return driver;
-  throw new HostError('NotSupported', `creating pool ${metadata.name}: this member has no driver ${spec.driver}`);
+  throw new HostError(
+    'NotSupported',
+    `creating pool ${metadata.name}: this member has no driver ${spec.driver}`,
+  );
 }

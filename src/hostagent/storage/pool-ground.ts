@@ -22,47 +22,62 @@ while [ ! -e "$path" ]; do path=$(dirname -- "$path"); done
 exec stat --file-system --format="$2" -- "$path"
 `;
 
-  /** What `blkid` finds in a disk or a file; nothing when it is not there or holds nothing that is known. */
-  export async function identify(files: PoolFiles, path: string, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
-    const text = await files
-      .run('blkid', ['--probe', '--output', 'export', path], signal)
-      .catch((error: unknown) => {
-        if (isHostError(error) && error.failed?.exitCode === 2) return '';
-        throw error;
-      });
-    return new Map(
-      text
-        .split('\n')
-        .filter((line) => line.includes('='))
-        .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)] as const),
-    );
-  }
+/** What `blkid` finds in a disk or a file; nothing when it is not there or holds nothing that is known. */
+export async function identify(
+  files: PoolFiles,
+  path: string,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
+  const text = await files
+    .run('blkid', ['--probe', '--output', 'export', path], signal)
+    .catch((error: unknown) => {
+      if (isHostError(error) && error.failed?.exitCode === 2) return '';
+      throw error;
+    });
+  return new Map(
+    text
+      .split('\n')
+      .filter((line) => line.includes('='))
+      .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)] as const),
+  );
+}
 
 export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
   const { source } = pool;
-    const found = await identify(files, source, signal);
-    const content = found.get('TYPE') ?? found.get('PTTYPE');
-    if (content !== undefined) throw occupied(pool, `it holds ${content}`);
-    // What nobody knows may be somebody's all the same.
-    const isBlank = await files
-      .run('cmp', ['--quiet', '--bytes=4194304', '--', source, '/dev/zero'], signal)
-      .then(
-        () => true,
-        (error: unknown) => {
-          if (isHostError(error) && error.failed?.exitCode === 1) return false;
-          throw error;
-        },
-      );
-    if (!isBlank) throw occupied(pool, 'it is not empty');
+  const found = await identify(files, source, signal);
+  const content = found.get('TYPE') ?? found.get('PTTYPE');
+  if (content !== undefined) throw occupied(pool, `it holds ${content}`);
+  // What nobody knows may be somebody's all the same.
+  const isBlank = await files
+    .run('cmp', ['--quiet', '--bytes=4194304', '--', source, '/dev/zero'], signal)
+    .then(
+      () => true,
+      (error: unknown) => {
+        if (isHostError(error) && error.failed?.exitCode === 1) return false;
+        throw error;
+      },
+    );
+  if (!isBlank) throw occupied(pool, 'it is not empty');
 }
 
 /** In a format of `stat --file-system`. */
-export async function describeGround(files: PoolFiles, path: string, format: string, signal: AbortSignal): Promise<string> {
+export async function describeGround(
+  files: PoolFiles,
+  path: string,
+  format: string,
+  signal: AbortSignal,
+): Promise<string> {
   return (await files.run('sh', ['-c', ancestorScript, 'disk', path, format], signal)).trim();
 }
 
-export async function chooseFileSize(files: PoolFiles, { name, source }: PoolRef, signal: AbortSignal): Promise<number> {
-  const [blockBytes = 0, blocks = 0] = (await describeGround(files, source, '%S %a', signal)).split(' ').map(Number);
+export async function chooseFileSize(
+  files: PoolFiles,
+  { name, source }: PoolRef,
+  signal: AbortSignal,
+): Promise<number> {
+  const [blockBytes = 0, blocks = 0] = (await describeGround(files, source, '%S %a', signal))
+    .split(' ')
+    .map(Number);
   const freeBytes = blockBytes * blocks;
   if (freeBytes < leastBytes) {
     const free = `${Math.floor(freeBytes / 1024 ** 2)} MiB`;
@@ -80,4 +95,3 @@ export function occupied({ name, source }: PoolRef, why: string): HostError {
     'nothing is formatted that may be somebody’s; "wipefs --all" and zeros in its first 4 MiB make it free';
   return new HostError('InUse', `using ${source} for pool ${name}: ${why}; ${advice}`);
 }
-

@@ -31,11 +31,7 @@ async function readStored(
   return { folder, root: root < idMap.base ? 0 : owner };
 }
 
-export async function readOwned(
-  deps: OwnerTools,
-  folder: string,
-  signal: AbortSignal,
-): Promise<OwnedTree> {
+export async function readOwned(deps: OwnerTools, folder: string, signal: AbortSignal): Promise<OwnedTree> {
   const [own, { root }] = await Promise.all([
     readIds(deps, folder, signal),
     readStored(deps, folder, signal),

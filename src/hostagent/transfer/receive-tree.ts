@@ -152,7 +152,11 @@ async function tidy(
 }
 
 /** Seldom: each new figure is a write to the API, which brings another look at the figure. */
-export function counted({ clock }: Pick<TreeTransferDeps, 'clock'>, source: VolumeSource, tell: Tell): VolumeSource {
+export function counted(
+  { clock }: Pick<TreeTransferDeps, 'clock'>,
+  source: VolumeSource,
+  tell: Tell,
+): VolumeSource {
   let bytes = 0;
   let toldMs = -Infinity;
   return async function* (call, signal, input) {

@@ -78,7 +78,12 @@ async function describeCall(
   return deps.streams.describeSending(folder, pathOf(tag), hasParent ? pathOf(parent) : undefined);
 }
 
-export async function describeFilesCall(deps: OwnerTools, folder: string, call: Extract<TransferCall, { kind: 'files' | 'index' | 'state' }>, signal: AbortSignal): Promise<StreamedCommand> {
+export async function describeFilesCall(
+  deps: OwnerTools,
+  folder: string,
+  call: Extract<TransferCall, { kind: 'files' | 'index' | 'state' }>,
+  signal: AbortSignal,
+): Promise<StreamedCommand> {
   if (call.kind === 'index') return describeIndexing(await readOwned(deps, folder, signal), call.isChanging);
   if (call.kind === 'state') return describePackingState(folder);
   return describeSending(await readOwned(deps, folder, signal), call);

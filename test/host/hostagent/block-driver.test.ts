@@ -12,7 +12,14 @@ import { describeBlockDriver } from '../../support/block-driver-contract.ts';
 import { createLoopDriver } from '../../support/host/loop-driver.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 import { describeStorageDriver } from '../../support/storage-driver-contract.ts';
-import { describeTransfer, received, runInVolume, sent, transferOnce, type TransferEnd } from '../../support/transfer-contract.ts';
+import {
+  describeTransfer,
+  received,
+  runInVolume,
+  sent,
+  transferOnce,
+  type TransferEnd,
+} from '../../support/transfer-contract.ts';
 
 const signal = new AbortController().signal;
 
@@ -24,7 +31,13 @@ describe('host: hostagent: volumes that are disks', function () {
   let dir: StorageDriver;
   const end = (name: string, driver = loop): TransferEnd => ({
     driver,
-    pool: { name, uid: name, source: join(test.dataDir, name), settings: { volumeSize: '32MiB' }, member: 'm1' },
+    pool: {
+      name,
+      uid: name,
+      source: join(test.dataDir, name),
+      settings: { volumeSize: '32MiB' },
+      member: 'm1',
+    },
   });
   const disks = () => end('disks');
   const folders = () => end('folders', dir);
@@ -33,7 +46,12 @@ describe('host: hostagent: volumes that are disks', function () {
   before(async () => {
     broker = createCommandBroker(silentLogger);
     test = await createTestHost('block');
-    const host = await createHost({ commands: broker, clock: systemClock, dataDir: test.dataDir, parseYaml: (text) => load(text) });
+    const host = await createHost({
+      commands: broker,
+      clock: systemClock,
+      dataDir: test.dataDir,
+      parseYaml: (text) => load(text),
+    });
     [loop, dir] = [await createLoopDriver(host), host.storage.dir];
     for (const one of [disks(), folders()]) await apply(one, { action: 'createPool' });
   });
@@ -42,7 +60,10 @@ describe('host: hostagent: volumes that are disks', function () {
     test.dispose();
   });
 
-  describeStorageDriver('loop files', () => ({ ...end('new'), image: { path: test.image, compression: 'xz' } }));
+  describeStorageDriver('loop files', () => ({
+    ...end('new'),
+    image: { path: test.image, compression: 'xz' },
+  }));
   describeBlockDriver('loop files', disks);
   describeTransfer('disks to dir', disks, folders);
   describeTransfer('dir to disks', folders, disks);

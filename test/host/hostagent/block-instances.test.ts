@@ -18,17 +18,27 @@ describe('host: a container whose volumes are disks', function () {
   const until = (state: string) =>
     eventually(
       () => getInstance(agent, 'web'),
-      (seen) => seen?.status?.state === state && isTrue(seen.status, 'Ready') && seen.status.observedGeneration === seen.metadata.generation,
+      (seen) =>
+        seen?.status?.state === state &&
+        isTrue(seen.status, 'Ready') &&
+        seen.status.observedGeneration === seen.metadata.generation,
       waitMs,
     );
-  const change = (spec: object) => agent.ask({ verb: 'patch', resource: instances, name: web, patch: { spec } });
-  const resize = (size: string) => change({ devices: { root: { type: 'disk', disk: { path: '/', pool: 'default', size } } } });
+  const change = (spec: object) =>
+    agent.ask({ verb: 'patch', resource: instances, name: web, patch: { spec } });
+  const resize = (size: string) =>
+    change({ devices: { root: { type: 'disk', disk: { path: '/', pool: 'default', size } } } });
   async function run(script: string): Promise<string> {
     const { pid = 0 } = (await until('Running'))?.status ?? {};
-    return execFileSync('nsenter', ['-t', `${pid}`, '-p', '-U', '-m', '-r', '-w', '/bin/sh', '-ec', script], { encoding: 'utf8' });
+    return execFileSync('nsenter', ['-t', `${pid}`, '-p', '-U', '-m', '-r', '-w', '/bin/sh', '-ec', script], {
+      encoding: 'utf8',
+    });
   }
   const measureMib = async () => Number(await run('stat -f -c %b /')) / 256;
-  const listMounts = () => readFileSync('/proc/mounts', 'utf8').split(' ').filter((word) => word.startsWith(`${host.dataDir}/pools/`));
+  const listMounts = () =>
+    readFileSync('/proc/mounts', 'utf8')
+      .split(' ')
+      .filter((word) => word.startsWith(`${host.dataDir}/pools/`));
 
   before(async () => {
     host = await createTestHost('on-disks');
@@ -47,7 +57,10 @@ describe('host: a container whose volumes are disks', function () {
     await agent.ask({ verb: 'create', resource: storageVolumes, object });
     const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } };
     await agent.ask({ verb: 'create', resource: instances, object: buildPlacedInstance('web', { devices }) });
-    assert.equal(await run('echo one >/letter; echo two >/srv/letter; stat -c %u /letter /srv/letter'), '0\n0\n');
+    assert.equal(
+      await run('echo one >/letter; echo two >/srv/letter; stat -c %u /letter /srv/letter'),
+      '0\n0\n',
+    );
   });
 
   it('gets a larger disk at once, and a smaller one when it is stopped', async () => {
@@ -55,19 +68,19 @@ describe('host: a container whose volumes are disks', function () {
     await eventually(measureMib, (mib) => mib > 100, waitMs);
     await resize('48MiB');
     assert((await measureMib()) > 100);
-    await change({ state: 'Stopped' });
+    await change({ running: false });
     await until('Stopped');
-    await change({ state: 'Running' });
+    await change({ running: true });
     assert((await measureMib()) < 48);
   });
 
   it('finds both again after the host was started', async () => {
-    await change({ state: 'Stopped' });
+    await change({ running: false });
     await until('Stopped');
     await agent.kill();
     execFileSync('umount', listMounts());
     agent = await host.startAgent();
-    await change({ state: 'Running' });
+    await change({ running: true });
     assert.equal(await run('cat /letter /srv/letter'), 'one\ntwo\n');
   });
 

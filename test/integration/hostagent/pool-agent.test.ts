@@ -127,9 +127,9 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
   it('knows a pool of an earlier release, and does not make it anew when it is not there', async () => {
     const world = await open(at('pool'));
     assert.equal((await world.run())?.state, 'Created');
-    const record = await world.records.get(name);
+    const { uid, driver, source: place } = (await world.records.get(name)) ?? assert.fail();
     // As every release has written it.
-    assert.deepEqual(Object.keys(record ?? {}).toSorted(), ['driver', 'source', 'uid']);
+    await world.records.put(name, { uid, driver, source: place });
     rmSync(at('pool'), { recursive: true });
     assert.equal((await world.run())?.state, 'Unavailable');
     assert(!existsSync(at('pool')));

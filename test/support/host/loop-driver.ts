@@ -15,7 +15,10 @@ import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
 import { createPoolFiles, type PoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 
 /** The driver of block devices on loop files, in the place of `lvm`: all but LVM itself, on a kernel without device-mapper. */
-export async function createLoopDriver({ commands, places }: Pick<Host, 'commands' | 'places'>): Promise<StorageDriver> {
+export async function createLoopDriver({
+  commands,
+  places,
+}: Pick<Host, 'commands' | 'places'>): Promise<StorageDriver> {
   const { idMap } = await readInstanceHost();
   const files = createPoolFiles(commands);
   return createBlockDriver({
@@ -33,12 +36,17 @@ const findLoop = 'loop=$(losetup --noheadings --output NAME --associated "$1")';
 function createLoopDevices(files: PoolFiles): BlockDevices {
   const run = async ({ source }: PoolRef, signal: AbortSignal, script: string, ...args: readonly string[]) =>
     (await files.run('sh', ['-ec', `cd "$0"; ${script}`, source, ...args], signal, 60_000)).trim();
-  const readMark = ({ source }: PoolRef) => (existsSync(`${source}.mark`) ? readFileSync(`${source}.mark`, 'utf8') : undefined);
+  const readMark = ({ source }: PoolRef) =>
+    existsSync(`${source}.mark`) ? readFileSync(`${source}.mark`, 'utf8') : undefined;
   return {
     areClonedAtOnce: () => true,
     list(pool) {
       const mark = readMark(pool);
-      return Promise.resolve(mark === undefined ? { disks: [] } : { mark, disks: readdirSync(pool.source).map((name) => ({ name, id: name })) });
+      return Promise.resolve(
+        mark === undefined
+          ? { disks: [] }
+          : { mark, disks: readdirSync(pool.source).map((name) => ({ name, id: name })) },
+      );
     },
     measure({ source }) {
       const { blocks, bfree, bsize } = statfsSync(source);
@@ -51,7 +59,8 @@ function createLoopDevices(files: PoolFiles): BlockDevices {
         mkdirSync(source, { recursive: true });
         await writeFile(`${source}.mark`, uid);
       }
-      if (action === 'deletePool') for (const path of [`${source}.mark`, source]) await rm(path, { recursive: true, force: true });
+      if (action === 'deletePool')
+        for (const path of [`${source}.mark`, source]) await rm(path, { recursive: true, force: true });
     },
     async create(pool, name, sizeBytes, signal) {
       await run(pool, signal, `truncate --size=${sizeBytes} "$1"`, name);
@@ -65,7 +74,12 @@ function createLoopDevices(files: PoolFiles): BlockDevices {
       await run(pool, signal, '[ ! -e "$2" ]; mv "$1" "$2"', id, name);
     },
     async resize(pool, { id }, sizeBytes, signal) {
-      await run(pool, signal, `truncate --size=${sizeBytes} "$1"; ${findLoop}; losetup --set-capacity $loop`, id);
+      await run(
+        pool,
+        signal,
+        `truncate --size=${sizeBytes} "$1"; ${findLoop}; losetup --set-capacity $loop`,
+        id,
+      );
     },
     async remove(pool, { id }, signal) {
       await run(pool, signal, 'rm "$1"', id);
@@ -73,7 +87,8 @@ function createLoopDevices(files: PoolFiles): BlockDevices {
     map: (pool, { id }, _how, signal) => run(pool, signal, 'losetup --find --nooverlap --show "$1"', id),
     async unmap(pool, { id }, signal) {
       const script = `${findLoop}; [ -z "$loop" ] || "$2" idle $loop | grep busy || losetup --detach $loop`;
-      if ((await run(pool, signal, script, id, diskProgram)) !== '') throw new HostError('Busy', `${id} is mounted`);
+      if ((await run(pool, signal, script, id, diskProgram)) !== '')
+        throw new HostError('Busy', `${id} is mounted`);
     },
   };
 }

@@ -7,7 +7,8 @@ describe('base/turns', () => {
     const turns = new Turns();
     const { signal } = new AbortController();
     const done: string[] = [];
-    const note = (key: string, name: string, until = signal) => turns.take(key, until, () => Promise.resolve(done.push(name)));
+    const note = (key: string, name: string, until = signal) =>
+      turns.take(key, until, () => Promise.resolve(done.push(name)));
     const slow = Promise.withResolvers<never>();
     const first = turns.take('a', signal, () => slow.promise);
     await assert.rejects(note('a', 'impatient', AbortSignal.abort()));

@@ -214,7 +214,7 @@ const cases: Record<string, readonly Case[]> = {
     },
     {
       spec: { driver: 'dir', members: [{ name: 'n1', source: 'srv' }] },
-      refused: ['spec.members[0].source'],
+      refused: ['spec.members'],
     },
   ],
   Network: [

@@ -25,7 +25,10 @@ const mountOptions = 'discard,noinit_itable,errors=remount-ro';
 const shrinkScript = 'e2fsck -f -p -- "$1" >&2 || [ $? = 1 ] && exec resize2fs -- "$1" "$2"';
 
 /** A driver of disks that each hold an ext4. Only hosts write those: a guest's disk is a file in one. */
-export function createBlockDriver({ devices, ...deps }: Omit<MountedDriverDeps, 'fileSystems'> & { readonly devices: BlockDevices }): StorageDriver {
+export function createBlockDriver({
+  devices,
+  ...deps
+}: Omit<MountedDriverDeps, 'fileSystems'> & { readonly devices: BlockDevices }): StorageDriver {
   const { files } = deps;
   const fileSystems: FileSystems = {
     ...devices,
@@ -52,8 +55,10 @@ function chooseSize({ settings }: PoolRef, sizeBytes = parseBytes(settings?.volu
 function createSizes(files: PoolFiles, devices: BlockDevices): FileSystems['room'] {
   /** Of the file system: its disk is larger when growing was cut off. */
   async function read(device: string, signal: AbortSignal): Promise<number> {
-    const [, blocks] = /^Block count: +(\d+)$/m.exec(await files.run('dumpe2fs', ['-h', '--', device], signal)) ?? [];
-    if (blocks === undefined) throw new HostError('CommandFailed', `measuring ${device}: dumpe2fs tells no block count`);
+    const [, blocks] =
+      /^Block count: +(\d+)$/m.exec(await files.run('dumpe2fs', ['-h', '--', device], signal)) ?? [];
+    if (blocks === undefined)
+      throw new HostError('CommandFailed', `measuring ${device}: dumpe2fs tells no block count`);
     return Number(blocks) * blockBytes;
   }
   return {
@@ -71,9 +76,14 @@ function createSizes(files: PoolFiles, devices: BlockDevices): FileSystems['room
       const device = await devices.map(pool, disk, gently, signal);
       const args = ['-c', shrinkScript, 'shrink', device, `${sizeBytes / blockBytes}`];
       await files.run('sh', args, signal, resizeMs).catch((error: unknown) => {
-        const [, least] = /smaller than minimum \((\d+)\)/.exec(isHostError(error) ? (error.failed?.stderrTail ?? '') : '') ?? [];
+        const [, least] =
+          /smaller than minimum \((\d+)\)/.exec(isHostError(error) ? (error.failed?.stderrTail ?? '') : '') ??
+          [];
         if (least === undefined) throw error;
-        throw new HostError('NoSpace', `shrinking a volume to ${sayBytes(sizeBytes)}: what it holds needs ${sayBytes(Number(least) * blockBytes)}`);
+        throw new HostError(
+          'NoSpace',
+          `shrinking a volume to ${sayBytes(sizeBytes)}: what it holds needs ${sayBytes(Number(least) * blockBytes)}`,
+        );
       });
       await devices.resize(pool, disk, sizeBytes, signal);
     },

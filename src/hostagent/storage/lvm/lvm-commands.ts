@@ -40,19 +40,54 @@ export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSign
 }
 
 /** No rows where the group is not there. */
-export async function report({ files, name, signal, uuid }: Group, command: 'lvs' | 'pvs' | 'vgs', fields: string, volume?: string): Promise<readonly Row[]> {
+export async function report(
+  { files, name, signal, uuid }: Group,
+  command: 'lvs' | 'pvs' | 'vgs',
+  fields: string,
+  volume?: string,
+): Promise<readonly Row[]> {
   const selection = `vg_name="${name}"${volume === undefined ? '' : ` && lv_name="${volume}"`}`;
-  const args = [command, '--reportformat=json', '--units=b', '--nosuffix', '--binary', '-o', fields, '-S', selection];
-  return parseReport(await files.run('flock', [lockOf(uuid), 'sh', '-c', lvmScript, 'lvm', ...args], signal, reportMs));
+  const args = [
+    command,
+    '--reportformat=json',
+    '--units=b',
+    '--nosuffix',
+    '--binary',
+    '-o',
+    fields,
+    '-S',
+    selection,
+  ];
+  return parseReport(
+    await files.run('flock', [lockOf(uuid), 'sh', '-c', lvmScript, 'lvm', ...args], signal, reportMs),
+  );
 }
 
 /** Never killed, not by the end of musterd either: halfway, it may have the disk of a running instance suspended. */
-export async function change({ files, pool, signal, uuid }: Group, ...args: readonly string[]): Promise<void> {
+export async function change(
+  { files, pool, signal, uuid }: Group,
+  ...args: readonly string[]
+): Promise<void> {
   signal.throwIfAborted();
-  const words = [lockOf(uuid), 'setsid', '--fork', '--wait', 'sh', '-c', lvmScript, 'lvm', ...args, ...noArchive];
+  const words = [
+    lockOf(uuid),
+    'setsid',
+    '--fork',
+    '--wait',
+    'sh',
+    '-c',
+    lvmScript,
+    'lvm',
+    ...args,
+    ...noArchive,
+  ];
   await files.run('flock', words, new AbortController().signal, changeMs).catch((cause: unknown) => {
-    const isFull = isHostError(cause) && /insufficient free|reached threshold|out of data space/i.test(cause.failed?.stderrTail ?? '');
-    throw isFull ? new HostError('NoSpace', `using pool ${pool.name}: it has no room for that`, { cause }) : cause;
+    const isFull =
+      isHostError(cause) &&
+      /insufficient free|reached threshold|out of data space/i.test(cause.failed?.stderrTail ?? '');
+    throw isFull
+      ? new HostError('NoSpace', `using pool ${pool.name}: it has no room for that`, { cause })
+      : cause;
   });
 }
 

@@ -6,7 +6,16 @@ import type { MountedTools } from '../mounted/pool-work.ts';
 import { change, describeGroup, report, type Group } from './lvm-commands.ts';
 import { createPool, deletePool, openPool } from './lvm-pool.ts';
 import { poolTag, readDisks, readTag, readUsage, scratchTag, type Row } from './lvm-report.ts';
-import { activate, cloneThick, cloneThin, createVolume, deactivate, removeVolume, renameVolume, resizeVolume } from './lvm-volumes.ts';
+import {
+  activate,
+  cloneThick,
+  cloneThin,
+  createVolume,
+  deactivate,
+  removeVolume,
+  renameVolume,
+  resizeVolume,
+} from './lvm-volumes.ts';
 
 const listed = 'vg_tags,lv_name,lv_tags,lv_suspended';
 
@@ -22,14 +31,21 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
     apply: (pool, step, signal) => apply(at(pool, signal), step, scratchInUse),
     create: (pool, name, sizeBytes, signal) => createVolume(at(pool, signal), name, sizeBytes),
     clone: (pool, from, name, signal) =>
-      isThin(pool) ? cloneThin(at(pool, signal), from, name) : cloneThick(at(pool, signal), from, name, scratchInUse),
+      isThin(pool)
+        ? cloneThin(at(pool, signal), from, name)
+        : cloneThick(at(pool, signal), from, name, scratchInUse),
     rename: (pool, disk, name, signal) => renameVolume(at(pool, signal), disk, name),
     resize: (pool, disk, sizeBytes, signal) => resizeVolume(at(pool, signal), disk, sizeBytes),
     remove: (pool, { id }, signal) => removeVolume(at(pool, signal), id),
     map: (pool, disk, _how, signal) => activate(at(pool, signal), disk),
     unmap: (pool, disk, signal) => deactivate(at(pool, signal), disk),
   };
-  return createBlockDriver({ ...deps, devices, name: 'lvm', defaultSource: (own, name) => join(own, `${name}.img`) });
+  return createBlockDriver({
+    ...deps,
+    devices,
+    name: 'lvm',
+    defaultSource: (own, name) => join(own, `${name}.img`),
+  });
 }
 
 async function list(group: Group, scratchInUse: ReadonlySet<string>): Promise<DiskListing> {
@@ -38,14 +54,23 @@ async function list(group: Group, scratchInUse: ReadonlySet<string>): Promise<Di
   const mark = readTag(first?.['vg_tags'], poolTag);
   if (mark === undefined) return { disks: [] };
   const { suspended, scratch } = findLeftovers(group, rows, scratchInUse);
-  return { mark, disks: readDisks(group.pool.uid, rows), hasLeftovers: suspended.length + scratch.length > 0 };
+  return {
+    mark,
+    disks: readDisks(group.pool.uid, rows),
+    hasLeftovers: suspended.length + scratch.length > 0,
+  };
 }
 
 /** A report waits for changes, so what it finds suspended was left so by one that somebody killed. */
 function findLeftovers({ pool }: Group, rows: readonly Row[], scratchInUse: ReadonlySet<string>) {
   return {
-    suspended: readDisks(pool.uid, rows.filter((row) => row['lv_suspended'] === '1')),
-    scratch: rows.flatMap(({ lv_name: id = '', lv_tags: tags }) => (tags === scratchTag && !scratchInUse.has(id) ? [id] : [])),
+    suspended: readDisks(
+      pool.uid,
+      rows.filter((row) => row['lv_suspended'] === '1'),
+    ),
+    scratch: rows.flatMap(({ lv_name: id = '', lv_tags: tags }) =>
+      tags === scratchTag && !scratchInUse.has(id) ? [id] : [],
+    ),
   };
 }
 

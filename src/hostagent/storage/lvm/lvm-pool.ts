@@ -29,7 +29,8 @@ export async function createPool(group: Group, sizeBytes: number | undefined): P
   const doing = `using volume group ${name} for pool ${pool.name}`;
   if (mark !== undefined) throw new HostError('InUse', `${doing}: it belongs to another pool`);
   if (group.isOwn) await createGroup(group, sizeBytes);
-  else if (found === undefined) throw new HostError('NotFound', `${doing}: this member has none of that name`);
+  else if (found === undefined)
+    throw new HostError('NotFound', `${doing}: this member has none of that name`);
   else if (pool.settings?.takeOver !== true)
     throw new HostError('InUse', `${doing}: it was not made for it; "takeOver: true" allows that`);
   if (group.thinPool !== undefined) await createThinPool(group, group.thinPool);
@@ -42,7 +43,8 @@ async function createGroup(group: Group, sizeBytes: number | undefined): Promise
   const { source } = group.pool;
   const device = lieOn(source) === 'file' ? await script(group, attachScript, source) : source;
   if (!isBegun) await change(group, 'pvcreate', '--norestorefile', '--uuid', group.uuid, device);
-  if ((await report(group, 'vgs', 'vg_name')).length === 0) await change(group, 'vgcreate', group.name, device);
+  if ((await report(group, 'vgs', 'vg_name')).length === 0)
+    await change(group, 'vgcreate', group.name, device);
 }
 
 async function prepareGround(group: Group, sizeBytes: number | undefined): Promise<void> {
@@ -50,10 +52,14 @@ async function prepareGround(group: Group, sizeBytes: number | undefined): Promi
   if (lieOn(pool.source) === 'disk') return requireBlank(files, pool, signal);
   if (lieOn(pool.source) === 'folder') {
     const advice = 'name a disk (/dev/...), a file to be made (....img), a volume group, or no source at all';
-    throw new HostError('NotSupported', `using ${pool.source} for pool ${pool.name}: LVM cannot lie in a folder; ${advice}`);
+    throw new HostError(
+      'NotSupported',
+      `using ${pool.source} for pool ${pool.name}: LVM cannot lie in a folder; ${advice}`,
+    );
   }
   const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
-  if ((await script(group, makeFileScript, pool.source, `${size}`)) !== '') throw occupied(pool, 'there is a file already');
+  if ((await script(group, makeFileScript, pool.source, `${size}`)) !== '')
+    throw occupied(pool, 'there is a file already');
 }
 
 async function createThinPool(group: Group, thinPool: string): Promise<void> {
@@ -61,21 +67,27 @@ async function createThinPool(group: Group, thinPool: string): Promise<void> {
   const [found] = await report(group, 'lvs', 'segtype', thinPool);
   if (found?.['segtype'] === 'thin-pool') return;
   if (found !== undefined)
-    throw new HostError('InUse', `using ${name}/${thinPool} for pool ${pool.name}: it is no thin pool; name another in lvm.thinPool`);
+    throw new HostError(
+      'InUse',
+      `using ${name}/${thinPool} for pool ${pool.name}: it is no thin pool; name another in lvm.thinPool`,
+    );
   const metadataSize = pool.settings?.lvm?.metadataSize;
   await change(
     group,
     ...['lvcreate', '--yes', '--type=thin-pool', '--extents=100%FREE', '--name', thinPool, name],
     // When it is full, a write fails at once; by itself it would hang for a minute first.
     ...['--errorwhenfull=y', '--addtag', madeTag + pool.uid],
-    ...(metadataSize === undefined ? [] : [`--poolmetadatasize=${Math.ceil(parseBytes(metadataSize) / 1024)}k`]),
+    ...(metadataSize === undefined
+      ? []
+      : [`--poolmetadatasize=${Math.ceil(parseBytes(metadataSize) / 1024)}k`]),
   );
 }
 
 /** LVM finds disks by itself. */
 export async function openPool(group: Group): Promise<void> {
   const { source } = group.pool;
-  if (group.isOwn && lieOn(source) === 'file' && (await isOurs(group))) await script(group, attachScript, source);
+  if (group.isOwn && lieOn(source) === 'file' && (await isOurs(group)))
+    await script(group, attachScript, source);
 }
 
 /** Takes only what was made for it, and none of that while something of somebody else's lies in it. */
@@ -88,12 +100,16 @@ export async function deletePool(group: Group): Promise<void> {
   const made = rows.find((row) => readTag(row['lv_tags'], madeTag) === pool.uid)?.['lv_name'];
   if (!group.isOwn) {
     if (mark !== undefined) await change(group, 'vgchange', '--deltag', poolTag + pool.uid, name);
-    if (made !== undefined && !rows.some((row) => row['pool_lv'] === made)) await change(group, 'lvremove', '--yes', `${name}/${made}`);
+    if (made !== undefined && !rows.some((row) => row['pool_lv'] === made))
+      await change(group, 'lvremove', '--yes', `${name}/${made}`);
     return;
   }
   const others = rows.map((row) => row['lv_name']).filter((volume) => volume !== made);
   if (others.length > 0)
-    throw new HostError('InUse', `deleting pool ${pool.name}: somebody has put ${others.slice(0, 5).join(', ')} into ${name}`);
+    throw new HostError(
+      'InUse',
+      `deleting pool ${pool.name}: somebody has put ${others.slice(0, 5).join(', ')} into ${name}`,
+    );
   if (found !== undefined) await change(group, 'vgremove', '--yes', '--force', name);
   await freeGround(group);
 }
@@ -102,10 +118,15 @@ async function freeGround(group: Group): Promise<void> {
   const { files, pool, signal, uuid } = group;
   const ask = ['pvs', '--reportformat=json', '-o', 'pv_name,vg_name', '-S', `pv_uuid="${uuid}"`];
   // Only what LVM shows to be free, under the name that it has since the host was started.
-  const { pv_name: device, vg_name: user = '' } = parseReport(await files.run('lvm', ask, signal, diskMs))[0] ?? {};
+  const { pv_name: device, vg_name: user = '' } =
+    parseReport(await files.run('lvm', ask, signal, diskMs))[0] ?? {};
   if (device === undefined) return;
   // As when somebody has renamed the group.
-  if (user !== '') throw new HostError('InUse', `deleting pool ${pool.name}: ${pool.source} belongs to volume group ${user} now`);
+  if (user !== '')
+    throw new HostError(
+      'InUse',
+      `deleting pool ${pool.name}: ${pool.source} belongs to volume group ${user} now`,
+    );
   if (lieOn(pool.source) === 'disk') await script(group, blankScript, device);
   else if (await isOurs(group)) await script(group, removeFileScript, pool.source);
 }

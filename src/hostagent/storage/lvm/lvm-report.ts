@@ -18,7 +18,10 @@ export function parseReport(text: string): readonly Row[] {
 
 /** What follows the prefix. */
 export function readTag(tags: string | undefined, prefix: string): string | undefined {
-  return tags?.split(',').find((tag) => tag.startsWith(prefix))?.slice(prefix.length);
+  return tags
+    ?.split(',')
+    .find((tag) => tag.startsWith(prefix))
+    ?.slice(prefix.length);
 }
 
 /** The name of a logical volume is too short for that of a disk. A tag is not, but holds no @. */
@@ -35,8 +38,10 @@ export function readDisks(uid: string, rows: readonly Row[]): readonly Disk[] {
 }
 
 const thinFaults: Row = {
-  out_of_data: 'the thin pool is full, and writes to new blocks fail: delete something, or enlarge it with lvextend',
-  metadata_read_only: 'the thin pool cannot write its metadata: enlarge that with "lvextend --poolmetadatasize"',
+  out_of_data:
+    'the thin pool is full, and writes to new blocks fail: delete something, or enlarge it with lvextend',
+  metadata_read_only:
+    'the thin pool cannot write its metadata: enlarge that with "lvextend --poolmetadatasize"',
   failed: 'the thin pool has failed: see the log of the kernel, and "lvconvert --repair"',
 };
 
@@ -47,7 +52,8 @@ export function readUsage(disks: readonly Row[], thin: Row | undefined): PoolUsa
     Number(missing) > 0 ? 'a disk of the volume group is missing: "pvs" tells which' : undefined,
     thinFaults[thin?.['lv_health_status'] ?? ''],
   ].filter((fault) => fault !== undefined);
-  if (thin === undefined) return { totalBytes: Number(size), usedBytes: Number(size) - Number(free), health: { devices, faults } };
+  if (thin === undefined)
+    return { totalBytes: Number(size), usedBytes: Number(size) - Number(free), health: { devices, faults } };
   const totalBytes = Number(thin['lv_size']);
   return {
     totalBytes,

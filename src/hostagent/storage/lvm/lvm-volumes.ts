@@ -19,9 +19,10 @@ dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct status=none && exec sync --
 `;
 
 export async function createVolume(group: Group, name: string, sizeBytes: number): Promise<Disk> {
-  const place = group.thinPool === undefined
-    ? [`--size=${sizeBytes}b`, '--wipesignatures=n', group.name]
-    : [`--virtualsize=${sizeBytes}b`, '--thin', `${group.name}/${group.thinPool}`];
+  const place =
+    group.thinPool === undefined
+      ? [`--size=${sizeBytes}b`, '--wipesignatures=n', group.name]
+      : [`--virtualsize=${sizeBytes}b`, '--thin', `${group.name}/${group.thinPool}`];
   return add(group, name, ['--ignoreactivationskip', ...place]);
 }
 
@@ -41,21 +42,46 @@ export async function cloneThick(group: Group, from: Disk, name: string, inUse: 
   await activate(group, from);
   // Somebody may have mounted it meanwhile.
   if (!wasActive) undo.defer(() => deactivate(regardless, from).catch(() => undefined));
-  await change(group, 'lvcreate', '--yes', '--snapshot', '--extents=20%ORIGIN', '--name', scratch, '--addtag', scratchTag, pathOf(group, from.id));
+  await change(
+    group,
+    'lvcreate',
+    '--yes',
+    '--snapshot',
+    '--extents=20%ORIGIN',
+    '--name',
+    scratch,
+    '--addtag',
+    scratchTag,
+    pathOf(group, from.id),
+  );
   undo.defer(() => removeVolume(regardless, scratch));
-  await group.files.run('sh', ['-c', copyScript, 'copy', deviceOf(group, scratch), deviceOf(group, disk.id)], group.signal, copyMs);
+  await group.files.run(
+    'sh',
+    ['-c', copyScript, 'copy', deviceOf(group, scratch), deviceOf(group, disk.id)],
+    group.signal,
+    copyMs,
+  );
   return disk;
 }
 
 export function renameVolume(group: Group, disk: Disk, name: string): Promise<void> {
   const { uid } = group.pool;
-  return change(group, 'lvchange', '--deltag', tagDisk(uid, disk.name), '--addtag', tagDisk(uid, name), pathOf(group, disk.id));
+  return change(
+    group,
+    'lvchange',
+    '--deltag',
+    tagDisk(uid, disk.name),
+    '--addtag',
+    tagDisk(uid, name),
+    pathOf(group, disk.id),
+  );
 }
 
 export async function resizeVolume(group: Group, disk: Disk, sizeBytes: number): Promise<void> {
   const { bytes, extentBytes } = await readSize(group, disk);
   const wanted = Math.ceil(sizeBytes / extentBytes) * extentBytes;
-  if (wanted !== bytes) await change(group, 'lvresize', '--yes', '--force', `--size=${wanted}b`, pathOf(group, disk.id));
+  if (wanted !== bytes)
+    await change(group, 'lvresize', '--yes', '--force', `--size=${wanted}b`, pathOf(group, disk.id));
 }
 
 export function removeVolume(group: Group, id: string): Promise<void> {
@@ -65,7 +91,8 @@ export function removeVolume(group: Group, id: string): Promise<void> {
 /** Answers its device. */
 export async function activate(group: Group, { id }: Disk): Promise<string> {
   const device = deviceOf(group, id);
-  if (!existsSync(device)) await change(group, 'lvchange', '--yes', '--activate=y', '--ignoreactivationskip', pathOf(group, id));
+  if (!existsSync(device))
+    await change(group, 'lvchange', '--yes', '--activate=y', '--ignoreactivationskip', pathOf(group, id));
   return device;
 }
 
@@ -73,19 +100,36 @@ export async function deactivate(group: Group, { id, name }: Disk): Promise<void
   const device = deviceOf(group, id);
   if (!existsSync(device)) return;
   if ((await group.files.run(diskProgram, ['idle', device], group.signal)) !== '')
-    throw new HostError('Busy', `letting go of ${name} in pool ${group.pool.name}: it is still mounted somewhere`);
+    throw new HostError(
+      'Busy',
+      `letting go of ${name} in pool ${group.pool.name}: it is still mounted somewhere`,
+    );
   await change(group, 'lvchange', '--yes', '--activate=n', pathOf(group, id));
 }
 
 async function add(group: Group, name: string, args: readonly string[]): Promise<Disk> {
   const id = chooseId();
-  await change(group, 'lvcreate', '--yes', skipped, '--name', id, '--addtag', tagDisk(group.pool.uid, name), ...args);
+  await change(
+    group,
+    'lvcreate',
+    '--yes',
+    skipped,
+    '--name',
+    id,
+    '--addtag',
+    tagDisk(group.pool.uid, name),
+    ...args,
+  );
   return { name, id };
 }
 
-async function readSize(group: Group, { id, name }: Disk): Promise<{ readonly bytes: number; readonly extentBytes: number }> {
+async function readSize(
+  group: Group,
+  { id, name }: Disk,
+): Promise<{ readonly bytes: number; readonly extentBytes: number }> {
   const [row] = await report(group, 'lvs', 'lv_size,vg_extent_size', id);
-  if (row === undefined) throw new HostError('NotFound', `looking for ${name}: it is not in pool ${group.pool.name}`);
+  if (row === undefined)
+    throw new HostError('NotFound', `looking for ${name}: it is not in pool ${group.pool.name}`);
   return { bytes: Number(row['lv_size']), extentBytes: Number(row['vg_extent_size']) };
 }
 

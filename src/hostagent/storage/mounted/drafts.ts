@@ -13,7 +13,11 @@ export function inTurn<T>(work: PoolWork, subject: string, task: (turn: Turn) =>
 }
 
 /** Works under another name, so that what has this one is whole. What had it until then is replaced. */
-export async function withDraft(turn: Turn, name: string, make: (draft: string) => Promise<Disk>): Promise<void> {
+export async function withDraft(
+  turn: Turn,
+  name: string,
+  make: (draft: string) => Promise<Disk>,
+): Promise<void> {
   const draft = nameDraft(turn.pool, subjectOf(name));
   await discard(turn, draft);
   await withRevert(async (revert) => {
@@ -28,7 +32,12 @@ export async function place(turn: Turn, draft: Disk, name: string): Promise<void
   await unmount(turn, name);
   turn.signal.throwIfAborted();
   // Not called off halfway: the answer and the pool have to agree.
-  await turn.fileSystems.rename(turn.pool, draft, isTaken ? nameSuccessor(name) : name, regardless(turn).signal);
+  await turn.fileSystems.rename(
+    turn.pool,
+    draft,
+    isTaken ? nameSuccessor(name) : name,
+    regardless(turn).signal,
+  );
   if (isTaken) await succeed(await look(turn), name);
 }
 

@@ -6,7 +6,12 @@ export interface FileSystems extends Omit<BlockDevices, 'create' | 'map' | 'resi
   /** An empty one. The size is for those that cannot be without. */
   create(pool: PoolRef, name: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<Disk>;
   /** The folder is there, and nothing is mounted on it. `unmap` follows when it has been unmounted. */
-  mount(pool: PoolRef, disk: Disk, how: { readonly folder: string; readonly isTakeover: boolean }, signal: AbortSignal): Promise<void>;
+  mount(
+    pool: PoolRef,
+    disk: Disk,
+    how: { readonly folder: string; readonly isTakeover: boolean },
+    signal: AbortSignal,
+  ): Promise<void>;
   readonly room: FixedSizes | Quotas;
 }
 

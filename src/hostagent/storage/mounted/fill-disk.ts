@@ -33,7 +33,11 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, sha
 }
 
 /** Mounted, and closed to everybody else. */
-export async function createEmpty(work: PoolWork, name: string, sizeBytes: number | undefined): Promise<Disk> {
+export async function createEmpty(
+  work: PoolWork,
+  name: string,
+  sizeBytes: number | undefined,
+): Promise<Disk> {
   const disk = await work.fileSystems.create(work.pool, name, sizeBytes, work.signal);
   await work.files.run('sh', ['-c', beginScript, 'begin', await mount(work, disk)], work.signal);
   return disk;
@@ -48,7 +52,12 @@ export async function markOwner(work: PoolWork, disk: Disk, { isShared }: Shape)
   return disk;
 }
 
-async function unpack(work: PoolWork, name: string, image: VolumeImage | undefined, shape: Shape): Promise<Disk> {
+async function unpack(
+  work: PoolWork,
+  name: string,
+  image: VolumeImage | undefined,
+  shape: Shape,
+): Promise<Disk> {
   const { files, idMap, signal, tell } = work;
   const disk = await createEmpty(work, name, shape.sizeBytes);
   const folder = folderOf(work, name);
@@ -75,6 +84,7 @@ async function findKept(turn: Turn, from: ImageOrigin, { sizeBytes }: Shape): Pr
 }
 
 async function keep(turn: Turn, name: string, image: VolumeImage): Promise<Disk> {
-  if (findDisk(turn, name) === undefined) await withDraft(turn, name, (draft) => unpack(turn, draft, image, {}));
+  if (findDisk(turn, name) === undefined)
+    await withDraft(turn, name, (draft) => unpack(turn, draft, image, {}));
   return requireDisk(await look(turn), name);
 }

@@ -15,8 +15,18 @@ export type MountedDriverDeps = MountedTools & Pick<StorageDriver, 'defaultSourc
 
 /** Each volume and each snapshot is a file system. Mounted, it looks as the folder of a volume on btrfs does. */
 export function createMountedDriver({ name, defaultSource, ...tools }: MountedDriverDeps): StorageDriver {
-  const known: Pick<PoolWork, 'attached' | 'readers' | 'turns'> = { attached: new Map(), readers: new Map(), turns: new Turns() };
-  const begin = (pool: PoolRef, signal: AbortSignal, tell: Tell = () => undefined): PoolWork => ({ ...tools, ...known, pool, signal, tell });
+  const known: Pick<PoolWork, 'attached' | 'readers' | 'turns'> = {
+    attached: new Map(),
+    readers: new Map(),
+    turns: new Turns(),
+  };
+  const begin = (pool: PoolRef, signal: AbortSignal, tell: Tell = () => undefined): PoolWork => ({
+    ...tools,
+    ...known,
+    pool,
+    signal,
+    tell,
+  });
   return {
     name,
     defaultSource,
@@ -35,13 +45,16 @@ export function createMountedDriver({ name, defaultSource, ...tools }: MountedDr
       const work = begin(pool, signal);
       const room = JSON.stringify(wanted);
       if (known.attached.get(folderOf(work, volume))?.room === room) return;
-      await inTurn(work, volume, async (turn) => known.attached.set(await makeRoom(turn, volume, wanted), { room }));
+      await inTurn(work, volume, async (turn) =>
+        known.attached.set(await makeRoom(turn, volume, wanted), { room }),
+      );
     },
   };
 }
 
 function applyStep(work: PoolWork, step: StorageStep): Promise<void> {
-  if (step.action === 'createPool' || step.action === 'openPool') return work.fileSystems.apply(work.pool, step, work.signal);
+  if (step.action === 'createPool' || step.action === 'openPool')
+    return work.fileSystems.apply(work.pool, step, work.signal);
   if (step.action === 'closePool') return closePool(work);
   if (step.action === 'deletePool') return deletePool(work);
   if (step.action === 'removeLeftovers') return removeLeftovers(work);

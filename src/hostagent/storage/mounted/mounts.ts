@@ -14,7 +14,11 @@ export async function listMounted(work: PoolWork): Promise<ReadonlySet<string>> 
   const parent = join(await realpath(work.directory), relative(work.directory, folderOf(work)), '/');
   const folders = (await readFile('/proc/self/mounts', 'utf8'))
     .split('\n')
-    .map((line) => (line.split(' ')[1] ?? '').replaceAll(/\\(\d{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8))));
+    .map((line) =>
+      (line.split(' ')[1] ?? '').replaceAll(/\\(\d{3})/g, (_, code: string) =>
+        String.fromCharCode(Number.parseInt(code, 8)),
+      ),
+    );
   return new Set(folders.filter((one) => one.startsWith(parent)).map((one) => one.slice(parent.length)));
 }
 
@@ -35,7 +39,11 @@ export async function mount(work: PoolWork, disk: Disk, { isTakeover = false } =
 }
 
 /** Ids are each host's own, and a clone comes with those of its origin. Only the folder has them: files are stored as they are inside. */
-export async function mountAsOwn(work: PoolWork, disk: Disk, how?: { readonly isTakeover?: boolean }): Promise<string> {
+export async function mountAsOwn(
+  work: PoolWork,
+  disk: Disk,
+  how?: { readonly isTakeover?: boolean },
+): Promise<string> {
   const { files, ids, signal } = work;
   const folder = await mount(work, disk, how);
   const { base } = await readIds(work, folder, signal);
@@ -44,7 +52,11 @@ export async function mountAsOwn(work: PoolWork, disk: Disk, how?: { readonly is
   return folder;
 }
 
-export async function attach(turn: Turn, volume: string, how?: { readonly isTakeover?: boolean }): Promise<string> {
+export async function attach(
+  turn: Turn,
+  volume: string,
+  how?: { readonly isTakeover?: boolean },
+): Promise<string> {
   const folder = await mountAsOwn(turn, requireDisk(turn, volume), how);
   turn.attached.set(folder, {});
   return folder;

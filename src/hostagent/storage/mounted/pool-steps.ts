@@ -44,13 +44,17 @@ export async function removeLeftovers(work: PoolWork): Promise<void> {
 
 /** Volumes and images that nobody works on, of which this member has left a draft or a mount. */
 async function findUntidy(turn: Turn): Promise<readonly string[]> {
-  const drafts = turn.disks.map(({ name }) => name).filter((name) => name.startsWith(nameDraft(turn.pool, '')));
+  const drafts = turn.disks
+    .map(({ name }) => name)
+    .filter((name) => name.startsWith(nameDraft(turn.pool, '')));
   const subjects = new Set([...drafts, ...(await listUnread(turn))].map(subjectOf));
   return [...subjects].filter((subject) => !turn.turns.isTaken(folderOf(turn, subject)));
 }
 
 async function listUnread(work: PoolWork): Promise<readonly string[]> {
-  return (await listHeld(work)).filter((name) => name !== subjectOf(name) && !work.readers.has(folderOf(work, name)));
+  return (await listHeld(work)).filter(
+    (name) => name !== subjectOf(name) && !work.readers.has(folderOf(work, name)),
+  );
 }
 
 export async function closePool(work: PoolWork): Promise<void> {
@@ -65,7 +69,8 @@ export async function deletePool(work: PoolWork): Promise<void> {
   const turn = { ...work, disks: await listOwn(work) };
   const names = turn.disks.map(({ name }) => name);
   const kept = names.filter((name) => !name.startsWith(draftPrefix) && !name.startsWith(imagePrefix));
-  if (kept.length > 0) throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${kept.slice(0, 5).join(', ')}`);
+  if (kept.length > 0)
+    throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${kept.slice(0, 5).join(', ')}`);
   for (const name of names) await discard(turn, name);
   await letGo(turn);
   await fileSystems.apply(pool, { action: 'deletePool' }, signal);

@@ -16,7 +16,8 @@ export async function receiveDisk(turn: Turn, reception: Reception): Promise<voi
   const { volume, offer, isChanging } = reception;
   for (const [index, snapshot] of offer.snapshots.entries()) {
     if (findDisk(turn, nameSnapshot({ volume, snapshot })) !== undefined) continue;
-    const tell = (progress: string): void => turn.tell(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`);
+    const tell = (progress: string): void =>
+      turn.tell(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`);
     await receivePart(await look({ ...turn, tell }), { ...reception, isChanging: false }, snapshot);
   }
   if (reception.isLeftOut !== true) await receivePart(await look(turn), reception, undefined);

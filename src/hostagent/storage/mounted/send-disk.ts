@@ -16,7 +16,8 @@ import { readShape } from './sizes.ts';
 export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending): AsyncGenerator<Buffer> {
   const { pool, sessions, signal } = work;
   if (call.kind === 'end') return;
-  if (call.kind === 'stream') throw new HostError('NotSupported', `sending ${volume}: pool ${pool.name} makes no streams`);
+  if (call.kind === 'stream')
+    throw new HostError('NotSupported', `sending ${volume}: pool ${pool.name} makes no streams`);
   const snapshot = call.kind === 'offer' ? undefined : call.snapshot;
   await using read = await borrow(work, snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }));
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(read.turn, volume)));
@@ -29,13 +30,18 @@ export async function* packDisk(work: PoolWork, snapshot: SnapshotRef): AsyncGen
 }
 
 async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
-  const snapshots = turn.disks.flatMap(({ name }) => parseSnapshot(name) ?? []).filter((one) => one.volume === volume);
+  const snapshots = turn.disks
+    .flatMap(({ name }) => parseSnapshot(name) ?? [])
+    .filter((one) => one.volume === volume);
   const shape = await readShape(turn, requireDisk(turn, volume));
   return { ...shape, snapshots: snapshots.map(({ snapshot }) => snapshot), hasState: true };
 }
 
 /** What was not mounted is so until its last reader is done. */
-function borrow(work: PoolWork, name: string): Promise<AsyncDisposable & { readonly folder: string; readonly turn: Turn }> {
+function borrow(
+  work: PoolWork,
+  name: string,
+): Promise<AsyncDisposable & { readonly folder: string; readonly turn: Turn }> {
   const { attached, readers } = work;
   const folder = folderOf(work, name);
   async function giveBack(): Promise<void> {

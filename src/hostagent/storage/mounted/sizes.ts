@@ -13,7 +13,11 @@ import { nameSuccessor } from './disk-names.ts';
 
 /** Of one that is mounted. */
 export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Shape>> {
-  const { fileSystems: { room }, pool, signal } = work;
+  const {
+    fileSystems: { room },
+    pool,
+    signal,
+  } = work;
   const { base } = await readIds(work, folderOf(work, disk.name), signal);
   const sizeBytes = room.kind === 'sizes' ? await room.read(pool, disk, signal) : undefined;
   return { isShared: base === sharedIds.base, sizeBytes };
@@ -21,7 +25,11 @@ export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Sh
 
 /** One that cannot be without a size keeps what it has when none is asked for. */
 export async function limitVolume(turn: Turn, name: string, sizeBytes: number | undefined): Promise<void> {
-  const { fileSystems: { room }, pool, signal } = turn;
+  const {
+    fileSystems: { room },
+    pool,
+    signal,
+  } = turn;
   const disk = requireDisk(turn, name);
   if (room.kind === 'quotas') return room.limit(pool, disk, sizeBytes, signal);
   if (sizeBytes === undefined) return;
@@ -40,7 +48,10 @@ export async function limitVolume(turn: Turn, name: string, sizeBytes: number | 
   } catch (error) {
     if (!isHostError(error, 'Busy')) throw error;
     const doing = `shrinking a volume from ${sayBytes(had)} to ${sayBytes(wanted)}`;
-    throw new HostError('Busy', `${doing}: in pool ${pool.name} that waits until no running instance uses it`);
+    throw new HostError(
+      'Busy',
+      `${doing}: in pool ${pool.name} that waits until no running instance uses it`,
+    );
   } finally {
     const now = await look(turn);
     // What is written to one that has a successor would be lost.
@@ -50,11 +61,21 @@ export async function limitVolume(turn: Turn, name: string, sizeBytes: number | 
 
 /** Answers its folder. An image may have brought a larger disk than is asked for. */
 export async function makeRoom(turn: Turn, name: string, wanted: DiskRoom): Promise<string> {
-  const { files, fileSystems: { room }, pool, signal } = turn;
+  const {
+    files,
+    fileSystems: { room },
+    pool,
+    signal,
+  } = turn;
   const folder = await attach(turn, name);
   if (room.kind === 'quotas') return folder;
   const search = [join(folder, 'rootfs'), '-maxdepth', '1', '-name', machineDiskFile, '-printf', '%s'];
   const diskBytes = Math.max(wanted.diskBytes, Number(await files.run('find', search, signal)));
-  await room.grow(pool, requireDisk(turn, name), room.choose(pool, roomForDisk({ ...wanted, diskBytes })), signal);
+  await room.grow(
+    pool,
+    requireDisk(turn, name),
+    room.choose(pool, roomForDisk({ ...wanted, diskBytes })),
+    signal,
+  );
   return folder;
 }

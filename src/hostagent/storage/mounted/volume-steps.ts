@@ -41,7 +41,12 @@ async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> 
     case 'limitVolume':
       return limitVolume(turn, name, step.sizeBytes);
     case 'growDisk':
-      return growDiskIn(turn.files, await makeRoom(turn, name, { diskBytes: step.sizeBytes }), step.sizeBytes, turn.signal);
+      return growDiskIn(
+        turn.files,
+        await makeRoom(turn, name, { diskBytes: step.sizeBytes }),
+        step.sizeBytes,
+        turn.signal,
+      );
     case 'deleteVolume':
       return deleteVolume(turn, name);
     case 'createSnapshot':
@@ -55,10 +60,15 @@ async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> 
   }
 }
 
-async function createSnapshot(turn: Turn, step: Extract<StorageStep, { action: 'createSnapshot' }>): Promise<void> {
+async function createSnapshot(
+  turn: Turn,
+  step: Extract<StorageStep, { action: 'createSnapshot' }>,
+): Promise<void> {
   const name = nameSnapshot(step);
   if (findDisk(turn, name) !== undefined) return;
-  await (step.from === undefined ? copy(turn, step.volume, name) : fillLike(turn, step.volume, name, step.from));
+  await (step.from === undefined
+    ? copy(turn, step.volume, name)
+    : fillLike(turn, step.volume, name, step.from));
 }
 
 function copy(turn: Turn, from: string, name: string): Promise<void> {
@@ -85,10 +95,15 @@ async function rename(turn: Turn, volume: string, to: string): Promise<void> {
     throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} has ${to} already`);
   const own = isNamed ? [] : [requireDisk(turn, volume)];
   const snapshots = disks.filter(({ name }) => parseSnapshot(name)?.volume === volume);
-  requireRoomToRename(snapshots.map(({ name }) => name), volume, to);
+  requireRoomToRename(
+    snapshots.map(({ name }) => name),
+    volume,
+    to,
+  );
   await detach(turn, volume);
   await ids.share(volume, to);
-  for (const disk of [...snapshots, ...own]) await fileSystems.rename(pool, disk, to + disk.name.slice(volume.length), signal);
+  for (const disk of [...snapshots, ...own])
+    await fileSystems.rename(pool, disk, to + disk.name.slice(volume.length), signal);
   await ids.release(volume);
 }
 
