@@ -51,7 +51,7 @@ const noSiblings = ([name, folder]) => ({
   name: `${name}-backends-stand-alone`,
   severity: 'error',
   from: { path: `^${folder}/([^/]+)/` },
-  to: { path: `^${folder}/[^/]+/`, pathNot: `^${folder}/$1/` },
+  to: { path: `^${folder}/[^/]+/`, pathNot: [`^${folder}/$1/`, '^src/hostagent/storage/(block|mounted)/'] },
 });
 
 export default {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -12,6 +12,12 @@ const signal = new AbortController().signal;
 const mib = 1024 ** 2;
 const name = 'default_sized_1';
 const first = { volume: name, snapshot: 'first' };
+
+function mayGrowInUse(): boolean {
+  const capSysResource = 1n << 24n;
+  const [, rights = '0'] = /^CapEff:\s+(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
+  return (BigInt(`0x${rights}`) & capSysResource) !== 0n;
+}
 
 /** What holds where a volume is a disk. The pool exists, and is empty before and afterwards. */
 export function describeBlockDriver(title: string, open: () => TransferEnd): void {
@@ -35,7 +41,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       };
     }
 
-    it('holds no more than its size, and grows while it is used', async () => {
+    it('holds no more than its size, and grows, in use where the kernel allows that', async () => {
       await apply({
         action: 'createVolume',
         volume: { name, from: { kind: 'nothing' }, sizeBytes: 32 * mib },
@@ -43,8 +49,12 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       await run('echo kept >letter');
       await apply({ action: 'createSnapshot', ...first });
       assert.match(await fill(40), /No space/);
-      using _ = await use();
-      await limit(96);
+      {
+        using _ = await use();
+        if (mayGrowInUse()) await limit(96);
+        else await assert.rejects(limit(96), /waits until no running instance uses it/);
+      }
+      if (!mayGrowInUse()) await limit(96);
       assert.equal(await fill(40), '');
     });
 

@@ -81,7 +81,7 @@ export async function prepareDisk(
     const isDue = isCopy || known?.sizeBytes !== rootBytes;
     const isSized =
       !isDue || (await unlessBusy(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
-    await disks.makeRoom(poolName, volume, roomOf(parts), signal);
+    await unlessBusy(deps, stored, disks.makeRoom(poolName, volume, roomOf(parts), signal));
     const disk = {
       pool: poolName,
       imageDigest: madeFrom,
@@ -108,7 +108,7 @@ export async function prepareDisk(
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
 }
 
-/** A disk that shrinks only at rest must not keep its instance from being stopped. */
+/** A disk that can be resized only at rest must not keep its instance from being stopped. */
 async function unlessBusy(
   { events }: PrepareDiskDeps,
   stored: Instance,
@@ -122,7 +122,7 @@ async function unlessBusy(
     events.record(
       stored,
       'Warning',
-      'ShrinkPending',
+      'ResizePending',
       'its root disk keeps its size until the instance is stopped',
     );
     return false;

@@ -63,11 +63,9 @@ describe('host: a container whose volumes are disks', function () {
     );
   });
 
-  it('gets a larger disk at once, and a smaller one when it is stopped', async () => {
-    await resize('128MiB');
-    await eventually(measureMib, (mib) => mib > 100, waitMs);
+  it('gets a smaller disk when it is stopped', async () => {
     await resize('48MiB');
-    assert((await measureMib()) > 100);
+    assert((await measureMib()) > 48);
     await change({ running: false });
     await until('Stopped');
     await change({ running: true });

@@ -1,10 +1,10 @@
 import { parseBytes, sayBytes } from '../../../api/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
-import type { FileSystems } from '../mounted/file-systems.ts';
+import type { FileSystems, FixedSizes } from '../mounted/file-systems.ts';
 import { createMountedDriver, type MountedDriverDeps } from '../mounted/mounted-driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import type { BlockDevices } from './block-devices.ts';
+import type { BlockDevices, Disk } from './block-devices.ts';
 
 const stepBytes = 4 * 1024 ** 2;
 const leastBytes = 4 * stepBytes; // with room for a journal
@@ -22,7 +22,7 @@ const formatArgs = [
 const mountOptions = 'discard,noinit_itable,errors=remount-ro';
 
 // With 1, e2fsck says that it has put something right.
-const shrinkScript = 'e2fsck -f -p -- "$1" >&2 || [ $? = 1 ] && exec resize2fs -- "$1" "$2"';
+const resizeScript = 'e2fsck -f -p -- "$1" >&2 || [ $? = 1 ] && exec resize2fs -- "$1" "$2"';
 
 /** A driver of disks that each hold an ext4. Only hosts write those: a guest's disk is a file in one. */
 export function createBlockDriver({
@@ -52,40 +52,52 @@ function chooseSize({ settings }: PoolRef, sizeBytes = parseBytes(settings?.volu
   return Math.max(leastBytes, Math.ceil(sizeBytes / stepBytes) * stepBytes);
 }
 
-function createSizes(files: PoolFiles, devices: BlockDevices): FileSystems['room'] {
-  /** Of the file system: its disk is larger when growing was cut off. */
-  async function read(device: string, signal: AbortSignal): Promise<number> {
-    const [, blocks] =
-      /^Block count: +(\d+)$/m.exec(await files.run('dumpe2fs', ['-h', '--', device], signal)) ?? [];
-    if (blocks === undefined)
-      throw new HostError('CommandFailed', `measuring ${device}: dumpe2fs tells no block count`);
-    return Number(blocks) * blockBytes;
+function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
+  async function mapWithRoom(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal) {
+    const device = await devices.map(pool, disk, gently, signal);
+    const hadBytes = Number(await files.run('blockdev', ['--getsize64', device], signal));
+    if (hadBytes < sizeBytes) await devices.resize(pool, disk, sizeBytes, signal);
+    return { args: [device, `${sizeBytes / blockBytes}`], hadBytes };
   }
   return {
     kind: 'sizes',
     choose: chooseSize,
-    read: async (pool, disk, signal) => read(await devices.map(pool, disk, gently, signal), signal),
-    async grow(pool, disk, sizeBytes, signal) {
+    // Of the file system: its disk is larger when growing was cut off.
+    async read(pool, disk, signal) {
       const device = await devices.map(pool, disk, gently, signal);
-      if ((await read(device, signal)) >= sizeBytes) return;
-      if (Number(await files.run('blockdev', ['--getsize64', device], signal)) < sizeBytes)
-        await devices.resize(pool, disk, sizeBytes, signal);
-      await files.run('resize2fs', ['--', device, `${sizeBytes / blockBytes}`], signal, resizeMs);
+      const [, blocks] =
+        /^Block count: +(\d+)$/m.exec(await files.run('dumpe2fs', ['-h', '--', device], signal)) ?? [];
+      if (blocks === undefined)
+        throw new HostError('CommandFailed', `measuring ${device}: dumpe2fs tells no block count`);
+      return Number(blocks) * blockBytes;
     },
-    async shrink(pool, disk, sizeBytes, signal) {
-      const device = await devices.map(pool, disk, gently, signal);
-      const args = ['-c', shrinkScript, 'shrink', device, `${sizeBytes / blockBytes}`];
-      await files.run('sh', args, signal, resizeMs).catch((error: unknown) => {
-        const [, least] =
-          /smaller than minimum \((\d+)\)/.exec(isHostError(error) ? (error.failed?.stderrTail ?? '') : '') ??
-          [];
-        if (least === undefined) throw error;
-        throw new HostError(
-          'NoSpace',
-          `shrinking a volume to ${sayBytes(sizeBytes)}: what it holds needs ${sayBytes(Number(least) * blockBytes)}`,
-        );
-      });
-      await devices.resize(pool, disk, sizeBytes, signal);
+    async grow(pool, disk, sizeBytes, signal) {
+      const { args } = await mapWithRoom(pool, disk, sizeBytes, signal);
+      try {
+        await files.run('resize2fs', ['--', ...args], signal, resizeMs);
+        return true;
+      } catch (error) {
+        if (complaintOf(error).includes('Permission denied to resize')) return false;
+        throw error;
+      }
+    },
+    async resize(pool, disk, sizeBytes, signal) {
+      const { args, hadBytes } = await mapWithRoom(pool, disk, sizeBytes, signal);
+      await files
+        .run('sh', ['-c', resizeScript, 'resize', ...args], signal, resizeMs)
+        .catch((error: unknown) => {
+          const [, least] = /smaller than minimum \((\d+)\)/.exec(complaintOf(error)) ?? [];
+          if (least === undefined) throw error;
+          throw new HostError(
+            'NoSpace',
+            `shrinking a volume to ${sayBytes(sizeBytes)}: what it holds needs ${sayBytes(Number(least) * blockBytes)}`,
+          );
+        });
+      if (hadBytes > sizeBytes) await devices.resize(pool, disk, sizeBytes, signal);
     },
   };
+}
+
+function complaintOf(error: unknown): string {
+  return isHostError(error) ? (error.failed?.stderrTail ?? '') : '';
 }

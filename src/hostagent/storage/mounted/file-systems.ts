@@ -21,14 +21,14 @@ interface Quotas {
   limit(pool: PoolRef, disk: Disk, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
 }
 
-interface FixedSizes {
+export interface FixedSizes {
   readonly kind: 'sizes';
   /** The size that one gets for which this is asked. */
   choose(pool: PoolRef, sizeBytes?: number): number;
   /** Of one that is mounted. */
   read(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<number>;
-  /** Of one that is mounted. One that is larger stays as it is. */
-  grow(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal): Promise<void>;
-  /** Of one that is not mounted. Cut off, it may spoil it. */
-  shrink(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal): Promise<void>;
+  /** Of one that is mounted. False where the kernel does not allow that: it takes CAP_SYS_RESOURCE. */
+  grow(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal): Promise<boolean>;
+  /** Of one that is not mounted, either way. Cut off, it may spoil it. */
+  resize(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal): Promise<void>;
 }

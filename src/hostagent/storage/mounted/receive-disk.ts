@@ -1,6 +1,6 @@
 import { isHostError } from '../../exec/host-error.ts';
 import { counted, dropIndexScript } from '../../transfer/receive-tree.ts';
-import { receiveFiles, receiveState, type FilesPass } from '../../transfer/sync-files.ts';
+import { receiveFiles, receiveState } from '../../transfer/sync-files.ts';
 import { nameArriving, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
 import type { Reception } from '../../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
@@ -45,7 +45,12 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
     snapshot,
     isChanging,
   };
-  await receiveGrowing(turn, disk, pass);
+  try {
+    await receiveFiles(sessions, pass, signal);
+  } catch (error) {
+    if (!isHostError(error, 'NoSpace') || !(await enlarge(turn, disk))) throw error;
+    return receivePart(await look(turn), reception, snapshot);
+  }
   if (isChanging) return unmount(turn, disk.name, disk);
   if (offer.hasState) await receiveState(sessions, pass, signal);
   await files.run('sh', ['-c', dropIndexScript, 'tidy', folder], signal);
@@ -62,17 +67,15 @@ async function begin(turn: Turn, name: string, sizeBytes: number | undefined): P
 }
 
 /** A volume without a limit does not say how much it holds, and a file that has changed is here twice for a while. */
-async function receiveGrowing(turn: Turn, disk: Disk, pass: FilesPass): Promise<void> {
-  const { fileSystems, pool, sessions, signal } = turn;
+async function enlarge(turn: Turn, disk: Disk): Promise<boolean> {
+  const { fileSystems, pool, signal } = turn;
   const { room } = fileSystems;
-  try {
-    await receiveFiles(sessions, pass, signal);
-  } catch (error) {
-    if (room.kind !== 'sizes' || !isHostError(error, 'NoSpace')) throw error;
-    const had = await room.read(pool, disk, signal);
-    const { totalBytes, usedBytes } = await fileSystems.measure(pool, signal);
-    if (had > totalBytes - usedBytes) throw error;
-    await room.grow(pool, disk, room.choose(pool, 2 * had), signal);
-    await receiveGrowing(turn, disk, { ...pass, isFirst: false });
-  }
+  if (room.kind !== 'sizes') return false;
+  const had = await room.read(pool, disk, signal);
+  const { totalBytes, usedBytes } = await fileSystems.measure(pool, signal);
+  if (had > totalBytes - usedBytes) return false;
+  if (await room.grow(pool, disk, room.choose(pool, 2 * had), signal)) return true;
+  await discard(await look(turn), disk.name);
+  await withDraft(await look(turn), disk.name, (draft) => createEmpty(turn, draft, 2 * had));
+  return true;
 }

@@ -6,6 +6,7 @@ import { roomForDisk, type DiskRoom } from '../room-for-disk.ts';
 import { readIds, sharedIds } from '../tree-owners.ts';
 import { machineDiskFile } from '../unpack-disk.ts';
 import { clone, withDraft } from './drafts.ts';
+import type { FixedSizes } from './file-systems.ts';
 import type { Shape } from './fill-disk.ts';
 import { attach, unmount } from './mounts.ts';
 import { findDisk, folderOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
@@ -33,21 +34,32 @@ export async function limitVolume(turn: Turn, name: string, sizeBytes: number | 
   const disk = requireDisk(turn, name);
   if (room.kind === 'quotas') return room.limit(pool, disk, sizeBytes, signal);
   if (sizeBytes === undefined) return;
-  const wanted = room.choose(pool, sizeBytes);
   await attach(turn, name);
+  await resize(turn, room, disk, () => room.choose(pool, sizeBytes));
+}
+
+/** Of one that is attached. What cannot be done in use is done to a copy, which then takes its place. */
+async function resize(
+  turn: Turn,
+  room: FixedSizes,
+  disk: Disk,
+  choose: (hadBytes: number) => number,
+): Promise<void> {
+  const { pool, signal } = turn;
+  const { name } = disk;
   const had = await room.read(pool, disk, signal);
-  if (had < wanted) await room.grow(pool, disk, wanted, signal);
-  if (had <= wanted) return;
+  const wanted = choose(had);
+  if (had === wanted || (had < wanted && (await room.grow(pool, disk, wanted, signal)))) return;
   try {
     await unmount(turn, name);
     await withDraft(turn, name, async (draft) => {
       const copy = await clone(turn, disk, draft);
-      await room.shrink(pool, copy, wanted, signal);
+      await room.resize(pool, copy, wanted, signal);
       return copy;
     });
   } catch (error) {
     if (!isHostError(error, 'Busy')) throw error;
-    const doing = `shrinking a volume from ${sayBytes(had)} to ${sayBytes(wanted)}`;
+    const doing = `resizing a volume from ${sayBytes(had)} to ${sayBytes(wanted)}`;
     throw new HostError(
       'Busy',
       `${doing}: in pool ${pool.name} that waits until no running instance uses it`,
@@ -71,11 +83,7 @@ export async function makeRoom(turn: Turn, name: string, wanted: DiskRoom): Prom
   if (room.kind === 'quotas') return folder;
   const search = [join(folder, 'rootfs'), '-maxdepth', '1', '-name', machineDiskFile, '-printf', '%s'];
   const diskBytes = Math.max(wanted.diskBytes, Number(await files.run('find', search, signal)));
-  await room.grow(
-    pool,
-    requireDisk(turn, name),
-    room.choose(pool, roomForDisk({ ...wanted, diskBytes })),
-    signal,
-  );
+  const least = room.choose(pool, roomForDisk({ ...wanted, diskBytes }));
+  await resize(turn, room, requireDisk(turn, name), (had) => Math.max(had, least));
   return folder;
 }
