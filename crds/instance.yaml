@@ -1385,6 +1385,11 @@ spec:
                         Watchdog: that, and a reset of the host should it fail. Absent: nothing does.
                       type: string
                       enum: [Guard, Watchdog]
+                    unclaimed:
+                      description: >-
+                        It came with a hand-over, and the member has not said yet that it holds it. Until then it does not run
+                        the instance.
+                      type: boolean
                     revocation:
                       description: While this is set, the lease cannot be renewed. Each revocation has a text of its own.
                       type: string

@@ -15,6 +15,11 @@ export function findRunLease({ status }: Pick<Instance, 'status'>): RunLease | u
   return status?.runLease?.epoch === status?.epoch ? status?.runLease : undefined;
 }
 
+/** Its member has been given it and has not answered. It runs nowhere, and so can be healed without that member's word. */
+export function isUnclaimed(instance: Pick<Instance, 'status'>): boolean {
+  return findRunLease(instance)?.unclaimed === true;
+}
+
 /** Whether the instance was made anew elsewhere after a host had it at this epoch. */
 export function isHealedSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
   return epoch !== undefined && epoch < (status?.healed?.epoch ?? 0);

@@ -3,6 +3,7 @@ import { isHeldStill } from '../../api/move.ts';
 import { parseKey } from '../../api/resource.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { isGivenUp } from '../../api/is-given-up.ts';
+import { isUnclaimed } from '../../api/run-lease.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf, type Reconcile } from '../agent-tools.ts';
 import { arrive } from '../move/arrive.ts';
@@ -43,7 +44,8 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
     }
     if (stored.metadata.deletionTimestamp === undefined) {
       if (isHeldStill(stored)) return holdStill(deps, stored, signal);
-      if (awaitsVolumes(deps, stored)) return undefined;
+      // Not even a machine that has moved live is thawed. The claim brings the key back.
+      if (isUnclaimed(stored) || awaitsVolumes(deps, stored)) return undefined;
       return (await settleCopy(deps, stored, signal)) ?? converge(deps, stored, signal);
     }
     // It is deleted because the cluster does without this host, which keeps what it has until a person resets it.

@@ -2,7 +2,7 @@ import { isApiError } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { findRunLease, runLeaseMs, type RunLease } from '../../api/run-lease.ts';
+import { findRunLease, isUnclaimed, runLeaseMs, type RunLease } from '../../api/run-lease.ts';
 import { commitDraft, type AgentTools } from '../agent-tools.ts';
 import { instanceHostName } from '../instance/names.ts';
 import type { Guard, GuardReport } from './guard.ts';
@@ -57,6 +57,7 @@ export async function returnLeases(deps: RunLeasesDeps, signal: AbortSignal): Pr
 
 /** Whether it needs no lease, or has one that has not ended. */
 export function mayRun(guard: Pick<Guard, 'list' | 'nowMs'>, instance: Instance): boolean {
+  if (isUnclaimed(instance)) return false;
   const untilMs = guard.list().get(hostNameOf(instance));
   return untilMs === undefined ? findRunLease(instance) === undefined : guard.nowMs() < untilMs;
 }
@@ -83,7 +84,7 @@ async function sayHeld(
 ): Promise<boolean> {
   const lease = findRunLease(stored);
   if (lease === undefined || !isGranted(stored) || lease.heldBy === heldBy) return false;
-  const draft = { ...stored, status: { ...stored.status, runLease: { ...lease, heldBy } } };
+  const draft = { ...stored, status: { ...stored.status, runLease: { epoch: lease.epoch, heldBy } } };
   try {
     await commitDraft(deps, resource, stored, draft, signal);
     return true;

@@ -39,6 +39,7 @@ export function judgeTakeover(
   { revokedMs, isOff, trusts }: TakeoverFacts,
 ): 'MayRun' | 'Stopped' | 'Unproven' {
   if (lease.revocation === undefined || revokedMs < takeoverWaitMs(lease)) return 'MayRun';
+  if (lease.unclaimed === true) return 'Stopped';
   const isTrusted = lease.heldBy === trusts || (lease.heldBy === 'Watchdog' && trusts === 'Guard');
   return isOff || isTrusted ? 'Stopped' : 'Unproven';
 }
@@ -49,7 +50,7 @@ export function recreateOn({ metadata, status }: Draft<Instance>, member: string
   const epoch = (status.epoch ?? 0) + 1;
   status.member = member;
   status.epoch = epoch;
-  status.runLease = { epoch };
+  status.runLease = { epoch, unclaimed: true };
   status.healed = { from, epoch, at: formatTimestamp(nowMs) };
   status.state = 'Pending';
   for (const field of ['imageDigest', 'pid', 'startedAt', 'addresses'] as const) status[field] = undefined;

@@ -104,7 +104,11 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   } else if (obstacle !== undefined)
     end(draft, current, { result: 'Failed', message: obstacle.message }, deps);
   else if (phase === 'Pending' || hasOtherVolumes(draft, current, deps)) begin(draft, current, deps);
-  else if (phase === 'Copied') {
+  else if (phase === 'Copied') handOver(draft, current, deps);
+}
+
+function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): void {
+  const { to } = current;
     // Its source has never said that it stopped: see `findArrival`.
     if (current.live === true)
       status.conditions = status.conditions?.map((known) =>
@@ -120,8 +124,8 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
       );
     status.member = to;
     status.epoch = (status.epoch ?? 0) + 1;
+    if (status.runLease !== undefined) status.runLease = { epoch: status.epoch, unclaimed: true };
     status.move = { ...current, phase: 'Starting', message: undefined };
-  }
 }
 
 /** One was attached or detached on the way. */

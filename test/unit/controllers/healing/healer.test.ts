@@ -9,9 +9,9 @@ import { FakeClock } from '../../../support/fake-clock.ts';
 import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
 
 /** Member a has failed with three instances. */
-function openCluster(differences: Partial<HealerDeps> = {}) {
+function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['status'] = {}) {
   const clock = new FakeClock();
-  const status = { member: 'a', epoch: 1, runLease: { epoch: 1, heldBy: 'Guard' } } as const;
+  const status = { member: 'a', epoch: 1, runLease: { epoch: 1, heldBy: 'Guard' }, ...more } as const;
   let cached: readonly Instance[] = ['1', '2', '3'].map((name) =>
     buildInstance(name, { resourceVersion: name, status }),
   );
@@ -67,6 +67,10 @@ describe('controllers/healing/healer', () => {
           : { kind: 'found', member: 'b', message: '' },
     });
     assert.match(await lead(45), /^abb .*default\/1 has nowhere to go: no room/);
+  });
+
+  it('needs no word of a member that has failed before it took up what it was handed', async () => {
+    assert.match(await openCluster({}, { runLease: { epoch: 1, unclaimed: true } })(45), /^bbb/);
   });
 
   it('does not count on the guard alone where fencing is required', async () => {

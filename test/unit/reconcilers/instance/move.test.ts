@@ -126,6 +126,12 @@ describe('reconcilers/instance/move', () => {
     });
   }
 
+  it('hands a run lease over with the instance, for the target to claim', async () => {
+    const draft = build('b', { ...at('Copied'), runLease: { epoch: 1, heldBy: 'Guard' } });
+    await runStep(move, draft, deps);
+    assert.deepEqual(draft.status.runLease, { epoch: 2, unclaimed: true });
+  });
+
   const sayings: readonly (readonly [string, InstanceStatus, RegExp])[] = [
     ['a', {}, /^settled$/],
     ['b', at('Copying'), /Moving: moving from member a to b/],
