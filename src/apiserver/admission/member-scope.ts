@@ -59,12 +59,20 @@ const targetPhases: ReadonlyMap<unknown, readonly unknown[]> = new Map([
 
 function judgeInstance(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const problem = judgePlaced(member, stored);
-  if (problem === undefined || valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
+  if (problem === undefined || isFarewell(member, stored, object)) return undefined;
+  if (valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
   const [before, after] = [splitProgress(stored), splitProgress(object)];
   const isOwn =
     targetPhases.get(before.phase)?.includes(after.phase) === true &&
     isDeepStrictEqual(before.rest, after.rest);
   return isOwn ? undefined : 'the target of a move says how far its copy is and nothing else';
+}
+
+/** The source ends the move of an instance that is being deleted. */
+function isFarewell(member: string, stored: JsonObject, object: JsonObject): boolean {
+  const { move, ...rest } = asObject(stored['status']);
+  const isDeleted = valueAt(stored, ['metadata', 'deletionTimestamp']) !== undefined;
+  return isDeleted && asObject(move)['from'] === member && isDeepStrictEqual(rest, object['status']);
 }
 
 function splitProgress(object: JsonObject): { readonly phase: unknown; readonly rest: unknown } {

@@ -10,6 +10,7 @@ import { arrive } from '../move/arrive.ts';
 import { awaitsVolumes } from '../move/carried-volumes.ts';
 import { giveBack } from '../move/give-back.ts';
 import { holdStill } from '../move/hold-still.ts';
+import { leave } from '../move/leave.ts';
 import { settleCopy } from '../move/settle-copy.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import { lookAfterStrays, lookAfterUnknown } from './look-after-strays.ts';
@@ -37,10 +38,8 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
     if (stored === undefined && isWanted(arriving)) return arrive(deps, arriving, signal);
     await deps.arrivals.drop(key);
     if (stored === undefined) {
-      // The copy here is kept until the end of the move, which brings the key back.
-      return isWanted(deps.informers.leaving.get(key))
-        ? undefined
-        : lookAfterUnknown(deps, parseKey(key), signal);
+      const leaving = deps.informers.leaving.get(key);
+      return leaving === undefined ? lookAfterUnknown(deps, parseKey(key), signal) : leave(deps, leaving, signal);
     }
     if (stored.metadata.deletionTimestamp === undefined) {
       if (isHeldStill(stored)) return holdStill(deps, stored, signal);

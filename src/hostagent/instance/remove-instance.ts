@@ -1,6 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
+import { isHandedOver } from '../../api/move.ts';
 import { instanceFinalizer } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -40,6 +41,8 @@ export async function removeDeleted(
     await tellFailure(deps, stored, describeError(error), signal);
     throw error;
   }
+  // Its source still has a copy, and ends the move when it has heard of the deletion.
+  if (isHandedOver(stored.status?.move)) return undefined;
   const draft = structuredClone(stored);
   draft.metadata.finalizers = finalizers.filter((finalizer) => finalizer !== instanceFinalizer);
   await commitDraft(deps, resource, stored, draft, signal);

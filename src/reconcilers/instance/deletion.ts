@@ -1,5 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import { isHandedOver } from '../../api/move.ts';
 import type { Draft } from '../draft.ts';
 import { isOnline } from '../member/availability.ts';
 import type { Outcome, Step } from '../step.ts';
@@ -8,17 +9,21 @@ export interface DeletionDeps {
   readonly getMember: (name: string) => Member | undefined;
 }
 
-/** Says what a deletion waits for. The work is done by the agent of the member that has the instance. */
+/** Says what a deletion waits for. The work is done by the agents of the members that have the instance. */
 export const deletion: Step<Draft<Instance>, DeletionDeps> = {
   condition: 'Deleted',
-  run({ status: { member: name } }, { getMember }) {
+  run({ status }, { getMember }) {
+    const { member: name, move } = status;
     const member = name === undefined ? undefined : getMember(name);
     if (member === undefined) {
       return underWay('Forgetting', 'no member has anything of the instance');
     }
-    const { name: host } = member.metadata;
-    if (isOnline(member)) return underWay('CleaningUp', `member ${host} is removing the instance`);
-    const message = `member ${host} is offline; it removes the instance when it is back`;
+    const source = isHandedOver(move) && move?.from !== name ? getMember(move?.from ?? '') : undefined;
+    // No source is left that could end it.
+    if (isHandedOver(move) && source === undefined) delete status.move;
+    const away = [member, source].find((one) => one !== undefined && !isOnline(one));
+    if (away === undefined) return underWay('CleaningUp', `member ${member.metadata.name} is removing the instance`);
+    const message = `member ${away.metadata.name} is offline; it removes the instance when it is back`;
     return { kind: 'blocked', reason: 'MemberOffline', message };
   },
 };

@@ -54,6 +54,18 @@ describe('reconcilers/instance/deletion', () => {
     });
   }
 
+  it('waits for the source of a move, as long as that is a member', async () => {
+    const offline = buildMember('a', { status: { conditions: [buildCondition('Online', { status: 'False' })] } });
+    const move = { from: 'a', to: 'b', reason: 'Requested', phase: 'Starting' } as const;
+    const instance = buildInstance('web', { status: { member: 'b', move } });
+    const run = (source?: Member) =>
+      runStep(deletion, instance, { getMember: (name) => (name === 'a' ? source : buildMember(name)) });
+    assert.match(await run(offline), /member a is offline/);
+    assert.deepEqual(instance.status.move, move);
+    await run();
+    assert.equal(instance.status.move, undefined);
+  });
+
   it('is prepared before the instance is placed', async () => {
     const instance = buildInstance('web');
     await runStep(finalizer, instance, { hasMember: () => false, isResolvable: () => true });
