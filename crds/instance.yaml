@@ -23,6 +23,7 @@ spec:
         - jsonPath: .status.state
         - jsonPath: .status.move.from
         - jsonPath: .status.move.to
+        - jsonPath: .status.standby.member
         - jsonPath: .spec.image
       additionalPrinterColumns:
         - name: Type
@@ -558,12 +559,41 @@ spec:
                   enum: [auto, migrate, live-migrate, stop, stateful-stop, force-stop, refresh-migrate]
                 healing:
                   description: >-
-                    What happens to it when its member fails, in a cluster with a healingThresholdSeconds. never, the default:
-                    it stays there. recreate: it is made anew from its image on another member, and what was on its root disk
-                    is lost; for that, its member kills it after 30 seconds without the cluster. The condition Healable says
-                    whether anything stands in the way.
+                    What happens to it when its member fails, in a cluster with a healingThresholdSeconds. auto, the default:
+                    it starts on another member if its root disk is in a shared pool or has a standby copy. recreate: with
+                    neither, it is made anew from its image, and what was on its root disk is lost. never: it stays. What can
+                    be healed, its member kills after 30 seconds without the cluster. The condition Healable says whether
+                    anything stands in the way.
                   type: string
-                  enum: [never, recreate]
+                  enum: [auto, never, recreate]
+                standby:
+                  description: >-
+                    Keeps a copy of its root disk, and of the volumes that it alone uses, on another member, from which it is
+                    healed. Not with a root disk in a shared pool.
+                  type: object
+                  required: [everySeconds]
+                  x-kubernetes-validations:
+                    - rule: '!has(self.maxAgeSeconds) || self.maxAgeSeconds > self.everySeconds'
+                      fieldPath: .maxAgeSeconds
+                      message: has to be more than everySeconds, or each copy would be too old before the next one
+                  properties:
+                    everySeconds:
+                      description: How often the copy is brought up to date.
+                      type: integer
+                      format: int32
+                      minimum: 10
+                    maxAgeSeconds:
+                      description: >-
+                        The most that a healing may lose. It is not healed from a copy that was older when its member went
+                        offline. Default twice everySeconds, and five minutes.
+                      type: integer
+                      format: int32
+                      minimum: 10
+                    member:
+                      description: The Member that keeps the copy, unless the instance itself is there. By default placement chooses.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
                 resources:
                   description: How much of its member it may use.
                   type: object
@@ -1283,6 +1313,13 @@ spec:
                             description: Its status.epoch.
                             type: integer
                             format: int64
+                    sharedVolumes:
+                      description: Its StorageVolumes in shared pools, which follow without being copied. Set by the controller.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of one, in the same namespace.
+                        type: string
                     cold:
                       description: Whether it is stopped first, and not copied while it runs.
                       type: boolean
@@ -1394,7 +1431,7 @@ spec:
                       description: While this is set, the lease cannot be renewed. Each revocation has a text of its own.
                       type: string
                 healed:
-                  description: The last time that it was made anew because its member had failed.
+                  description: The last time that it was given to another member because its member had failed.
                   type: object
                   required: [from, epoch, at]
                   properties:
@@ -1402,13 +1439,100 @@ spec:
                       description: The name that the failed member had then.
                       type: string
                     epoch:
-                      description: The epoch that began with it. Members delete what they have of earlier ones.
+                      description: The epoch that began with it.
                       type: integer
                       format: int64
                     at:
                       description: When it was given to the other member.
                       type: string
                       format: date-time
+                    disk:
+                      description: >-
+                        What it went on with. Image, the default: a new disk. Shared: its own, in a shared pool. Standby: its
+                        standby copy. Source: the one that it had left on the source of a move. After the last two, the failed
+                        member keeps a disk that the instance has run on, as a stray.
+                      type: string
+                      enum: [Image, Shared, Standby, Source]
+                    copiedAt:
+                      description: The time that the standby copy was of.
+                      type: string
+                      format: date-time
+                standby:
+                  description: Its standby copy. The condition StandbyFresh says whether that is young enough.
+                  type: object
+                  required: [member, pool]
+                  properties:
+                    member:
+                      description: The member that keeps it.
+                      type: string
+                    pool:
+                      description: The StoragePool that has the root disk there.
+                      type: string
+                    message:
+                      description: Why that member could not fetch the next one.
+                      type: string
+                    copy:
+                      description: The last one that is whole.
+                      type: object
+                      required: [serial, at]
+                      properties:
+                        serial:
+                          description: Counts the copies on that member.
+                          type: integer
+                          format: int64
+                        at:
+                          description: It holds all that was written until then.
+                          type: string
+                          format: date-time
+                        volumes:
+                          description: The StorageVolumes that it has beside the root disk.
+                          type: array
+                          x-kubernetes-list-type: atomic
+                          items:
+                            description: One of them.
+                            type: object
+                            required: [name, uid, pool]
+                            properties:
+                              name:
+                                description: Its name, in the same namespace.
+                                type: string
+                              uid:
+                                description: Its metadata.uid.
+                                type: string
+                              pool:
+                                description: Its spec.pool.
+                                type: string
+                    next:
+                      description: The one that is being made.
+                      type: object
+                      required: [serial, at]
+                      properties:
+                        serial:
+                          description: Counts the copies on that member.
+                          type: integer
+                          format: int64
+                        at:
+                          description: It holds all that was written until then.
+                          type: string
+                          format: date-time
+                        volumes:
+                          description: The StorageVolumes that it has beside the root disk.
+                          type: array
+                          x-kubernetes-list-type: atomic
+                          items:
+                            description: One of them.
+                            type: object
+                            required: [name, uid, pool]
+                            properties:
+                              name:
+                                description: Its name, in the same namespace.
+                                type: string
+                              uid:
+                                description: Its metadata.uid.
+                                type: string
+                              pool:
+                                description: Its spec.pool.
+                                type: string
                 pid:
                   description: The process id of its init, seen from its member. Absent while it does not run.
                   type: integer
@@ -1481,6 +1605,9 @@ spec:
                       description: How many moves were begun. After three that failed it stays where it is.
                       type: integer
                       format: int32
+                sharedPool:
+                  description: The StoragePool that holds its root disk, if that is one which all members share.
+                  type: string
                 imageDigest:
                   description: The digest of the image that it was really made from; "none" for a machine that began empty.
                   type: string

@@ -289,6 +289,13 @@ spec:
                   type: integer
                   format: int64
                   default: -1
+                keeper:
+                  description: >-
+                    Of a pool that all members share: the one that makes it, tidies it and deletes it. Set by the controller.
+                  type: string
+                made:
+                  description: Whether a shared pool has been made. From then on no member makes it anew.
+                  type: boolean
                 members:
                   description: The pool on each member. Each entry is written by that member.
                   type: array

@@ -220,6 +220,29 @@ spec:
                     to:
                       description: The member that it goes to.
                       type: string
+                formerMembers:
+                  description: In a shared pool, until its member has attached it, those that may still hold it.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: The name of a Member.
+                    type: string
+                healed:
+                  description: The last time that it went on from the standby copy of its user.
+                  type: object
+                  required: [instance, serial, epoch]
+                  properties:
+                    instance:
+                      description: The name of that Instance. The failed member keeps its files as long as the stray of that one.
+                      type: string
+                    serial:
+                      description: Which copy it was.
+                      type: integer
+                      format: int64
+                    epoch:
+                      description: The epoch that began with it.
+                      type: integer
+                      format: int64
                 diskBytes:
                   description: The size that a block volume has been given.
                   type: integer

@@ -31,6 +31,11 @@ export function carries(move: Move | undefined, volume: StorageVolume | undefine
   return move?.volumes?.some(({ uid, epoch }) => uid === own?.uid && epoch === own.epoch) ?? false;
 }
 
+/** The names of all volumes that the target gets after the instance, copied or not. */
+export function listComingVolumes(move: Move | undefined): readonly string[] {
+  return [...(move?.volumes ?? []).map(({ name }) => name), ...(move?.sharedVolumes ?? [])];
+}
+
 /** A volume that moves takes up its name and its room on both members. */
 export function isOnOrBoundFor({ status }: StorageVolume, member: string): boolean {
   return status?.member === member || status?.move?.to === member;

@@ -13,3 +13,9 @@ export function isDeclaredOff(member: Member): boolean {
   const outage = findOutage(member);
   return outage !== undefined && member.metadata.annotations?.[fencedAnnotation] === outage;
 }
+
+/** Whether what the member holds in a shared pool may be taken from it: it is gone, or its run leases have ended, or it is off. */
+export function isWrittenOff(member: Member | undefined): boolean {
+  if (member === undefined || isDeclaredOff(member)) return true;
+  return findOutage(member) !== undefined && member.status?.healing?.state === 'Fenced';
+}

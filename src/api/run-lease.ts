@@ -1,4 +1,4 @@
-import type { Instance, InstanceStatusRunLease } from './generated/instance.ts';
+import type { Instance, InstanceStatusHealed, InstanceStatusRunLease } from './generated/instance.ts';
 
 export type RunLease = InstanceStatusRunLease;
 
@@ -20,7 +20,18 @@ export function isUnclaimed(instance: Pick<Instance, 'status'>): boolean {
   return findRunLease(instance)?.unclaimed === true;
 }
 
-/** Whether the instance was made anew elsewhere after a host had it at this epoch. */
+/** The healing by which its present member got it, if it was one. */
+export function findHealing({ status }: Pick<Instance, 'status'>): InstanceStatusHealed | undefined {
+  return status?.healed?.epoch === status?.epoch ? status?.healed : undefined;
+}
+
+/** Whether a healing has ended all need for what a host had of it at this epoch. One from a copy has not: that disk is newer. */
 export function isHealedSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
-  return epoch !== undefined && epoch < (status?.healed?.epoch ?? 0);
+  const { disk = 'Image', epoch: healedEpoch = 0 } = status?.healed ?? {};
+  return (disk === 'Image' || disk === 'Shared') && epoch !== undefined && epoch < healedEpoch;
+}
+
+/** Whether it went on from a standby copy right after this epoch. The disk of then has writes that no other has. */
+export function isSetBackSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
+  return status?.healed?.disk === 'Standby' && status.healed.epoch - 1 === epoch;
 }

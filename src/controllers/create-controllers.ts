@@ -16,6 +16,7 @@ import { createDisruptionBudgetController } from './disruption-budget.ts';
 import { createFenceAgents, type RunHook } from './healing/fence-agents.ts';
 import { createFenceDeviceController } from './healing/fence-device.ts';
 import { createHealingController } from './healing/healing.ts';
+import { createStandbyController } from './healing/standby.ts';
 import { createImageController } from './image.ts';
 import type { ControllerInformers } from './informers.ts';
 import { createInstanceSetController } from './instance-set.ts';
@@ -103,6 +104,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createDisruptionBudgetController(world, tools),
     createUnknownInstancesController(world, tools),
     createHealingController(world, fenceAgents, { ...tools, clusterApi }),
+    createStandbyController(world, { ...tools, clusterApi }),
     createFenceDeviceController(world, fenceAgents, tools),
     createImageController(world, tools),
     createProfileController(world, tools),

@@ -20,6 +20,7 @@ import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listCarriedVolumes } from './views/carried-volumes.ts';
 import { onRoom } from './views/on-room.ts';
+import { listSharedVolumes } from './views/shared-storage.ts';
 import { isBeside, onAvailability, onChange, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { expandInstance } from '../api/expand-instance.ts';
@@ -116,6 +117,8 @@ function depsFor(instance: Instance, world: World, { clock }: ControllerTools): 
       return expansion.kind === 'expanded' && expansion.instance.migration?.stateful === true;
     },
     listCarried: (one) => listCarriedVolumes(one, world),
+    listShared: (one) =>
+      listSharedVolumes(informers, one, references.devicesOf(one)).map(({ metadata }) => metadata.name),
     getVolume: (name) => informers.storageVolumes.get(keyBeside(instance, name)),
     getMember: (name) => informers.members.get(name),
     getInstance: (name) => informers.instances.get(keyBeside(instance, name)),

@@ -3,6 +3,7 @@ import type { StoragePool } from '../api/generated/storage-pool.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
+import { keeper } from '../reconcilers/storagepool/keeper.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { partHolders } from './views/part-holders.ts';
@@ -26,8 +27,8 @@ export function createStoragePoolController(world: World, tools: ControllerTools
       resource,
       informer: storagePools,
       metadataSteps: [protection],
-      statusSteps: [departedParts, inUse, ready],
-      deletionSteps: [departedParts, inUse],
+      statusSteps: [keeper, departedParts, inUse, ready],
+      deletionSteps: [keeper, departedParts, inUse],
       depsFor,
       alsoOn: [
         onAvailability(informers, storagePools, clock),

@@ -2,19 +2,23 @@ import type { Instance } from '../api/generated/instance.ts';
 import { storageVolumes as resource } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { isOnOrBoundFor } from '../api/move.ts';
+import { isWrittenOff } from '../api/outage.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { following, type FollowingDeps } from '../reconcilers/storagevolume/following.ts';
 import { held, placement, type VolumeDeps } from '../reconcilers/storagevolume/placement.ts';
+import { rescued } from '../reconcilers/storagevolume/rescued.ts';
+import { sharing, type SharingDeps } from '../reconcilers/storagevolume/sharing.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listNamesakes } from './views/carried-volumes.ts';
 import { nameInstance } from './views/references.ts';
+import { findSharedPool } from './views/shared-storage.ts';
 import { isBeside, onAvailability, onChange, onReference, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type StorageVolumeDeps = FollowingDeps & InUseDeps & VolumeDeps;
+type StorageVolumeDeps = FollowingDeps & InUseDeps & SharingDeps & VolumeDeps;
 
 export function createStorageVolumeController(world: World, tools: ControllerTools): Controller {
   const { informers, references, hasMember } = world;
@@ -22,6 +26,8 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
   const { clock } = tools;
   const depsFor = ({ metadata, spec }: StorageVolume): StorageVolumeDeps => ({
     hasMember,
+    getMember: (name) => informers.members.get(name),
+    sharedPool: findSharedPool(informers, spec.pool),
     findNamesake: (member) =>
       listNamesakes({ metadata, spec }, informers).find((other) => isOnOrBoundFor(other, member))?.metadata
         .name,
@@ -38,8 +44,8 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
       resource,
       informer: storageVolumes,
       metadataSteps: [protection, held],
-      statusSteps: [following, inUse, placement],
-      deletionSteps: [following, inUse],
+      statusSteps: [following, rescued, sharing, inUse, placement],
+      deletionSteps: [following, rescued, sharing, inUse],
       depsFor,
       isReadyOfMember: ({ status }) => status.member !== undefined,
       summarize: (_stored, _draft, unsettled) => unsettled,
@@ -58,6 +64,14 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           waits: ({ status }) => status?.member === undefined,
         }),
         relatedKeys(instances, ({ before, after }) => [before, after].flatMap(listCarriedKeys)),
+        onChange(informers.members, storageVolumes, clock, {
+          when: ({ before, after }) => isWrittenOff(after) && !isWrittenOff(before),
+          concerns: ({ status }, { key }) => status?.member === key,
+        }),
+        onChange(informers.storagePools, storageVolumes, clock, {
+          when: ({ before, after }) => before?.status?.keeper !== after?.status?.keeper,
+          concerns: ({ spec }, { key }) => spec.pool === key,
+        }),
         onReference(world, resource, clock),
         onChange(profiles, storageVolumes, clock, { when: isOtherSpec, concerns: isBeside }),
         onChange(snapshots, storageVolumes, clock, {

@@ -25,7 +25,7 @@ import { hasPortsOn, listNetworkHosts } from './instance/network-ports.ts';
 import { createBootOrder, listBootEntries } from './instance/boot-order.ts';
 import { createInstanceAgent } from './instance/instance-agent.ts';
 import { createInstanceDisks, type InstanceDisks } from './instance/instance-disks.ts';
-import { createInstanceRecords } from './instance/instance-records.ts';
+import { createInstanceRecords, type InstanceRecords } from './instance/instance-records.ts';
 import { instanceHostName, ownerOfVolume, parseInstanceHostName } from './instance/names.ts';
 import { OwnReports } from './instance/own-reports.ts';
 import { createReadyProbes } from './instance/ready-probes.ts';
@@ -41,6 +41,8 @@ import { createJobs, type Jobs } from './jobs.ts';
 import { concernsPartOf } from './member-part-agent.ts';
 import { createRecordStore } from './record-store.ts';
 import { createSnapshotAgent } from './snapshot/snapshot-agent.ts';
+import { createStandbyAgent } from './standby/standby-agent.ts';
+import type { StandbyRecord } from './standby/standby-records.ts';
 import { createPoolAgent, type PoolRecord } from './storage/pool-agent.ts';
 import type { OpenRemoteSource } from './transfer/remote-source.ts';
 import { createVolumeAgent } from './volume/volume-agent.ts';
@@ -84,6 +86,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     volumes: _volumes,
     arriving: _arriving,
     leaving: _leaving,
+    standbys: _standbys,
     ...needed
   } = informers;
   await Promise.race([
@@ -96,7 +99,8 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   const jobs = createJobs({ mostAtOnce: longJobs, clock: deps.clock, signal });
   const importJobs = createImportJobs(signal);
   const arrivals = new Arrivals(deps.clock, signal);
-  const loops = createLoops({ ...deps, arrivals }, informers, jobs, importJobs);
+  const fetches = new Arrivals(deps.clock, signal);
+  const loops = createLoops({ ...deps, arrivals, fetches }, informers, jobs, importJobs);
   for (const { queue, keys } of Object.values(loops)) keys.feed(queue, signal);
   host.instances.watchExits((hostName) => {
     addInstance(loops.instances.queue, hostName);
@@ -112,18 +116,24 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     addLeftovers(deps, loops, signal),
     ...Object.values(loops).map(({ queue }) => queue.run(signal)),
   ]);
-  await Promise.all([jobs.ended(), importJobs.ended(), arrivals.ended()]);
+  await Promise.all([jobs.ended(), importJobs.ended(), arrivals.ended(), fetches.ended()]);
   // Another member may have the address at once, and not only when this one has been silent for long enough.
   await host.virtualAddress.sayNotReady();
 }
 
-type LoopDeps = HostAgentDeps & { readonly arrivals: Arrivals };
+type LoopDeps = HostAgentDeps & {
+  readonly arrivals: Arrivals;
+  /** Of standby copies: no move waits behind them. */
+  readonly fetches: Arrivals;
+};
 
 function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, importJobs: Jobs) {
   const { clock, host, memberName, uploads } = deps;
   const { places } = host;
   const poolRecords = createRecordStore<PoolRecord>(join(places.records, 'pools'));
+  const toldVolumes = new Map<string, readonly string[]>();
   const disks = createInstanceDisks({
+    isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
     drivers: host.storage,
     ids: host.ids,
     records: poolRecords,
@@ -134,7 +144,7 @@ function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, impo
     },
     onTrouble: (pool) => poolQueue.add(pool),
   });
-  const ofVolumes = createVolumeLoop(deps, informers, disks);
+  const ofVolumes = createVolumeLoop(deps, informers, disks, (): InstanceRecords => ofInstances.records);
   const ofInstances = createInstanceLoop(deps, informers, disks, ofVolumes.copies);
   const { queue: instanceQueue, strays } = ofInstances;
   const reconcileImage = createImageAgent({
@@ -164,7 +174,9 @@ function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, impo
     pools: informers.pools,
     defaultDirectory: places.pools,
     hasImage: async (digest) => (await host.imageStore.find(digest)) !== undefined,
-    onVolumes(names) {
+    isImageKnown: (digest) => informers.images.list().some(({ status }) => status?.digest === digest),
+    onVolumes(pool, names) {
+      toldVolumes.set(pool, names);
       const owners = new Set(names.map(ownerOfVolume));
       addUnknown(instanceQueue, informers.instances, [...owners]);
     },
@@ -210,6 +222,7 @@ function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, impo
       ...{ ...deps, informers, driver: host.instances, guard: host.guard, records: ofInstances.records },
       wake: (hostName) => addInstance(instanceQueue, hostName),
     }),
+    standbys: createStandbyLoop(deps, informers, disks, ofInstances.records),
     images: { queue: imageQueue, keys: ownKeys(images) },
     snapshots: { queue: snapshotQueue, keys: ownKeys(informers.snapshots) },
     volumes: { ...ofVolumes, keys: volumeKeys },
@@ -227,12 +240,20 @@ function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, impo
   };
 }
 
-function createVolumeLoop(deps: HostAgentDeps, informers: AgentInformers, disks: InstanceDisks) {
+function createVolumeLoop(
+  deps: HostAgentDeps,
+  informers: AgentInformers,
+  disks: InstanceDisks,
+  getInstanceRecords: () => InstanceRecords,
+) {
   const { host } = deps;
   const { images, instances: placed, snapshots, volumes } = informers;
   const records = createRecordStore<VolumeRecord>(join(host.places.records, 'volumes'));
   const shared = { ...deps, disks, records, wake: (key: string): void => queue.add(key) };
-  const copies = new VolumeCopies(shared);
+  const copies = new VolumeCopies({
+    ...shared,
+    knowsInstance: async (hostName) => (await getInstanceRecords().listOf(hostName)).length > 0,
+  });
   const reconcile = createVolumeAgent({
     ...shared,
     copies,
@@ -244,6 +265,30 @@ function createVolumeLoop(deps: HostAgentDeps, informers: AgentInformers, disks:
   });
   const queue = queueOf(deps, 'volumes', 2, reconcile);
   return { queue, records, copies };
+}
+
+function createStandbyLoop(
+  deps: LoopDeps,
+  { standbys }: AgentInformers,
+  disks: InstanceDisks,
+  instanceRecords: InstanceRecords,
+) {
+  const records = createRecordStore<StandbyRecord>(join(deps.host.places.records, 'standbys'));
+  const wake = (key: string): void => queue.add(key);
+  const queue = queueOf(
+    deps,
+    'standby copies',
+    2,
+    createStandbyAgent({ ...deps, disks, instanceRecords, records, standbys, wake }),
+  );
+  // Not at its own word of a failure, which would be tried again at once.
+  const keys = ownKeys(
+    standbys,
+    ({ before, after }) =>
+      after?.status?.standby?.message === undefined ||
+      before?.status?.standby?.next?.at !== after.status.standby.next?.at,
+  );
+  return { queue, records, keys };
 }
 
 function createNetworkLoop(deps: HostAgentDeps, informers: AgentInformers, strays: StrayList) {
@@ -308,7 +353,7 @@ function queueOf(
  */
 async function addLeftovers(
   { clock, host, logger }: HostAgentDeps,
-  { instances, networks, pools, volumes }: ReturnType<typeof createLoops>,
+  { instances, networks, pools, standbys, volumes }: ReturnType<typeof createLoops>,
   signal: AbortSignal,
 ): Promise<void> {
   const { queue, records, strays } = instances;
@@ -317,6 +362,7 @@ async function addLeftovers(
       for (const name of await pools.records.list()) pools.queue.add(name);
       for (const name of await networks.records.list()) networks.queue.add(name);
       for (const id of await volumes.records.list()) volumes.queue.add(keyOfVolumeId(id));
+      for (const id of await standbys.records.list()) addInstance(standbys.queue, ownerOfVolume(id));
       for (const { namespace, name } of strays.list()) queue.add(formatKey({ namespace, name }));
       const found = await Promise.all([host.instances.list(signal), records.listHostNames()]);
       for (const hostName of found.flat()) addInstance(queue, hostName);

@@ -39,6 +39,7 @@ export function createInformers(createInformer: InformerFactory, memberName: str
     instances: createInformer(instances, { fieldSelector: `status.member=${memberName}` }),
     arriving: createInformer(instances, { fieldSelector: `status.move.to=${memberName}` }),
     leaving: createInformer(instances, { fieldSelector: `status.move.from=${memberName}` }),
+    standbys: createInformer(instances, { fieldSelector: `status.standby.member=${memberName}` }),
     images: createInformer(images),
     remotes: createInformer(imageRemotes),
     profiles: createInformer(profiles),

@@ -40,7 +40,7 @@ export interface PartKind<T extends Parted<Part>, Part extends MemberPart, Rec e
   readonly records: RecordStore<Rec>;
   /** Makes the part, or makes it as wanted again, and writes its record. */
   readonly create: (stored: T, record: Rec | undefined, signal: AbortSignal) => Promise<Part>;
-  /** Whether instances on this host stand in the way, whatever the controller has found. */
+  /** Whether something on this host stands in the way, whatever the controller has found. */
   readonly isUsedHere: (stored: T) => boolean;
   /** Whether something runs on it, also what no object tells of. */
   readonly isCarrying?: (record: Rec, signal: AbortSignal) => Promise<boolean>;
@@ -107,6 +107,8 @@ function whatMatters(object: Parted<{ readonly name: string }>, memberName: stri
   return {
     ...whatServes(object, memberName),
     deletionTimestamp: metadata.deletionTimestamp,
+    // Of a shared pool, one member waits for all others to go first.
+    isLast: metadata.deletionTimestamp !== undefined && status?.members?.length === 1,
     // Not the message: it names users, which come and go all over the cluster.
     use: status?.conditions?.find(({ type }) => type === 'InUse')?.reason,
   };

@@ -60,7 +60,7 @@ async function removeInstances(
   for (const name of [...names, ...(await records.listHostNames())]) {
     for (const id of await listInstanceIds(deps, name, signal)) {
       for (;;) {
-        const waitMs = await removeFromHost(deps, name, id, signal);
+        const waitMs = await removeFromHost(deps, { hostName: name, id, isForAll: false }, signal);
         if (waitMs === undefined) break;
         await clock.sleep(waitMs, signal);
       }

@@ -47,6 +47,7 @@ export async function findTraces(cluster: TestCluster, name: string): Promise<re
     'machines',
     'records/instances',
     'records/ids',
+    'records/standbys',
     'records/volumes',
     'pools/local/instances',
     'pools/fast/instances',

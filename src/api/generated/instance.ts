@@ -81,9 +81,10 @@ export interface InstanceSpec {
     | ('auto' | 'migrate' | 'live-migrate' | 'stop' | 'stateful-stop' | 'force-stop' | 'refresh-migrate')
     | undefined;
   /**
-   * What happens to it when its member fails, in a cluster with a healingThresholdSeconds. never, the default: it stays there. recreate: it is made anew from its image on another member, and what was on its root disk is lost; for that, its member kills it after 30 seconds without the cluster. The condition Healable says whether anything stands in the way.
+   * What happens to it when its member fails, in a cluster with a healingThresholdSeconds. auto, the default: it starts on another member if its root disk is in a shared pool or has a standby copy. recreate: with neither, it is made anew from its image, and what was on its root disk is lost. never: it stays. What can be healed, its member kills after 30 seconds without the cluster. The condition Healable says whether anything stands in the way.
    */
-  healing?: ('never' | 'recreate') | undefined;
+  healing?: ('auto' | 'never' | 'recreate') | undefined;
+  standby?: InstanceStandby | undefined;
   resources?: InstanceResources | undefined;
   cloudInit?: InstanceCloudInit | undefined;
   readiness?: InstanceReadiness | undefined;
@@ -402,6 +403,23 @@ export interface InstancePlacementTopologySpreadConstraintLabelSelectorMatchExpr
    * @maxItems 32
    */
   values?: string[] | undefined;
+}
+/**
+ * Keeps a copy of its root disk, and of the volumes that it alone uses, on another member, from which it is healed. Not with a root disk in a shared pool.
+ */
+export interface InstanceStandby {
+  /**
+   * How often the copy is brought up to date.
+   */
+  everySeconds: number;
+  /**
+   * The most that a healing may lose. It is not healed from a copy that was older when its member went offline. Default twice everySeconds, and five minutes.
+   */
+  maxAgeSeconds?: number | undefined;
+  /**
+   * The Member that keeps the copy, unless the instance itself is there. By default placement chooses.
+   */
+  member?: string | undefined;
 }
 /**
  * How much of its member it may use.
@@ -887,6 +905,7 @@ export interface InstanceStatus {
     | undefined;
   runLease?: InstanceStatusRunLease | undefined;
   healed?: InstanceStatusHealed | undefined;
+  standby?: InstanceStatusStandby | undefined;
   /**
    * The process id of its init, seen from its member. Absent while it does not run.
    */
@@ -900,6 +919,10 @@ export interface InstanceStatus {
    */
   addresses?: InstanceStatusAddress[] | undefined;
   evacuation?: InstanceStatusEvacuation | undefined;
+  /**
+   * The StoragePool that holds its root disk, if that is one which all members share.
+   */
+  sharedPool?: string | undefined;
   /**
    * The digest of the image that it was really made from; "none" for a machine that began empty.
    */
@@ -968,6 +991,10 @@ export interface InstanceStatusMove {
    * The StorageVolumes that go along, because no other instance uses them. Set by the controller.
    */
   volumes?: InstanceStatusMoveVolume[] | undefined;
+  /**
+   * Its StorageVolumes in shared pools, which follow without being copied. Set by the controller.
+   */
+  sharedVolumes?: string[] | undefined;
   /**
    * Whether it is stopped first, and not copied while it runs.
    */
@@ -1065,12 +1092,16 @@ export interface InstanceStatusRunLease {
    */
   heldBy?: ('Guard' | 'Watchdog') | undefined;
   /**
+   * It came with a hand-over, and the member has not said yet that it holds it. Until then it does not run the instance.
+   */
+  unclaimed?: boolean | undefined;
+  /**
    * While this is set, the lease cannot be renewed. Each revocation has a text of its own.
    */
   revocation?: string | undefined;
 }
 /**
- * The last time that it was made anew because its member had failed.
+ * The last time that it was given to another member because its member had failed.
  */
 export interface InstanceStatusHealed {
   /**
@@ -1078,13 +1109,108 @@ export interface InstanceStatusHealed {
    */
   from: string;
   /**
-   * The epoch that began with it. Members delete what they have of earlier ones.
+   * The epoch that began with it.
    */
   epoch: number;
   /**
    * When it was given to the other member.
    */
   at: string;
+  /**
+   * What it went on with. Image, the default: a new disk. Shared: its own, in a shared pool. Standby: its standby copy. Source: the one that it had left on the source of a move. After the last two, the failed member keeps a disk that the instance has run on, as a stray.
+   */
+  disk?: ('Image' | 'Shared' | 'Standby' | 'Source') | undefined;
+  /**
+   * The time that the standby copy was of.
+   */
+  copiedAt?: string | undefined;
+}
+/**
+ * Its standby copy. The condition StandbyFresh says whether that is young enough.
+ */
+export interface InstanceStatusStandby {
+  /**
+   * The member that keeps it.
+   */
+  member: string;
+  /**
+   * The StoragePool that has the root disk there.
+   */
+  pool: string;
+  /**
+   * Why that member could not fetch the next one.
+   */
+  message?: string | undefined;
+  copy?: InstanceStatusStandbyCopy | undefined;
+  next?: InstanceStatusStandbyNext | undefined;
+}
+/**
+ * The last one that is whole.
+ */
+export interface InstanceStatusStandbyCopy {
+  /**
+   * Counts the copies on that member.
+   */
+  serial: number;
+  /**
+   * It holds all that was written until then.
+   */
+  at: string;
+  /**
+   * The StorageVolumes that it has beside the root disk.
+   */
+  volumes?: InstanceStatusStandbyCopyVolume[] | undefined;
+}
+/**
+ * One of them.
+ */
+export interface InstanceStatusStandbyCopyVolume {
+  /**
+   * Its name, in the same namespace.
+   */
+  name: string;
+  /**
+   * Its metadata.uid.
+   */
+  uid: string;
+  /**
+   * Its spec.pool.
+   */
+  pool: string;
+}
+/**
+ * The one that is being made.
+ */
+export interface InstanceStatusStandbyNext {
+  /**
+   * Counts the copies on that member.
+   */
+  serial: number;
+  /**
+   * It holds all that was written until then.
+   */
+  at: string;
+  /**
+   * The StorageVolumes that it has beside the root disk.
+   */
+  volumes?: InstanceStatusStandbyNextVolume[] | undefined;
+}
+/**
+ * One of them.
+ */
+export interface InstanceStatusStandbyNextVolume {
+  /**
+   * Its name, in the same namespace.
+   */
+  name: string;
+  /**
+   * Its metadata.uid.
+   */
+  uid: string;
+  /**
+   * Its spec.pool.
+   */
+  pool: string;
 }
 /**
  * One address.

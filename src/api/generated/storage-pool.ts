@@ -145,6 +145,14 @@ export interface StoragePoolStatus {
    */
   observedGeneration?: number | undefined;
   /**
+   * Of a pool that all members share: the one that makes it, tidies it and deletes it. Set by the controller.
+   */
+  keeper?: string | undefined;
+  /**
+   * Whether a shared pool has been made. From then on no member makes it anew.
+   */
+  made?: boolean | undefined;
+  /**
    * The pool on each member. Each entry is written by that member.
    */
   members?: StoragePoolStatusMember[] | undefined;

@@ -104,6 +104,11 @@ export interface StorageVolumeStatus {
   epoch?: number | undefined;
   move?: StorageVolumeStatusMove | undefined;
   /**
+   * In a shared pool, until its member has attached it, those that may still hold it.
+   */
+  formerMembers?: string[] | undefined;
+  healed?: StorageVolumeStatusHealed | undefined;
+  /**
    * The size that a block volume has been given.
    */
   diskBytes?: number | undefined;
@@ -129,6 +134,23 @@ export interface StorageVolumeStatusMove {
    * The member that it goes to.
    */
   to: string;
+}
+/**
+ * The last time that it went on from the standby copy of its user.
+ */
+export interface StorageVolumeStatusHealed {
+  /**
+   * The name of that Instance. The failed member keeps its files as long as the stray of that one.
+   */
+  instance: string;
+  /**
+   * Which copy it was.
+   */
+  serial: number;
+  /**
+   * The epoch that began with it.
+   */
+  epoch: number;
 }
 /**
  * What spec.restore said when that was last carried out.

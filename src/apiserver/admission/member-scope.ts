@@ -59,7 +59,8 @@ const targetPhases: ReadonlyMap<unknown, readonly unknown[]> = new Map([
 
 function judgeInstance(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const problem = judgePlaced(member, stored);
-  if (problem === undefined || isFarewell(member, stored, object)) return undefined;
+  if (problem === undefined || isFarewell(member, stored, object) || isStandbyReport(member, stored, object))
+    return undefined;
   if (valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
   const [before, after] = [splitProgress(stored), splitProgress(object)];
   const isOwn =
@@ -73,6 +74,15 @@ function isFarewell(member: string, stored: JsonObject, object: JsonObject): boo
   const { move, ...rest } = asObject(stored['status']);
   const isDeleted = valueAt(stored, ['metadata', 'deletionTimestamp']) !== undefined;
   return isDeleted && asObject(move)['from'] === member && isDeepStrictEqual(rest, object['status']);
+}
+
+/** The member that keeps a standby copy says what it has. */
+function isStandbyReport(member: string, stored: JsonObject, object: JsonObject): boolean {
+  const [before, after] = [stored, object].map(({ status }) => {
+    const { copy: _copy, next: _next, message: _message, ...standby } = asObject(asObject(status)['standby']);
+    return { ...asObject(status), standby };
+  });
+  return before?.standby['member'] === member && isDeepStrictEqual(before, after);
 }
 
 function splitProgress(object: JsonObject): { readonly phase: unknown; readonly rest: unknown } {

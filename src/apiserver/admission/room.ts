@@ -13,6 +13,7 @@ import {
   storageVolumes,
 } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isSharedDriver } from '../../api/is-shared-driver.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import { sayBytes } from '../../api/quantity.ts';
@@ -88,8 +89,12 @@ function findRaises(before: readonly Claim[], after: readonly Claim[]): readonly
 
 function findLack(raise: Raise, claims: readonly Claim[], view: StoreView): string | undefined {
   const { member, measure, pool } = raise;
+  const driver = measure === 'diskBytes' ? view.get(storagePools, { name: pool })?.spec.driver : undefined;
+  const isShared = driver !== undefined && isSharedDriver(driver);
   const reserved = claims
-    .filter((claim) => claim.member === member || claim.target === member)
+    .filter((claim) =>
+      isShared ? claim.member !== undefined : claim.member === member || claim.target === member,
+    )
     .filter((claim) => measure !== 'diskBytes' || claim.pool === pool)
     .reduce((sum, claim) => sum + claim[measure], 0);
   const room = findRoom(raise, view);

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { findCondition } from '../../api/conditions.ts';
 import { images, instances } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
@@ -72,7 +73,7 @@ export async function renameInstance(
   if (renamed === undefined) throw new Error(`${name} was deleted meanwhile`);
   const left = await waitForInstance(connection, former, { judge: judgeProgress, done: 'is deleted' });
   // It is not healed while it names the former one.
-  if (left === undefined && spec.healing === 'recreate')
+  if (left === undefined && findCondition(former.status, 'Healable') !== undefined)
     await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
   console.error(`${from} is now called ${name}`);
 }

@@ -1,5 +1,6 @@
 import { findCondition } from '../../api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
+import { describeHealed } from '../../api/describe-healed.ts';
 import type { Instance, InstanceResources } from '../../api/generated/instance.ts';
 import { judgeProgress } from './progress.ts';
 
@@ -37,8 +38,10 @@ function whatWaits({ status }: Instance): string | undefined {
 function describeHealing({ status }: Instance): readonly (readonly [string, string | undefined])[] {
   const healable = findCondition(status, 'Healable');
   const healed = status?.healed;
+  const fresh = findCondition(status, 'StandbyFresh');
   return [
+    ['Standby', fresh?.message],
     ['Healable', healable && `${healable.status === 'True' ? 'yes' : 'no'}, ${healable.message}`],
-    ['Healed', healed && `${healed.at}, made anew from its image; its disk on ${healed.from} was given up`],
+    ['Healed', healed && `${healed.at}, ${describeHealed(healed)}`],
   ];
 }

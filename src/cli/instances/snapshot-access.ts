@@ -5,6 +5,7 @@ import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameSource, nameVolumeSnapshot } from '../../api/snapshot-source.ts';
+import { standbyLabel } from '../../api/standby.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { formatTable } from '../../base/format-table.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
@@ -40,7 +41,7 @@ export function shortNameOf({ metadata, spec: { of } }: Snapshot): string {
   return metadata.name.startsWith(prefix) ? metadata.name.slice(prefix.length) : metadata.name;
 }
 
-/** Oldest first. */
+/** Oldest first, and without the one that is there just for a standby copy. */
 export async function listSnapshots(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   { kind, metadata: { name, namespace = '' } }: Source,
@@ -51,7 +52,9 @@ export async function listSnapshots(
     signal,
   );
   const timeOf = ({ metadata }: Snapshot): string => metadata.creationTimestamp ?? '';
-  const own = items.filter(({ spec }) => spec.of.kind === kind);
+  const own = items.filter(
+    ({ metadata, spec }) => spec.of.kind === kind && metadata.labels?.[standbyLabel] === undefined,
+  );
   return own.toSorted((a, b) => compareText(timeOf(a), timeOf(b)));
 }
 

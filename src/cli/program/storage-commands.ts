@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
+import { UsageError } from '../usage-error.ts';
 import { doesInCluster, formatOption, longestMs, namespaceOption, outputOption } from './flags.ts';
 
 const examples = `
@@ -36,6 +37,15 @@ export function addStorageCommands(program: Command): void {
     .command('delete <pool>')
     .description('delete a pool that nothing uses')
     .action(doesInCluster(async () => (await load()).deletePool));
+  storage
+    .command('bucket [words...]', { hidden: true })
+    .description('not served')
+    .allowUnknownOption()
+    .action(() => {
+      throw new UsageError(
+        'buckets (S3) are not served; run an object store in an instance, or use the gateway of your Ceph',
+      );
+    });
   addVolumeCommands(storage);
   addVolumeCommands(program);
 }

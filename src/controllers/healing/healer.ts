@@ -12,8 +12,9 @@ import { keyOf } from '../../api/resource.ts';
 import { findRunLease } from '../../api/run-lease.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { decideLease, judgeTakeover, recreateOn } from '../../reconcilers/healing/lease.ts';
+import { decideLease, judgeTakeover } from '../../reconcilers/healing/lease.ts';
 import { adviseFencing, judgeMember, type Healing } from '../../reconcilers/healing/member-healing.ts';
+import { findRescue, healOn, type Rescue } from '../../reconcilers/healing/rescue.ts';
 import type { FindPlace } from '../../reconcilers/placement/place.ts';
 import { commit } from '../../runtime/commit.ts';
 import type { ControllerTools } from '../controller.ts';
@@ -126,32 +127,34 @@ export class Healer {
     const notes = new Map<string, string>();
     const isDue = cases.some(({ takeover }) => takeover === 'Stopped');
     let room = isDue ? settings().maxInstances - countBeingHealed() : 0;
-    for (const { instance, takeover } of cases) {
+    for (const { instance, healable, takeover } of cases) {
       const key = keyOf(instance);
       if (takeover === 'Unproven')
         notes.set(takeover, `nothing proves that ${key} has stopped: ${adviseFencing(member)}`);
       if (takeover !== 'Stopped') continue;
       if (room <= 0) return [...notes.values(), 'further instances wait for healing.maxInstances'];
-      const place = findPlace(instance, { reason: 'healing' });
+      const place = findRescue(instance, healable, findPlace);
       if (place.kind === 'none') notes.set(place.kind, `${key} has nowhere to go: ${place.message}`);
       else {
         room -= 1;
-        await this.#handOver(instance, place.member, signal);
+        await this.#handOver(instance, place, signal);
       }
     }
     return [...notes.values()];
   }
 
-  async #handOver(instance: Instance, to: string, signal: AbortSignal): Promise<void> {
+  async #handOver(instance: Instance, rescue: Rescue, signal: AbortSignal): Promise<void> {
     const { assumed, clock, events } = this.#deps;
     let isWritten = false;
-    assumed.assume(keyOf(instance), to);
+    let message = '';
+    assumed.assume(keyOf(instance), rescue.member);
     try {
-      isWritten = await this.#change(instance, signal, (draft) => recreateOn(draft, to, clock.now()));
+      isWritten = await this.#change(instance, signal, (draft) => {
+        message = healOn(draft, rescue, clock.now());
+      });
     } finally {
       if (!isWritten) assumed.forget(keyOf(instance));
     }
-    const message = `is made anew on member ${to}: ${instance.status?.member ?? ''} has failed`;
     if (isWritten) events.record(instance, 'Warning', 'Healed', message);
   }
 

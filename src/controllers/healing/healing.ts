@@ -2,17 +2,23 @@ import { healingSettings } from '../../api/defaults.ts';
 import { evacuationMode } from '../../api/evacuation.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { storageVolumes } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isUnheard } from '../../api/is-unheard.ts';
 import { clusterName } from '../../api/names.ts';
+import { findOutage } from '../../api/outage.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
+import { isCopiedIn } from '../../api/standby.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { judgeHealable } from '../../reconcilers/healing/healable.ts';
+import { judgeHealable, wantsHealing, type HealableFacts } from '../../reconcilers/healing/healable.ts';
 import { isBeingHealed } from '../../reconcilers/healing/lease.ts';
+import { findRootDisk } from '../../reconcilers/instance/devices.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
 import { createWorkQueue } from '../../runtime/work-queue.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
+import { findSharedPool, listSharedVolumes } from '../views/shared-storage.ts';
 import { onChange } from '../views/wakers.ts';
 import type { World } from '../views/world.ts';
 import type { FenceAgents } from './fence-agents.ts';
@@ -71,14 +77,15 @@ export function createHealingController(
 
 function isConcerned(instance: Instance | undefined): instance is Instance {
   const isTold = instance?.status?.conditions?.some(({ type }) => type === 'Healable') ?? false;
-  return isTold || instance?.spec.healing === 'recreate';
+  return isTold || (instance !== undefined && wantsHealing(instance));
 }
 
 function viewWorld(
-  { informers, indexes, assumed, database, findPlace, ledger, references }: World,
+  world: World,
   { clock }: ControllerTools,
 ): Omit<HealerDeps, keyof ControllerTools | 'powerCuts'> {
-  const { clusters, images, instances, members, profiles } = informers;
+  const { informers, indexes, assumed, database, findPlace, ledger } = world;
+  const { clusters, instances, members } = informers;
   const settings = () => healingSettings(clusters.get(clusterName));
   return {
     ...{ assumed, findPlace, settings },
@@ -92,15 +99,38 @@ function viewWorld(
     devicesOf: (member): readonly FenceDevice[] =>
       indexes.fenceDevicesByMember.of(member).toSorted((a, b) => compareText(keyOf(a), keyOf(b))),
     countBeingHealed: () => instances.list().filter((one) => isBeingHealed(one, clock.now())).length,
-    judgeHealable: (instance) =>
-      judgeHealable(instance, {
-        isHealingOn: settings().thresholdMs > 0,
-        devices: references.devicesOf(instance),
-        evacuation: evacuationMode(instance, (profile) => profiles.get(keyBeside(instance, profile))),
-        hasImage: images.get(keyBeside(instance, instance.spec.image ?? '')) !== undefined,
-        hasSnapshots: indexes.snapshotsBySource
-          .of(keyOf(instance))
-          .some(({ spec }) => spec.of.kind === 'Instance'),
-      }),
+    judgeHealable: (instance) => judgeHealable(instance, gatherFacts(world, instance, clock.now())),
+  };
+}
+
+function gatherFacts(
+  { informers, indexes, references }: World,
+  instance: Instance,
+  nowMs: number,
+): HealableFacts {
+  const { clusters, images, members, profiles } = informers;
+  const devices = references.devicesOf(instance);
+  const member = members.get(instance.status?.member ?? '');
+  const outage = member && findOutage(member);
+  const isFree = (volume: StorageVolume): boolean =>
+    findSharedPool(informers, volume.spec.pool)?.spec.driver === 'cephfs' ||
+    references.countUsers(storageVolumes, keyOf(volume)) === 1;
+  const copy = instance.spec.standby && instance.status?.standby?.copy;
+  const copied = (copy?.volumes ?? [])
+    .flatMap((one) => informers.storageVolumes.get(keyBeside(instance, one.name)) ?? [])
+    .filter((volume) => isCopiedIn(copy, volume));
+  return {
+    devices,
+    isHealingOn: healingSettings(clusters.get(clusterName)).thresholdMs > 0,
+    evacuation: evacuationMode(instance, (profile) => profiles.get(keyBeside(instance, profile))),
+    hasImage: images.get(keyBeside(instance, instance.spec.image ?? '')) !== undefined,
+    hasSnapshots: indexes.snapshotsBySource
+      .of(keyOf(instance))
+      .some(({ spec }) => spec.of.kind === 'Instance'),
+    isPoolShared: findSharedPool(informers, findRootDisk(devices)?.pool) !== undefined,
+    freeVolumes: [...listSharedVolumes(informers, instance, devices), ...copied]
+      .filter(isFree)
+      .map(({ metadata }) => metadata.name),
+    lastHeardMs: outage === undefined ? nowMs : Date.parse(outage),
   };
 }

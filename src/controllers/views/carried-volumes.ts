@@ -6,13 +6,14 @@ import { keyBeside, keyOf } from '../../api/resource.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { References } from './references.ts';
+import { findSharedPool } from './shared-storage.ts';
 
 interface Sources {
   readonly informers: ControllerInformers;
   readonly references: References;
 }
 
-/** The volumes that go along when the instance moves: made on its member, and used by no other. */
+/** The volumes that are copied when the instance moves: made on its member, and used by no other. */
 export function listCarriedVolumes(
   instance: Instance,
   { informers, references }: Sources,
@@ -21,6 +22,7 @@ export function listCarriedVolumes(
     .toSorted()
     .flatMap((name) => informers.storageVolumes.get(keyBeside(instance, name)) ?? [])
     .filter(({ status }) => status?.path !== undefined && status.member === instance.status?.member)
+    .filter(({ spec }) => findSharedPool(informers, spec.pool) === undefined)
     .filter((volume) => references.countUsers(storageVolumes, keyOf(volume)) === 1);
 }
 

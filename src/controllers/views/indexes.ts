@@ -1,6 +1,8 @@
 import type { Instance } from '../../api/generated/instance.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { findOwningSet } from '../../api/instance-set.ts';
 import { keyBeside } from '../../api/resource.ts';
+import { standbyLabel } from '../../api/standby.ts';
 import { findActiveMove } from '../../reconcilers/maintenance/leave.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createObjectIndex } from './object-index.ts';
@@ -20,6 +22,7 @@ export function createIndexes({
     instancesByNamespace: createObjectIndex(instances, ({ metadata }) => metadata.namespace),
     budgetsByNamespace: createObjectIndex(disruptionBudgets, ({ metadata }) => metadata.namespace),
     fenceDevicesByMember: createObjectIndex(fenceDevices, ({ spec }) => spec.member),
+    snapshotsByStandby: createObjectIndex(snapshots, keyOfStandby),
     /** An instance and a volume of one name share their key. */
     snapshotsBySource: createObjectIndex(snapshots, (snapshot) => keyBeside(snapshot, snapshot.spec.of.name)),
   };
@@ -28,4 +31,11 @@ export function createIndexes({
 export function keyOfSet(instance: Instance): string | undefined {
   const owner = findOwningSet(instance);
   return owner && keyBeside(instance, owner.name);
+}
+
+/** Of the instance for whose standby copy it was taken. A rename changes what it is of, and not its label. */
+export function keyOfStandby(snapshot: Snapshot): string | undefined {
+  const { of } = snapshot.spec;
+  const name = snapshot.metadata.labels?.[standbyLabel];
+  return name && keyBeside(snapshot, of.kind === 'Instance' ? of.name : name);
 }

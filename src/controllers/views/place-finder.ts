@@ -15,6 +15,7 @@ import type { ControllerInformers } from '../informers.ts';
 import type { Bookkeeping } from './bookkeeping.ts';
 import { listCarriedVolumes, listNamesakes } from './carried-volumes.ts';
 import type { References } from './references.ts';
+import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
 
 interface Sources extends Pick<Bookkeeping, 'assumed' | 'ledger'> {
   readonly informers: ControllerInformers;
@@ -50,7 +51,11 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
     const settings = cluster?.spec?.placement ?? {};
     // Nothing can be fetched from a member that has failed.
     const carried =
-      wish.reason === 'new' || wish.reason === 'healing' ? [] : listCarriedVolumes(instance, sources);
+      wish.reason === 'new' || (wish.reason === 'healing' && wish.hasCopies !== true)
+        ? []
+        : listCarriedVolumes(instance, sources);
+    const demand = demandOf(expanded);
+    const isPoolShared = findSharedPool(informers, demand.pool) !== undefined;
     return place(instance, wish, {
       ledger,
       settings,
@@ -59,7 +64,8 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
       program: rememberProgram(clusterName, [cluster], () => compileProgram(settings, compile)),
       need: findNeed(instance, expanded.devices, carried, sources),
       luggage: carried.map((volume) => ({ volume, namesakes: listNamesakes(volume, informers) })),
-      demand: demandOf(expanded),
+      demand,
+      isPoolShared,
       group: placementGroups.get(keyBeside(instance, instance.spec.placement?.placementGroup ?? '')),
     });
   };
@@ -72,13 +78,20 @@ function findNeed(
   sources: Sources,
 ): Need {
   const { architecture, image = '', placement } = instance.spec;
+  const sharedPool = instance.status?.sharedPool;
   const madeFor = sources.informers.images.get(keyBeside(instance, image))?.status?.architecture;
   return {
     isNamed: false,
     clusterGroup: placement?.clusterGroup,
     architectures: [architecture, madeFor].filter((name) => name !== undefined),
     isMachine: instance.spec.type === 'virtual-machine',
-    pools: [...poolsOf(devices), ...carried.map(({ spec }) => spec.pool)],
+    pools: [
+      ...poolsOf(devices),
+      ...[...carried, ...listSharedVolumes(sources.informers, instance, devices)].map(
+        ({ spec }) => spec.pool,
+      ),
+      ...(sharedPool === undefined ? [] : [sharedPool]),
+    ],
     networks: networksOf(devices),
     hardware: [...devices]
       .filter(([, { type, usb }]) => type === 'gpu' || usb?.required === true)
@@ -101,6 +114,13 @@ function locateVolume(
   const others = references
     .instancesOf(volumeResource, volume.metadata)
     .filter((other) => keyOf(other) !== keyOf(instance));
+  if (volume.status?.path !== undefined && findSharedPool(informers, volume.spec.pool) !== undefined) {
+    // It follows its users, who only have to be together.
+    const other = others.find((one) => assumed.memberOf(one) !== undefined);
+    return other === undefined
+      ? []
+      : [{ name, member: assumed.memberOf(other), sharedWith: other.metadata.name }];
+  }
   // A copy goes where its snapshot is, which its own controller finds out.
   if (volume.status?.member !== undefined || volume.spec.from?.kind === 'Snapshot')
     return [{ name, member: volume.status?.member, sharedWith: others[0]?.metadata.name }];

@@ -1,5 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { isHeldStill } from '../../api/move.ts';
+import { instanceFinalizer } from '../../api/names.ts';
 import { parseKey } from '../../api/resource.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { isGivenUp } from '../../api/is-given-up.ts';
@@ -12,6 +13,7 @@ import { giveBack } from '../move/give-back.ts';
 import { holdStill } from '../move/hold-still.ts';
 import { leave } from '../move/leave.ts';
 import { settleCopy } from '../move/settle-copy.ts';
+import { takeUpDisk } from '../move/take-up-disk.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import { lookAfterStrays, lookAfterUnknown } from './look-after-strays.ts';
 import { instanceHostName, volumeName } from './names.ts';
@@ -39,19 +41,42 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
     await deps.arrivals.drop(key);
     if (stored === undefined) {
       const leaving = deps.informers.leaving.get(key);
-      return leaving === undefined ? lookAfterUnknown(deps, parseKey(key), signal) : leave(deps, leaving, signal);
+      return leaving === undefined
+        ? lookAfterUnknown(deps, parseKey(key), signal)
+        : leave(deps, leaving, signal);
     }
-    if (stored.metadata.deletionTimestamp === undefined) {
-      if (isHeldStill(stored)) return holdStill(deps, stored, signal);
-      // Not even a machine that has moved live is thawed. The claim brings the key back.
-      if (isUnclaimed(stored) || awaitsVolumes(deps, stored)) return undefined;
-      return (await settleCopy(deps, stored, signal)) ?? converge(deps, stored, signal);
-    }
-    // It is deleted because the cluster does without this host, which keeps what it has until a person resets it.
-    const own = deps.informers.members.get(deps.memberName)?.metadata;
-    if (own?.deletionTimestamp !== undefined && isGivenUp(own)) return undefined;
-    return (await giveBack(deps, stored, signal)) ?? removeDeleted(deps, stored, signal);
+    return (stored.metadata.deletionTimestamp === undefined ? keep : remove)(deps, stored, signal);
   };
+}
+
+async function keep(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  // Not even a machine that has moved live is thawed. The claim brings the key back.
+  if (isUnclaimed(stored)) return undefined;
+  const wait = await takeUpDisk(deps, stored, signal);
+  if (wait !== undefined) return wait;
+  if (isHeldStill(stored)) return holdStill(deps, stored, signal);
+  if (awaitsVolumes(deps, stored)) return undefined;
+  return (await settleCopy(deps, stored, signal)) ?? converge(deps, stored, signal);
+}
+
+async function remove(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  // It is deleted because the cluster does without this host, which keeps what it has until a person resets it.
+  const own = deps.informers.members.get(deps.memberName)?.metadata;
+  if (own?.deletionTimestamp !== undefined && isGivenUp(own)) return undefined;
+  if (stored.metadata.finalizers?.includes(instanceFinalizer) !== true) return undefined;
+  return (
+    (await takeUpDisk(deps, stored, signal)) ??
+    (await giveBack(deps, stored, signal)) ??
+    removeDeleted(deps, stored, signal)
+  );
 }
 
 function isWanted(instance: Instance | undefined): instance is Instance {

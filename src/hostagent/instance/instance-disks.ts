@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
-import { HostError } from '../exec/host-error.ts';
+import { isSharedDriver } from '../../api/is-shared-driver.ts';
+import { HostError, isHostError } from '../exec/host-error.ts';
 import type { ImageStore, StoredImage } from '../image/image-store.ts';
 import type { JobRequest, Jobs, Tell } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';
@@ -52,7 +53,13 @@ export interface InstanceDisks {
   /** Of a block volume. */
   grow(pool: string, volume: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
   /** Also gives up its making. `pool` says in which one it is, where that is known. */
-  remove(volume: string, pool: string | undefined, signal: AbortSignal): Promise<DiskRemoval>;
+  remove(
+    volume: string,
+    pool: string | undefined,
+    signal: AbortSignal,
+    scope?: RemovalScope,
+  ): Promise<DiskRemoval>;
+  isShared(pool: string): Promise<boolean>;
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
   /** Takes, restores or deletes one, or rebuilds or renames the volume, which takes its time; answers how far it is. */
   changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;
@@ -86,6 +93,13 @@ export interface SnapshotRequest extends Omit<JobRequest, 'on'> {
 
 export type SnapshotStep = Extract<StorageStep, { volume: string }>;
 
+export interface RemovalScope {
+  /** The whole cluster is done with it. Otherwise a volume in a shared pool, which may be another member's by now, is only detached. */
+  readonly isForAll: boolean;
+  /** Whoever still holds it is no member any more. */
+  readonly isForsaken?: boolean;
+}
+
 /** `Unreachable`: a pool in which it may be cannot be looked at now. */
 export type DiskRemoval = 'Done' | 'UnderWay' | 'Unreachable';
 
@@ -95,6 +109,8 @@ export interface InstanceDisksDeps {
   readonly store: Pick<ImageStore, 'find'>;
   readonly jobs: Jobs;
   readonly ids?: Pick<IdBook, 'release'> | undefined;
+  /** Whether nobody accounts for a volume of a shared pool. The others there are not listed: most are other members'. */
+  readonly isOrphan?: (pool: string, volume: string) => boolean;
   /** Called when something that was begun for this volume has ended. */
   readonly onEnd?: (volume: string) => void;
   /** Told the name of a pool that could not be used, so that somebody looks at it and says why. */
@@ -109,6 +125,7 @@ export function createInstanceDisks({
   store,
   jobs,
   ids,
+  isOrphan,
   onEnd,
   onTrouble,
 }: InstanceDisksDeps): InstanceDisks {
@@ -184,10 +201,11 @@ export function createInstanceDisks({
 
   async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
     const { reached } = await lookAround(await records.list(), signal);
-    return reached.flatMap(({ observed }) => [
-      ...observed.volumes.map(({ name }) => name),
-      ...(observed.inTransfer ?? []),
-    ]);
+    return reached.flatMap(({ driver, pool, observed }) =>
+      [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])].filter(
+        (name) => !isSharedDriver(driver.name) || isOrphan?.(pool.name, name) === true,
+      ),
+    );
   }
 
   return {
@@ -259,21 +277,33 @@ export function createInstanceDisks({
       throw new HostError('NotSupported', `packing a snapshot: pool ${name} has no files to pack`);
     },
 
-    async remove(volume, poolName, signal) {
+    isShared: async (pool) => isSharedDriver((await records.get(pool))?.driver ?? 'dir'),
+
+    async remove(volume, poolName, signal, { isForAll, isForsaken } = { isForAll: false }) {
       const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };
       // Its name may be gone already, and not what it holds.
       if (jobs.find(removal) !== undefined) return 'UnderWay';
       await jobs.cancel(volume);
       const names = poolName === undefined ? await records.list() : [poolName];
       const { reached, isComplete } = await lookAround(names, signal);
-      const work = reached.flatMap(({ driver, pool, observed }) =>
-        planVolumeRemoval(volume, observed).map((step) => ({ driver, pool, step })),
-      );
+      const shared = reached.filter(({ driver }) => isSharedDriver(driver.name));
+      for (const { pool } of shared) await apply(pool.name, { action: 'detachVolume', name: volume }, signal);
+      const work = reached
+        .filter((place) => isForAll || !shared.includes(place))
+        .flatMap(({ driver, pool, observed }) =>
+          planVolumeRemoval(volume, observed).map((step) => ({ driver, pool, step })),
+        );
       // It has ids before it has a name and until after: whoever made or removed it may have been killed in between.
       if (work.length === 0 && isComplete) await ids?.release(volume);
       if (work.length === 0) return isComplete ? 'Done' : 'Unreachable';
       jobs.ensure(removal, async (_tell, until) => {
-        for (const { driver, pool, step } of work) await driver.apply(pool, step, until);
+        for (const { driver, pool, step } of work) {
+          await driver.apply(pool, step, until).catch(async (error: unknown) => {
+            if (isForsaken !== true || !isHostError(error, 'InUse')) throw error;
+            await driver.apply(pool, { action: 'attachVolume', name: volume, isTakeover: true }, until);
+            await driver.apply(pool, step, until);
+          });
+        }
       });
       return 'UnderWay';
     },

@@ -15,6 +15,8 @@ export interface InstanceRecord {
   readonly disk?: DiskRecord;
   /** The API or a person has said so. What is left of it here may go, also when the object has gone before. */
   readonly isDeleted?: true;
+  /** It has ended for the whole cluster, and not just here. Without this, its disk in a shared pool is only detached. */
+  readonly isDeletedForAll?: boolean;
   /** What is here is one of two copies of an instance that moves. It does not run until the API has said that it is the right one. */
   readonly move?: 'arriving' | 'leaving' | undefined;
 }
@@ -99,8 +101,8 @@ export function rememberObject({ apiVersion, kind, metadata, spec, status }: Ins
     deletionGracePeriodSeconds: _grace,
     ...kept
   } = metadata;
-  const { member, epoch, type } = status ?? {};
-  return { ...{ apiVersion, kind, metadata: kept, spec }, status: { member, epoch, type } };
+  const { member, epoch, type, sharedPool } = status ?? {};
+  return { ...{ apiVersion, kind, metadata: kept, spec }, status: { member, epoch, type, sharedPool } };
 }
 
 /** The object as it was, for who wants it back. */

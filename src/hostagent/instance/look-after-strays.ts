@@ -5,8 +5,10 @@ import { discardAnnotation } from '../../api/names.ts';
 import type { ObjectName } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { judgeCopy } from '../move/judge-copy.ts';
+import { isForsaken } from '../storage/shared/find-orphans.ts';
 import type { InstanceObservation } from './driver.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
+import type { RemovalScope } from './instance-disks.ts';
 import { restoreObject, type FoundRecord } from './instance-records.ts';
 import { listInstanceIds } from './list-instance-ids.ts';
 import { judgeStray, type StrayVerdict } from './judge-stray.ts';
@@ -52,13 +54,14 @@ export async function lookAfterStrays(
   current: Instance | undefined,
   signal: AbortSignal,
 ): Promise<number | undefined> {
-  const placedId =
-    current?.status?.member === deps.memberName
-      ? volumeName(hostName, current.metadata.uid ?? '')
-      : undefined;
+  // Whatever was said to this member, a shared disk stays while the cluster has an instance for it.
+  const currentId = current && volumeName(hostName, current.metadata.uid ?? '');
+  const placedId = current?.status?.member === deps.memberName ? currentId : undefined;
   const kept: MemberStatusStray[] = [];
   const waits: number[] = [];
-  for (const stray of await findStrays(deps, hostName, placedId, signal)) {
+  for (const found of await findStrays(deps, hostName, placedId, signal)) {
+    const facts = factsOf(deps, found);
+    const stray = { ...found, isForAll: facts.isEnded && found.id !== currentId };
     const copy =
       typeof stray.record === 'object' ? judgeCopy(stray.record, current, deps.memberName) : undefined;
     if (copy !== undefined) {
@@ -66,7 +69,7 @@ export async function lookAfterStrays(
       if (waitMs !== undefined) waits.push(waitMs);
       continue;
     }
-    const verdict = judgeStray(factsOf(deps, stray), current);
+    const verdict = judgeStray(facts, current);
     const waitMs = await carryOut(deps, hostName, stray, verdict, signal);
     if (waitMs !== undefined) waits.push(waitMs);
     // Until nothing is left of it: the wish to have it removed goes with the stray.
@@ -77,7 +80,7 @@ export async function lookAfterStrays(
   return waits.length === 0 ? undefined : Math.min(...waits);
 }
 
-interface Stray {
+interface Stray extends Partial<RemovalScope> {
   readonly id: string;
   readonly record: FoundRecord | undefined;
   /** What the driver has of it. */
@@ -109,10 +112,12 @@ async function findStrays(
 function factsOf({ informers, memberName }: InstanceAgentDeps, { id, record, observed }: Stray) {
   const known = record === 'unreadable' ? undefined : record;
   const discarded = informers.members.get(memberName)?.metadata.annotations?.[discardAnnotation] ?? '';
+  const isDiscarded = discarded.split(',').includes(id);
   return {
     uid: known?.uid ?? (observed?.uid === '' ? undefined : observed?.uid),
     isDeleted: known?.isDeleted === true,
-    isDiscarded: discarded.split(',').includes(id),
+    isDiscarded,
+    isEnded: isDiscarded || known?.isDeletedForAll === true,
   };
 }
 
@@ -137,15 +142,19 @@ async function carryOut(
 async function remove(
   deps: InstanceAgentDeps,
   hostName: string,
-  { id, record }: Stray,
+  { id, record, isForAll = false }: Stray,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const { logger, records } = deps;
   try {
     const waitMs =
       record === undefined || record === 'unreadable'
-        ? await removeFromHost(deps, hostName, id, signal)
-        : await removeForGood(deps, hostName, record, signal);
+        ? await removeFromHost(
+            deps,
+            { hostName, id, isForAll, isForsaken: isForAll && (await isForsaken(deps, id, signal)) },
+            signal,
+          )
+        : await removeForGood(deps, hostName, { ...record, isDeletedForAll: isForAll }, signal);
     if (waitMs !== undefined) return waitMs;
   } catch (error) {
     signal.throwIfAborted();

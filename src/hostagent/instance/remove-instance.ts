@@ -8,6 +8,7 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, say, uidOf } from '../agent-tools.ts';
 import { isDiskFull } from '../exec/host-error.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
+import type { RemovalScope } from './instance-disks.ts';
 import { rememberObject, type InstanceRecord, type InstanceRecords } from './instance-records.ts';
 import { instanceHostName, volumeName } from './names.ts';
 import { ownsContainer } from './owns-container.ts';
@@ -27,14 +28,13 @@ export async function removeDeleted(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { name, namespace = 'default', finalizers = [] } = stored.metadata;
-  if (!finalizers.includes(instanceFinalizer)) return undefined;
   const hostName = instanceHostName(namespace, name);
   const uid = uidOf(stored);
   try {
     const record = await deps.records.get(volumeName(hostName, uid));
     const known =
       record === undefined || record === 'unreadable' ? { uid, object: rememberObject(stored) } : record;
-    const waitMs = await removeForGood(deps, hostName, known, signal);
+    const waitMs = await removeForGood(deps, hostName, { ...known, isDeletedForAll: true }, signal);
     if (waitMs !== undefined) return { recheckMs: waitMs };
   } catch (error) {
     signal.throwIfAborted();
@@ -81,7 +81,11 @@ export async function removeForGood(
   const id = volumeName(hostName, known.uid);
   const deleted = { ...known, isDeleted: true } as const;
   const isWritten = await putUnlessFull(records, deleted, hostName);
-  const waitMs = await removeFromHost(deps, hostName, id, signal);
+  const waitMs = await removeFromHost(
+    deps,
+    { hostName, id, isForAll: known.isDeletedForAll === true },
+    signal,
+  );
   if (waitMs !== undefined) return waitMs;
   // Its disk is in a pool that cannot be reached: nobody but the record will say later that it may go.
   if (!isWritten && (await records.get(id)) !== undefined) await records.put(deleted, hostName);
@@ -109,8 +113,7 @@ async function putUnlessFull(
  */
 export async function removeFromHost(
   deps: RemoveDeps,
-  hostName: string,
-  id: string,
+  { hostName, id, ...scope }: RemovalScope & { readonly hostName: string; readonly id: string },
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const { clock, disks, driver, records } = deps;
@@ -124,7 +127,7 @@ export async function removeFromHost(
   }
   const record = await records.get(id);
   const pool = record === 'unreadable' ? undefined : record?.disk?.pool;
-  const removal = await disks.remove(id, pool, signal);
+  const removal = await disks.remove(id, pool, signal, scope);
   if (removal === 'UnderWay') return diskRecheckMs;
   if (removal === 'Done') await records.remove(id);
   return undefined;

@@ -59,6 +59,8 @@ export async function tellStatus(
   writeRunStatus(status, facts);
   status.imageDigest = pass.disk?.imageDigest ?? status.imageDigest;
   if (pass.disk !== undefined) Object.assign(status, sayCarriedOut(stored, pass.disk));
+  if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))
+    status.sharedPool = pass.disk.pool;
   say(draft, status, 'Prepared', facts.prepared, clock.now());
   say(draft, status, 'Running', report.running, clock.now());
   say(draft, status, 'Ready', ready, clock.now());

@@ -3,7 +3,7 @@ import type { Saying } from '../../api/conditions.ts';
 
 export const straysCondition = 'Strays';
 
-const listedMax = 100;
+export const mostStrays = 100;
 const namedMax = 5;
 // A Member is sent to every member whenever it changes.
 const manifestsBytesMax = 64 * 1024;
@@ -11,7 +11,7 @@ const manifestsBytesMax = 64 * 1024;
 /** What a Member's status says of strays: not more than it can carry. The rest follows as the first are settled. */
 export function listStrays(strays: readonly MemberStatusStray[]): MemberStatusStray[] {
   const room = { bytes: manifestsBytesMax };
-  return strays.slice(0, listedMax).map(({ manifest, ...stray }) => {
+  return strays.slice(0, mostStrays).map(({ manifest, ...stray }) => {
     if (manifest === undefined || manifest.length > room.bytes) return stray;
     room.bytes -= manifest.length;
     return { ...stray, manifest };

@@ -2,8 +2,9 @@ import { wantsRunning } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import { readLiveLimits } from '../../api/live-move.ts';
-import type { Move } from '../../api/move.ts';
+import { listComingVolumes, type Move } from '../../api/move.ts';
 import { keyOf } from '../../api/resource.ts';
+import { isSetBackSince } from '../../api/run-lease.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
@@ -73,18 +74,33 @@ function describePass(
   const { name, namespace = 'default' } = stored.metadata;
   const hostName = instanceHostName(namespace, name);
   const isLast = phase === 'Finishing';
+  const isShared = stored.status?.sharedPool !== undefined;
   return {
     id: `${attempt} ${phase}`,
     isLast,
-    work: (tell, signal) => copy(deps, { stored, hostName, from, isLast }, tell, signal),
+    work: (tell, signal) =>
+      (isShared ? makeWay : copy)(deps, { stored, hostName, from, isLast }, tell, signal),
     wake: () => deps.wake(hostName),
     async end() {
       // After the hand-over the source deletes everything at once.
-      if (deps.informers.instances.get(keyOf(stored)) !== undefined) return;
+      if (isShared || deps.informers.instances.get(keyOf(stored)) !== undefined) return;
       using remote = deps.openRemoteSource(from, resource, stored);
       await endTransfer(remote.source, tagReceiver(deps.memberName));
     },
   };
+}
+
+/** Its root disk stays in its shared pool, and is not touched here before the hand-over. */
+async function makeWay(
+  deps: InstanceAgentDeps,
+  arriving: Arriving,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<void> {
+  const { stored, isLast } = arriving;
+  requireParts(deps, stored);
+  await makeRoom(deps, arriving, signal);
+  await deps.volumeCopies.receive({ carrier: stored, isLast, tell }, signal);
 }
 
 async function copy(
@@ -138,7 +154,7 @@ async function copy(
 
 /** What would keep it from starting here is better found before it is stopped there. */
 function requireParts(deps: InstanceAgentDeps, stored: Instance): InstanceParts {
-  const comingVolumes = stored.status?.move?.volumes?.map(({ name }) => name) ?? [];
+  const comingVolumes = listComingVolumes(stored.status?.move);
   const resolution = resolveInstance(stored, { ...worldOf(deps, stored.metadata), comingVolumes });
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);
   if (resolution.parts.isProtectedFromStart && wantsRunning(stored.spec)) {
@@ -168,7 +184,7 @@ async function makeRoom(
       throw new HostError('InUse', 'it has another instance of this name, which "muster stray list" shows');
     }
     for (;;) {
-      const waitMs = await removeForGood(deps, hostName, record, signal);
+      const waitMs = await removeForGood(deps, hostName, { ...record, isDeletedForAll: false }, signal);
       if (waitMs === undefined) break;
       await deps.clock.sleep(waitMs, signal);
     }
@@ -176,6 +192,10 @@ async function makeRoom(
   deps.strays.set(hostName, []);
 }
 
-function isSpare({ uid, move, isDeleted }: InstanceRecord, stored: Instance): boolean {
-  return isDeleted === true || move === 'arriving' || (move === 'leaving' && uid === uidOf(stored));
+function isSpare({ uid, move, isDeleted, object }: InstanceRecord, stored: Instance): boolean {
+  return (
+    isDeleted === true ||
+    move === 'arriving' ||
+    (move === 'leaving' && uid === uidOf(stored) && !isSetBackSince(stored, object.status?.epoch))
+  );
 }

@@ -1,6 +1,6 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { isHandedOver } from '../../api/move.ts';
+import { isHandedOver, listComingVolumes } from '../../api/move.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
@@ -28,11 +28,11 @@ export async function areVolumesStill(
 /** On the target: volumes are handed over a moment after their instance, which is no trouble to report. */
 export function awaitsVolumes(deps: InstanceAgentDeps, stored: Instance): boolean {
   const move = stored.status?.move;
-  const isOnItsWay = ({ name }: { readonly name: string }): boolean => {
+  const isOnItsWay = (name: string): boolean => {
     const volume = deps.informers.volumes.get(keyBeside(stored, name));
     return volume === undefined || findCondition(volume.status, 'Ready')?.reason === 'Moving';
   };
-  if (!isHandedOver(move) || move?.volumes?.some(isOnItsWay) !== true) return false;
+  if (!isHandedOver(move) || !listComingVolumes(move).some(isOnItsWay)) return false;
   // It may have been detached, and deleted.
   const resolution = resolveInstance(stored, worldOf(deps, stored.metadata));
   return resolution.kind === 'blocked' && resolution.reason === 'VolumeNotReady';

@@ -60,7 +60,7 @@ export async function holdStill(
 
 async function advance(deps: InstanceAgentDeps, held: Held, signal: AbortSignal): Promise<Progress> {
   const move = held.stored.status?.move;
-  if (move?.live === true) return letRun(deps, held, move);
+  if (move?.live === true) return letRun(deps, held, move, signal);
   const waitMs = await stop(deps, held, signal);
   if (waitMs !== undefined) return { changes: { state: 'Stopping' }, recheckMs: waitMs };
   // Such as a snapshot that is being taken.
@@ -68,18 +68,23 @@ async function advance(deps: InstanceAgentDeps, held: Held, signal: AbortSignal)
   if (move === undefined) return { changes: stopped, ...(await bequeath(deps, held, signal)) };
   if (move.phase !== 'Stopping') return { changes: stopped };
   if (!(await areVolumesStill(deps, held.stored, signal))) return { changes: stopped, recheckMs };
-  return { changes: await release(deps, held, move) };
+  return { changes: await release(deps, held, move, signal) };
 }
 
 /** The target fetches a running machine, which pauses by itself at the end. Held still, it is not thawed here. */
-async function letRun(deps: InstanceAgentDeps, held: Held, move: Move): Promise<Progress> {
+async function letRun(
+  deps: InstanceAgentDeps,
+  held: Held,
+  move: Move,
+  signal: AbortSignal,
+): Promise<Progress> {
   // The store takes either this failure or the hand-over, never both.
   if (held.stored.status?.state === 'Running' && deps.driver.memory?.isOverdue(held.hostName) === true)
     throw new HostError('Unavailable', 'it was not handed over within migration.maxPauseMilliseconds');
   if (move.phase !== 'Stopping') return { changes: {}, recheckMs };
   return deps.disks.isBusy(held.volume)
     ? { changes: {}, recheckMs }
-    : { changes: await release(deps, held, move) };
+    : { changes: await release(deps, held, move, signal) };
 }
 
 /** Undefined once it does not run; else when to look again. */
@@ -102,9 +107,16 @@ async function stop(
 }
 
 /** Written down before it is said: from then on the target may start the instance, whatever becomes of this process. */
-async function release(deps: InstanceAgentDeps, held: Held, move: Move): Promise<InstanceStatus> {
+async function release(
+  deps: InstanceAgentDeps,
+  held: Held,
+  move: Move,
+  signal: AbortSignal,
+): Promise<InstanceStatus> {
   const record = await requireRecord(deps, held);
   await deps.records.put({ ...record, object: rememberObject(held.stored), move: 'leaving' }, held.hostName);
+  const sharedPool = held.stored.status?.sharedPool;
+  if (sharedPool !== undefined) await deps.disks.detach(sharedPool, held.volume, signal);
   const { imageDigest = held.stored.status?.imageDigest } = record.disk;
   return {
     ...(move.live === true ? {} : stopped),

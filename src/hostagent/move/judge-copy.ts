@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { isHealedSince } from '../../api/run-lease.ts';
+import { isHealedSince, isSetBackSince } from '../../api/run-lease.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 
 /**
@@ -7,12 +7,14 @@ import type { InstanceRecord } from '../instance/instance-records.ts';
  * is no such copy, or may be the last one: then it is a stray, and a person decides.
  */
 export function judgeCopy(
-  { uid, move, isDeleted, object }: InstanceRecord,
+  { uid, move, isDeleted, object, disk }: InstanceRecord,
   current: Instance | undefined,
   memberName: string,
 ): 'keep' | 'remove' | undefined {
   const same = current?.metadata.uid === uid ? current : undefined;
   if (same !== undefined && isHealedSince(same, object.status?.epoch)) return 'remove';
+  // That disk is no copy, and stays: this member only lets go of it.
+  if (disk !== undefined && disk.pool === same?.status?.sharedPool) return 'remove';
   if (move === undefined) return undefined;
   if (isDeleted === true || same?.metadata.deletionTimestamp !== undefined) return 'remove';
   if (takesPart(memberName, same)) return 'keep';
@@ -26,5 +28,6 @@ function takesPart(memberName: string, instance: Instance | undefined): boolean 
 }
 
 function hasArrivedSince(left: Instance, current: Instance | undefined): boolean {
-  return (current?.status?.arrivedEpoch ?? 0) > (left.status?.epoch ?? Infinity);
+  if (current === undefined || isSetBackSince(current, left.status?.epoch)) return false;
+  return (current.status?.arrivedEpoch ?? 0) > (left.status?.epoch ?? Infinity);
 }

@@ -10,12 +10,22 @@ import { lookAfterUnknown } from '../instance/look-after-strays.ts';
  * The source's part after the hand-over. Its copy is kept until the end of the move, which brings the key back. A deletion
  * waits until the source ends the move: of an object that was gone it could not tell whether it was deleted or lost.
  */
-export async function leave(deps: InstanceAgentDeps, stored: Instance, signal: AbortSignal): Promise<WorkResult | undefined> {
+export async function leave(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
   const { name, namespace = 'default', deletionTimestamp } = stored.metadata;
   if (deletionTimestamp === undefined) return undefined;
   // This writes down that the copy may go, however long that takes.
   const result = await lookAfterUnknown(deps, { namespace, name }, signal);
   if (isHandedOver(stored.status?.move))
-    await commitDraft(deps, instances, stored, { ...stored, status: { ...stored.status, move: undefined } }, signal);
+    await commitDraft(
+      deps,
+      instances,
+      stored,
+      { ...stored, status: { ...stored.status, move: undefined } },
+      signal,
+    );
   return result;
 }

@@ -4,6 +4,7 @@ import { createSimInstanceDriver } from '../instance/sim/sim-instance-driver.ts'
 import { createSimGuard } from '../lease/sim-guard.ts';
 import { renderBridge } from '../network/bridge/render-bridge.ts';
 import { createSimNetworkDriver } from '../network/sim/sim-network-driver.ts';
+import { createSimSharedDriver } from '../storage/sim/sim-shared-driver.ts';
 import { createSimStorageDriver } from '../storage/sim/sim-storage-driver.ts';
 import type { Host, HostDeps } from '../host.ts';
 import { makePlaces } from '../host-places.ts';
@@ -24,6 +25,7 @@ export async function createSimHost({ commands, clock, dataDir, parseYaml }: Hos
     virtualAddress: createSimVirtualAddress(),
     storage: {
       btrfs: createSimStorageDriver('btrfs', store, clock),
+      ceph: createSimSharedDriver(),
       dir: createSimStorageDriver('dir', store, clock),
     },
     networks: { bridge: createSimNetworkDriver(store, (spec) => renderBridge(spec, places.networks)) },

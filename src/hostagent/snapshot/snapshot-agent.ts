@@ -4,8 +4,9 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { isHeldStill } from '../../api/move.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
-import { formatKey } from '../../api/resource.ts';
+import { formatKey, keyBeside } from '../../api/resource.ts';
 import { readyCondition } from '../../api/report-condition.ts';
+import { findSource } from '../../api/snapshot-source.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -163,6 +164,18 @@ function isHeld(
   return instance !== undefined && instance.metadata.deletionTimestamp === undefined && isHeldStill(instance);
 }
 
+/** Of a disk in a shared pool, a member has its record only a moment after the hand-over. */
+function isBeingTakenUp({ placed, volumes }: SnapshotAgentDeps, snapshot: Snapshot): boolean {
+  const key = keyBeside(snapshot, snapshot.spec.of.name);
+  if (snapshot.spec.of.kind === 'StorageVolume') return volumes.get(key)?.status?.formerMembers !== undefined;
+  const { metadata, status } = placed.get(key) ?? {};
+  return (
+    status?.sharedPool !== undefined &&
+    metadata?.uid === findSource(snapshot)?.uid &&
+    metadata?.deletionTimestamp === undefined
+  );
+}
+
 /** Those that may write to it now. */
 async function listUsers(
   { disks, instances }: SnapshotAgentDeps,
@@ -228,6 +241,7 @@ async function remove(
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
   // Without a record the disk is gone, and its snapshots went with it.
   const pool = await findPool(deps, stored, place);
+  if (pool === undefined && isBeingTakenUp(deps, stored)) return { recheckMs: progressRecheckMs };
   if (pool !== undefined && (await deps.disks.hasSnapshot(pool, place, signal))) {
     if (isHeld(deps, stored)) return { recheckMs: progressRecheckMs };
     const doing = `deleting snapshot ${name}`;

@@ -1,5 +1,6 @@
 import { storagePools as resource } from '../../api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
+import { isSharedDriver } from '../../api/is-shared-driver.ts';
 import { parseBytes } from '../../api/quantity.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';
@@ -7,8 +8,10 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import { createMemberPartAgent } from '../member-part-agent.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { PoolObservation, PoolRef, PoolSettings, PoolUsage, StorageDriver } from './driver.ts';
-import { locatePool, type StorageDrivers } from './locate-pool.ts';
+import { locatePool, type LocatedPool, type StorageDrivers } from './locate-pool.ts';
 import { explainMissing, planPool } from './plan.ts';
+import { findOrphans } from './shared/find-orphans.ts';
+import { judgeDuty, waitsForGuests } from './shared/pool-duty.ts';
 
 /** What this host made of a pool. Its source stays, whatever the object says later. */
 export interface PoolRecord extends Omit<PoolRef, 'name'> {
@@ -23,10 +26,12 @@ export interface PoolAgentDeps extends AgentTools {
   readonly pools: Informer<StoragePool>;
   /** Where pools live that name no place. */
   readonly defaultDirectory: string;
-  /** Told at each look: what belongs to nobody any more may have come back with its disk. */
-  readonly onVolumes: (names: readonly string[]) => void;
+  /** Told at each look: what belongs to nobody any more may have come back with its disk. Of a shared pool only the orphans. */
+  readonly onVolumes: (pool: string, names: readonly string[]) => void;
   /** Whether this host still has it: otherwise no volume will be made from it any more. */
   readonly hasImage: (digest: string) => Promise<boolean>;
+  /** The same of the whole cluster, for shared pools. */
+  readonly isImageKnown: (digest: string) => boolean;
 }
 
 /** Makes this member's part of each pool. A pool with volumes refuses to go, so nobody has to be asked. */
@@ -35,21 +40,38 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
     resource,
     informer: deps.pools,
     records: deps.records,
-    isUsedHere: () => false,
+    isUsedHere: (stored) => waitsForGuests(stored, deps.memberName),
     create: (stored, record, signal) => keepPool(deps, stored, record, signal),
-    tearDown: (name, record, signal) => tearDownPool(deps.drivers, name, record, signal),
+    async tearDown(name, record, signal) {
+      if (isSharedDriver(record.driver) && record.isBeingMade !== true)
+        await requireEmpty(locatePool(deps.drivers, name, record), signal);
+      const stored = deps.pools.get(name);
+      const isForAll = stored?.metadata.uid === record.uid && judgeDuty(stored, deps.memberName) === 'keeper';
+      await tearDownPool(deps.drivers, name, { ...record, isForAll }, signal);
+    },
   });
 }
 
-/** Of a pool whose disk is not there, nothing is left on this host but our record of it. */
+/** Closing does not refuse by itself, and would take their disks from instances that the cluster has lost. */
+async function requireEmpty({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<void> {
+  const [volume] = (await driver.observe(pool, signal)).volumes;
+  if (volume !== undefined)
+    throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${volume.name}`);
+}
+
+/** Of a pool whose disk is not there, nothing is left on this host but our record of it. A shared one is only closed, unless it goes for all. */
 export async function tearDownPool(
   drivers: StorageDrivers,
   name: string,
-  record: PoolRecord,
+  { isForAll = false, ...record }: PoolRecord & { readonly isForAll?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   const { driver, pool } = locatePool(drivers, name, record);
-  await driver.apply(pool, { action: 'deletePool' }, signal);
+  await driver.apply(
+    pool,
+    { action: isSharedDriver(driver.name) && !isForAll ? 'closePool' : 'deletePool' },
+    signal,
+  );
 }
 
 async function keepPool(
@@ -63,23 +85,21 @@ async function keepPool(
   const uid = uidOf(stored);
   const driver = findDriver(drivers, stored);
   const wanted = stored.spec.members?.find((member) => member.name === memberName)?.source;
-  const isMade = known !== undefined && known.isBeingMade !== true;
-  const source = isMade ? known.source : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
+  const isKnown = known !== undefined && known.isBeingMade !== true;
+  const isMade = isKnown || stored.status?.made === true;
+  if (!isMade && judgeDuty(stored, memberName) === 'guest')
+    return { name: memberName, state: 'Pending', message: 'waits until another member has made it' };
+  const source = isKnown ? known.source : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
   const record = { uid, driver: driver.name, source, settings: settingsOf(stored), member: memberName };
   const { pool } = locatePool(drivers, name, record);
-  if (!isMade) {
+  if (!isKnown) {
     if (known !== undefined && known.source !== source) await giveUpPlace(deps, name, known, signal);
     // Before the first step: a crash after it must not leave a directory that nobody remembers.
     await records.put(name, { ...record, isBeingMade: true });
   }
   const { images, volumes, usage } = await converge(driver, { pool, isMade, ...sizeOf(stored) }, signal);
   if (JSON.stringify(known) !== JSON.stringify(record)) await records.put(name, record);
-  deps.onVolumes(volumes.map((volume) => volume.name));
-  for (const digest of images) {
-    if (!(await deps.hasImage(digest))) {
-      await driver.apply(pool, { action: 'deleteImage', digest }, signal);
-    }
-  }
+  await tidy(deps, stored, { driver, pool, images, volumes }, signal);
   const told = stored.status?.members?.find((part) => part.name === memberName);
   return {
     name: memberName,
@@ -88,6 +108,22 @@ async function keepPool(
     ...roundUsage(usage, told),
     ...sayMoved(source, wanted),
   };
+}
+
+async function tidy(
+  deps: PoolAgentDeps,
+  stored: StoragePool,
+  { driver, pool, images, volumes }: LocatedPool & Pick<PoolObservation, 'images' | 'volumes'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const duty = judgeDuty(stored, deps.memberName);
+  const names = duty === 'guest' ? [] : volumes.map(({ name }) => name);
+  deps.onVolumes(pool.name, duty === 'keeper' ? await findOrphans(deps, names, signal) : names);
+  if (duty === 'guest') return;
+  for (const digest of images) {
+    const isWanted = duty === 'keeper' ? deps.isImageKnown(digest) : await deps.hasImage(digest);
+    if (!isWanted) await driver.apply(pool, { action: 'deleteImage', digest }, signal);
+  }
 }
 
 /** Where it could not be made and is not wanted any more. At most an empty directory is left, so nothing waits for it. */

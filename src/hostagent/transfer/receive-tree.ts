@@ -64,7 +64,7 @@ export async function receiveTree(
       { ...reception, pool, entries, own, source, snapshot: undefined, entry: volume },
       signal,
     );
-  if (!isChanging) await tidy(deps, pool, reception, signal);
+  if (!isChanging && reception.isRepeated !== true) await tidy(deps, pool, reception, signal);
 }
 
 async function receivePart(deps: TreeTransferDeps, part: Part, signal: AbortSignal): Promise<void> {
@@ -130,7 +130,7 @@ async function fillByStream(
   if (entries.includes(nameArriving(entry))) await trees.remove(draft, signal);
   await streams.open(inbox, tag, draft, signal);
   // The volume itself comes last.
-  if (snapshot === undefined) await streams.removeInbox(inbox, signal);
+  if (snapshot === undefined && part.isRepeated !== true) await streams.removeInbox(inbox, signal);
   if (entries.includes(entry)) await removeEntry(deps, pool, entries, entry, signal);
 }
 

@@ -63,6 +63,8 @@ export interface Reception {
   readonly sizeBytes?: number | undefined;
   /** Only the snapshots are fetched: the volume itself comes by another way. */
   readonly isLeftOut?: boolean;
+  /** The volume will be replaced in the same way again: a driver may keep what makes that short. */
+  readonly isRepeated?: boolean;
   /** The source is still being written to: this pass only makes the next one short, and no volume appears. */
   readonly isChanging: boolean;
 }

@@ -11,10 +11,11 @@ import { parseInstanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from './is-volume-held.ts';
+import { isVolumeStillOwn } from './take-up-volume.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { listVolumeUsers } from './volume-users.ts';
 
-export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'events'> {
+export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clusterApi' | 'events'> {
   /** Those on this member. */
   readonly snapshots: Informer<Snapshot>;
   readonly disks: Pick<InstanceDisks, 'changeSnapshot'>;
@@ -76,7 +77,7 @@ export async function restoreVolume(
   // Who starts with it at this moment has seen it ready: now nobody does any more.
   if (findCondition(stored.status, readyCondition)?.status !== 'False')
     return { status: 'False', reason: 'Restoring', message: doing };
-  if (isVolumeHeld(deps, keyOf(stored)))
+  if (!(await isVolumeStillOwn(deps, stored, signal)) || isVolumeHeld(deps, keyOf(stored)))
     return { status: 'False', reason: 'Restoring', message: `${doing}: waits until it has moved` };
   const message = deps.disks.changeSnapshot(
     record.pool,

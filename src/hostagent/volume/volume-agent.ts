@@ -12,8 +12,10 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { DiskOrigin, InstanceDisks } from '../instance/instance-disks.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
+import { promoteVolume } from '../standby/promote-volume.ts';
 import { isMereCopy } from './judge-volume-copy.ts';
 import { findVolumeRestore, lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
+import { takeUpVolume } from './take-up-volume.ts';
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
@@ -25,13 +27,24 @@ export interface VolumeAgentDeps extends AgentTools, RestoreVolumeDeps, Snapshot
   readonly copies: Pick<VolumeCopies, 'tidy'>;
   readonly disks: Pick<
     InstanceDisks,
-    'changeSnapshot' | 'create' | 'find' | 'findImage' | 'grow' | 'limit' | 'remove'
+    | 'changeSnapshot'
+    | 'create'
+    | 'detach'
+    | 'find'
+    | 'findImage'
+    | 'grow'
+    | 'isBusy'
+    | 'isShared'
+    | 'limit'
+    | 'remove'
+    | 'takeOver'
   >;
   /** Looks at a volume again. */
   readonly wake: (key: string) => void;
 }
 
 const workRecheckMs = 200;
+const takeUpRecheckMs = 1_000;
 const unreachableRecheckMs = 10_000;
 const restoreRecheckMs = 2_000;
 const resyncMs = 10 * 60_000;
@@ -44,7 +57,12 @@ export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
     const { deletionTimestamp, finalizers = [] } = stored.metadata;
     const mayGo = deletionTimestamp !== undefined && !finalizers.includes(inUseFinalizer);
     try {
-      return await (mayGo ? remove : keep)(deps, stored, signal);
+      const wait =
+        (await takeUpVolume(deps, stored, signal)) ??
+        (mayGo ? undefined : await promoteVolume(deps, stored, signal));
+      if (wait === undefined) return await (mayGo ? remove : keep)(deps, stored, signal);
+      await tell(deps, stored, wait, signal);
+      return { recheckMs: takeUpRecheckMs };
     } catch (error) {
       signal.throwIfAborted();
       await tell(
@@ -176,7 +194,9 @@ async function remove(
   const { finalizers = [] } = stored.metadata;
   if (!finalizers.includes(volumeFinalizer)) return undefined;
   const id = volumeIdOf(stored);
-  const removal = await disks.remove(id, (await records.get(id))?.pool ?? stored.spec.pool, signal);
+  const removal = await disks.remove(id, (await records.get(id))?.pool ?? stored.spec.pool, signal, {
+    isForAll: true,
+  });
   if (removal === 'UnderWay') return { recheckMs: workRecheckMs };
   if (removal === 'Unreachable') {
     const message = `it is deleted when pool ${stored.spec.pool} can be reached again`;

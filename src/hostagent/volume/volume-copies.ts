@@ -8,6 +8,7 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/instance-disks.ts';
+import { instanceHostName } from '../instance/names.ts';
 import type { Tell } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
@@ -18,9 +19,11 @@ import type { VolumeRecord } from './volume-record.ts';
 import { sizeVolume, volumeSizeOf } from './size-volume.ts';
 
 interface VolumeCopiesDeps extends AgentTools {
-  readonly disks: Pick<InstanceDisks, 'grow' | 'limit' | 'receive' | 'remove'>;
+  readonly disks: Pick<InstanceDisks, 'grow' | 'isShared' | 'limit' | 'receive' | 'remove'>;
   readonly records: RecordStore<VolumeRecord>;
   readonly openRemoteSource: OpenRemoteSource;
+  /** Whether this host has a record of an instance of that name. */
+  readonly knowsInstance: (hostName: string) => Promise<boolean>;
   /** Has `tidy` called. */
   readonly wake: (key: string) => void;
 }
@@ -137,8 +140,10 @@ export class VolumeCopies {
       name === undefined ? undefined : await clusterApi.get(instances, { ...named, name }, signal);
     const found = await clusterApi.get(storageVolumes, named, signal);
     const volume = found !== undefined && volumeIdOf(found) === id ? found : undefined;
+    if (await this.#deps.disks.isShared(pool))
+      return volume?.status?.member !== memberName && this.#letGo(id, pool, signal);
     const verdict = judgeVolumeCopy(record, volume, carrier?.status?.move, memberName);
-    if (verdict === 'keep') return false;
+    if (verdict === 'keep' || (await this.#belongsToStray(record, volume))) return false;
     if (verdict === 'unknown') {
       logger.warn(
         { volume: id, pool },
@@ -149,6 +154,25 @@ export class VolumeCopies {
     const isGone = await this.#discard(id, record, signal);
     if (isGone && name !== undefined) await this.#callOff(volume);
     return isGone;
+  }
+
+  /** These files are newer than the copy that a healing went on with. They go when a person discards the instance that wrote them. */
+  async #belongsToStray(
+    { arrivesWith, epoch = 0 }: VolumeRecord,
+    volume: StorageVolume | undefined,
+  ): Promise<boolean> {
+    const healed = volume?.status?.healed;
+    if (healed === undefined || arrivesWith !== undefined || epoch >= healed.epoch) return false;
+    return this.#deps.knowsInstance(
+      instanceHostName(volume?.metadata.namespace ?? 'default', healed.instance),
+    );
+  }
+
+  /** In a shared pool it is no copy, and is only detached. */
+  async #letGo(id: string, pool: string, signal: AbortSignal): Promise<boolean> {
+    if ((await this.#deps.disks.remove(id, pool, signal)) !== 'Done') return false;
+    await this.#deps.records.remove(id);
+    return true;
   }
 
   /** Its member has kept what the next pass would have begun with. */

@@ -1,6 +1,8 @@
 import type { Saying } from '../../api/conditions.ts';
 import type { EvacuationMode } from '../../api/evacuation.ts';
 import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
+import { isHandedOver } from '../../api/move.ts';
+import { findFreshUntilMs } from '../../api/standby.ts';
 
 export interface HealableFacts {
   readonly isHealingOn: boolean;
@@ -10,38 +12,76 @@ export interface HealableFacts {
   readonly evacuation: EvacuationMode;
   readonly hasImage: boolean;
   readonly hasSnapshots: boolean;
+  /** Of the pool that its root disk names. */
+  readonly isPoolShared: boolean;
+  /** Names of the volumes that can go with it: shared ones, and those in its standby copy. */
+  readonly freeVolumes: readonly string[];
+  /** When its member went offline; now, while that is online. */
+  readonly lastHeardMs: number;
+}
+
+export function wantsHealing({ spec: { healing = 'auto', standby }, status }: Instance): boolean {
+  return healing === 'auto'
+    ? standby !== undefined || status?.sharedPool !== undefined
+    : healing === 'recreate';
 }
 
 /** The condition `Healable`; undefined for an instance that does not ask for healing. */
 export function judgeHealable(instance: Instance, facts: HealableFacts): Saying | undefined {
-  if (instance.spec.healing !== 'recreate') return undefined;
-  const [reason, message] = findObstacle(instance, facts) ?? [];
-  if (reason !== undefined && message !== undefined) return { status: 'False', reason, message };
-  return { status: 'True', reason: 'Recreatable', message: 'is made anew elsewhere when its member fails' };
+  if (!wantsHealing(instance)) return undefined;
+  return findObstacle(instance, facts) ?? judgeDisk(instance, facts);
 }
 
 function findObstacle(
   { spec, status }: Instance,
-  { isHealingOn, devices, evacuation, hasImage, hasSnapshots }: HealableFacts,
-): readonly [reason: string, message: string] | undefined {
-  if (!isHealingOn) return ['HealingOff', 'healingThresholdSeconds of the Cluster is 0'];
-  if (evacuation.endsWith('stop')) {
-    return ['StaysOnMember', `its evacuation mode is ${evacuation}, which keeps it on its member`];
-  }
-  if (status?.renamedTo !== undefined) return ['Renaming', 'its disk is being given to another instance'];
+  { isHealingOn, devices, evacuation, freeVolumes }: HealableFacts,
+): Saying | undefined {
+  if (!isHealingOn) return no('HealingOff', 'healingThresholdSeconds of the Cluster is 0');
+  if (evacuation.endsWith('stop'))
+    return no('StaysOnMember', `its evacuation mode is ${evacuation}, which keeps it on its member`);
+  if (status?.renamedTo !== undefined) return no('Renaming', 'its disk is being given to another instance');
   // Without a disk it would take that of whichever instance has the former name by then.
   if (spec.renamedFrom !== undefined)
-    return ['Renaming', 'remove spec.renamedFrom, once it is renamed, to have it healed'];
-  if (spec.from !== undefined) return ['NoImage', 'it began as a copy, so no image can make it anew'];
-  if (spec.image === undefined) return ['NoImage', 'it was made without an image'];
-  if (!hasImage) return ['NoImage', `image ${spec.image} does not exist any more`];
-  if (hasSnapshots)
-    return ['HasSnapshots', 'its snapshots would be lost with its disk: delete them to have it healed'];
-  const [local] = [...devices].find(([, device]) => !isPortable(device)) ?? [];
-  return local === undefined ? undefined : ['LocalDevice', `device ${local} is on its member alone`];
+    return no('Renaming', 'remove spec.renamedFrom, once it is renamed, to have it healed');
+  const [local] = [...devices].find(([, device]) => !isPortable(device, freeVolumes)) ?? [];
+  return local === undefined ? undefined : no('LocalDevice', `device ${local} is on its member alone`);
 }
 
-function isPortable({ type, disk }: InstanceDevice): boolean {
-  if (disk !== undefined) return disk.path === '/' || disk.source === 'tmpfs:';
+function judgeDisk(instance: Instance, facts: HealableFacts): Saying {
+  const { spec, status = {} } = instance;
+  if (status.sharedPool !== undefined)
+    return yes('SharedDisk', 'starts elsewhere with its disk when its member fails');
+  if (facts.isPoolShared && status.imageDigest === undefined) return no('NoDisk', 'its disk is not made yet');
+  if (spec.standby !== undefined) return judgeStandby(instance, facts);
+  if (spec.from !== undefined) return no('NoImage', 'it began as a copy, so no image can make it anew');
+  if (spec.image === undefined) return no('NoImage', 'it was made without an image');
+  if (!facts.hasImage) return no('NoImage', `image ${spec.image} does not exist any more`);
+  if (facts.hasSnapshots)
+    return no('HasSnapshots', 'its snapshots would be lost with its disk: delete them to have it healed');
+  return yes('Recreatable', 'is made anew elsewhere when its member fails');
+}
+
+function judgeStandby(instance: Instance, { lastHeardMs }: HealableFacts): Saying {
+  const untilMs = findFreshUntilMs(instance);
+  if (untilMs !== undefined && lastHeardMs <= untilMs)
+    return yes('HasStandby', 'starts from its standby copy when its member fails');
+  if (isHandedOver(instance.status?.move))
+    return yes('Moving', 'goes back to the source of its move when its member fails');
+  return untilMs === undefined
+    ? no('NoStandby', 'no other member has a copy of its disk yet')
+    : no('StandbyTooOld', 'its copy is older than standby.maxAgeSeconds allows');
+}
+
+function isPortable({ type, disk }: InstanceDevice, freeVolumes: readonly string[]): boolean {
+  if (disk !== undefined)
+    return disk.path === '/' || disk.source === 'tmpfs:' || freeVolumes.includes(disk.volume ?? '');
   return type === 'nic' || type === 'proxy' || type === 'tpm';
+}
+
+function yes(reason: string, message: string): Saying {
+  return { status: 'True', reason, message };
+}
+
+function no(reason: string, message: string): Saying {
+  return { status: 'False', reason, message };
 }

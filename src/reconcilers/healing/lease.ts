@@ -1,8 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { reportCondition } from '../../api/report-condition.ts';
 import { findRunLease, runLeaseMs, watchdogMs, type RunLease } from '../../api/run-lease.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
-import type { Draft } from '../draft.ts';
 import type { MemberStatusHealing } from '../../api/generated/member.ts';
 
 // For the guard to notice and kill, and for two clocks whose speeds differ by up to a tenth.
@@ -42,22 +39,6 @@ export function judgeTakeover(
   if (lease.unclaimed === true) return 'Stopped';
   const isTrusted = lease.heldBy === trusts || (lease.heldBy === 'Watchdog' && trusts === 'Guard');
   return isOff || isTrusted ? 'Stopped' : 'Unproven';
-}
-
-/** Gives the instance to another member, which finds no word of a disk and so makes one. */
-export function recreateOn({ metadata, status }: Draft<Instance>, member: string, nowMs: number): void {
-  const from = status.member ?? '';
-  const epoch = (status.epoch ?? 0) + 1;
-  status.member = member;
-  status.epoch = epoch;
-  status.runLease = { epoch, unclaimed: true };
-  status.healed = { from, epoch, at: formatTimestamp(nowMs) };
-  status.state = 'Pending';
-  for (const field of ['imageDigest', 'pid', 'startedAt', 'addresses'] as const) status[field] = undefined;
-  const message = `member ${from} has failed; it is made anew on ${member}`;
-  for (const type of ['Prepared', 'Running', 'Ready']) {
-    reportCondition(metadata, status, type, { status: 'False', reason: 'Healing', message }, nowMs);
-  }
 }
 
 // One that cannot start must not keep the others down.

@@ -22,7 +22,8 @@ export const deletion: Step<Draft<Instance>, DeletionDeps> = {
     // No source is left that could end it.
     if (isHandedOver(move) && source === undefined) delete status.move;
     const away = [member, source].find((one) => one !== undefined && !isOnline(one));
-    if (away === undefined) return underWay('CleaningUp', `member ${member.metadata.name} is removing the instance`);
+    if (away === undefined)
+      return underWay('CleaningUp', `member ${member.metadata.name} is removing the instance`);
     const message = `member ${away.metadata.name} is offline; it removes the instance when it is back`;
     return { kind: 'blocked', reason: 'MemberOffline', message };
   },

@@ -4,14 +4,7 @@ import type { Instance, InstanceStatusLastMove } from '../../api/generated/insta
 import type { Member } from '../../api/generated/member.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isUnheard } from '../../api/is-unheard.ts';
-import {
-  cannotMoveReason,
-  carries,
-  isHandedOver,
-  toCarried,
-  type CarriedVolume,
-  type Move,
-} from '../../api/move.ts';
+import { cannotMoveReason, carries, isHandedOver, toCarried, type Move } from '../../api/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
@@ -26,6 +19,8 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly movesLive: (instance: Instance) => boolean;
   /** The volumes that would go along now. */
   readonly listCarried: (instance: Instance) => readonly StorageVolume[];
+  /** The names of those that follow it in shared pools. */
+  readonly listShared: (instance: Instance) => readonly string[];
   readonly getVolume: (name: string) => StorageVolume | undefined;
   readonly nowMs: () => number;
 }
@@ -109,28 +104,32 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
 
 function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): void {
   const { to } = current;
-    // Its source has never said that it stopped: see `findArrival`.
-    if (current.live === true)
-      status.conditions = status.conditions?.map((known) =>
-        ['Ready', 'Running'].includes(known.type)
-          ? {
-              ...known,
-              status: 'False',
-              reason: 'Moving',
-              message: `moving live to member ${to}`,
-              lastTransitionTime: formatTimestamp(deps.nowMs()),
-            }
-          : known,
-      );
-    status.member = to;
-    status.epoch = (status.epoch ?? 0) + 1;
-    if (status.runLease !== undefined) status.runLease = { epoch: status.epoch, unclaimed: true };
-    status.move = { ...current, phase: 'Starting', message: undefined };
+  // Its source has never said that it stopped: see `findArrival`.
+  if (current.live === true)
+    status.conditions = status.conditions?.map((known) =>
+      ['Ready', 'Running'].includes(known.type)
+        ? {
+            ...known,
+            status: 'False',
+            reason: 'Moving',
+            message: `moving live to member ${to}`,
+            lastTransitionTime: formatTimestamp(deps.nowMs()),
+          }
+        : known,
+    );
+  status.member = to;
+  status.epoch = (status.epoch ?? 0) + 1;
+  if (status.runLease !== undefined) status.runLease = { epoch: status.epoch, unclaimed: true };
+  status.move = { ...current, phase: 'Starting', message: undefined };
 }
 
 /** One was attached or detached on the way. */
-function hasOtherVolumes(draft: Instance, { volumes = [] }: Move, { listCarried }: MoveDeps): boolean {
-  return !isDeepStrictEqual(volumes, listCarried(draft).map(toCarried));
+function hasOtherVolumes(
+  draft: Instance,
+  { volumes = [], sharedVolumes = [] }: Move,
+  { listCarried, listShared }: MoveDeps,
+): boolean {
+  return !isDeepStrictEqual([volumes, sharedVolumes], [listCarried(draft).map(toCarried), listShared(draft)]);
 }
 
 type Ending = Pick<InstanceStatusLastMove, 'message' | 'result'>;
@@ -166,21 +165,23 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
   const { listCarried, movesLive, nowMs } = deps;
   const { metadata, status } = draft;
   const volumes = listCarried(draft).map(toCarried);
+  const sharedVolumes = [...deps.listShared(draft)];
+  const burden = findBurden(draft, [...volumes.map(({ name }) => name), ...sharedVolumes]);
   const isLive =
-    !needsRestart(asked, volumes) &&
+    !needsRestart(asked, burden) &&
     (status.state === 'Running' || status.state === 'Frozen') &&
     movesLive(draft);
-  if (isLive && volumes.length > 0) {
-    const names = volumes.map(({ name }) => name).join(', ');
-    const message = `its volumes (${names}) cannot go with its memory; without migration.stateful it moves by a restart`;
+  if (isLive && burden !== undefined) {
+    const message = `${burden} cannot go with its memory; without migration.stateful it moves by a restart`;
     end(draft, asked, { result: 'Failed', message }, deps);
     return;
   }
-  const { live: _before, volumes: _carried, ...wish } = asked;
+  const { live: _before, volumes: _carried, sharedVolumes: _shared, ...wish } = asked;
   status.move = {
     ...wish,
     ...(isLive ? { live: true } : {}),
     ...(volumes.length > 0 ? { volumes } : {}),
+    ...(sharedVolumes.length > 0 ? { sharedVolumes } : {}),
     from: status.member,
     // A copy that was complete before the instance ran again is not complete now.
     attempt: metadata.resourceVersion,
@@ -190,9 +191,15 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
   };
 }
 
-/** Volumes cannot move live, and an evacuation stops what does not move: a restart is the shorter outage. */
-function needsRestart({ cold, reason }: Move, volumes: readonly CarriedVolume[]): boolean {
-  return cold === true || (volumes.length > 0 && (reason === 'Evacuation' || reason === 'Restore'));
+/** What cannot move live. A disk in a shared pool is never attached to two members. */
+function findBurden({ status }: Draft<Instance>, volumes: readonly string[]): string | undefined {
+  if (status.sharedPool !== undefined) return `its disk in the shared pool ${status.sharedPool}`;
+  return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;
+}
+
+/** An evacuation stops what does not move: a restart is the shorter outage. */
+function needsRestart({ cold, reason }: Move, burden: string | undefined): boolean {
+  return cold === true || (burden !== undefined && (reason === 'Evacuation' || reason === 'Restore'));
 }
 
 function end(

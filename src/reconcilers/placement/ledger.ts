@@ -124,6 +124,11 @@ export class Ledger {
     diskBytes.set(pool, (diskBytes.get(pool) ?? 0) + sizeBytes);
   }
 
+  /** What all members together have reserved in a pool. */
+  sumDiskBytes(pool: string): number {
+    return [...this.#reserved.values()].reduce((sum, { diskBytes }) => sum + (diskBytes.get(pool) ?? 0), 0);
+  }
+
   /** Answers a question as if these instances were on those members, or on none. Afterwards all is as it was. */
   supposing<T>(places: ReadonlyMap<string, string | undefined>, ask: () => T): T {
     const real = new Map<string, Booking>();

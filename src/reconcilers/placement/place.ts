@@ -22,6 +22,8 @@ export interface PlaceWish {
   readonly member?: string | undefined;
   /** Only one of these, by all rules. */
   readonly among?: readonly string[];
+  /** With `healing`: the member has, or will get, copies of the volumes that a move would take along. */
+  readonly hasCopies?: boolean;
   /** Moves that count as done, from the key of an instance to its member. */
   readonly planned?: ReadonlyMap<string, string>;
 }
@@ -43,6 +45,8 @@ export interface Situation {
   readonly findFit: (need: Need) => Sifted;
   readonly need: Need;
   readonly demand: Demand;
+  /** Whether all members draw on the same room for its root disk. */
+  readonly isPoolShared: boolean;
   readonly luggage: readonly Luggage[];
   readonly group: PlacementGroup | undefined;
 }
@@ -54,21 +58,31 @@ const fewestInstances: Score = {
 
 export function place(instance: Instance, wish: PlaceWish, situation: Situation): Place {
   const named = wish.member ?? (wish.reason === 'new' ? instance.spec.placement?.member : undefined);
+  const barrier =
+    wish.reason === 'new' || wish.reason === 'healing' ? undefined : findPoolChange(instance, situation);
+  if (barrier !== undefined) return { kind: 'none', reason: 'PoolChange', message: barrier };
   // It is never in its own way.
   const places = new Map<string, string | undefined>(wish.planned).set(keyOf(instance), undefined);
   return situation.ledger.supposing(places, () =>
-    named === undefined ? choose(instance, wish, situation) : checkNamed(named, situation),
+    named === undefined ? choose(instance, wish, situation) : checkNamed(instance, named, situation),
   );
 }
 
-function checkNamed(member: string, situation: Situation): Place {
+/** A disk in a shared pool is never one of two copies, so no member has to judge which of them it may delete. */
+function findPoolChange({ status = {} }: Instance, { demand, isPoolShared }: Situation): string | undefined {
+  if (status.imageDigest === undefined || status.sharedPool === (isPoolShared ? demand.pool : undefined))
+    return undefined;
+  return `its root disk is not in pool ${demand.pool}, and no move leads into a shared pool or out of one; name the pool that it is in, or use "muster copy --storage"`;
+}
+
+function checkNamed(instance: Instance, member: string, situation: Situation): Place {
   const { ledger, need, partsOf } = situation;
   const host = ledger.getHost(member);
   if (host === undefined)
     return { kind: 'none', reason: 'MemberNotFound', message: `member "${member}" does not exist` };
   const trouble =
     unfitness(host.member, { ...need, isNamed: true }, partsOf) ??
-    listRoomFilters(situation)
+    listRoomFilters(instance, situation)
       .map((filter) => filter(host))
       .find((found) => found !== undefined);
   if (trouble === undefined) return { kind: 'found', member, message: describePlacement({ member }) };
@@ -99,7 +113,7 @@ function choose(instance: Instance, wish: PlaceWish, situation: Situation): Plac
   ];
   const filters = [
     ...listWishFilters(instance, wish),
-    ...listRoomFilters(situation),
+    ...listRoomFilters(instance, situation),
     ...rules.flatMap((rule) => rule.filters),
   ];
   const scores = [...rules.flatMap((rule) => rule.scores), fewestInstances, drawLots(instance)];
@@ -111,9 +125,12 @@ function choose(instance: Instance, wish: PlaceWish, situation: Situation): Plac
     : { kind: 'found', member, message, passedOver };
 }
 
-function listRoomFilters({ demand, luggage, settings, partsOf }: Situation): readonly Filter[] {
+function listRoomFilters({ status }: Instance, situation: Situation): readonly Filter[] {
+  const { isPoolShared, ledger, luggage, settings, partsOf } = situation;
+  // A disk that is in a shared pool has its room, however full that is.
+  const demand = status?.sharedPool === undefined ? situation.demand : { ...situation.demand, diskBytes: 0 };
   return [
-    buildRoomFilter(demand, settings, partsOf),
+    buildRoomFilter(demand, settings, partsOf, isPoolShared ? ledger.sumDiskBytes(demand.pool) : undefined),
     ...buildLuggageFilters(luggage, demand, settings, partsOf),
   ];
 }

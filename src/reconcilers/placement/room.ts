@@ -13,6 +13,7 @@ export function buildRoomFilter(
   { cpus, memoryBytes, pool, diskBytes }: Demand,
   settings: ClusterPlacement,
   partsOf: PartsOf,
+  reservedByAllBytes?: number,
 ): Filter {
   const { cpuPercent, memoryPercent, diskPercent } = bookingSettings(settings);
   const lacksCpus = `has no room for ${cpus} more ${cpus === 1 ? 'CPU' : 'CPUs'}`;
@@ -26,7 +27,12 @@ export function buildRoomFilter(
       return lacksMemory;
     if (diskBytes === 0) return undefined;
     const totalBytes = parts.get(host.name)?.totalBytes ?? 0;
-    return exceeds(diskBytes, host.reserved.diskBytes.get(pool) ?? 0, totalBytes, diskPercent)
+    return exceeds(
+      diskBytes,
+      reservedByAllBytes ?? host.reserved.diskBytes.get(pool) ?? 0,
+      totalBytes,
+      diskPercent,
+    )
       ? lacksDisk
       : undefined;
   };

@@ -16,20 +16,27 @@ export interface FollowingDeps {
 /** The hand-over of an instance decides for the volumes that it carries; this repeats it on each of them. */
 export const following: Step<Draft<StorageVolume>, FollowingDeps> = {
   run(draft, { listInstances, getInstance, nowMs }) {
-    const { metadata, status } = draft;
+    const { status } = draft;
     // It may have been detached since the hand-over.
     const known = status.move && getInstance(status.move.instance);
     const carrier = [known, ...listInstances()].find((one) => carries(one?.status?.move, draft));
     const move = carrier?.status?.move;
     delete status.move;
     if (carrier === undefined || move === undefined) return settled;
-    if (isHandedOver(move)) {
-      status.member = move.to;
-      status.epoch = (status.epoch ?? 0) + 1;
-      // From here on a true one is the word of the target, at which the source deletes its copy.
-      const saying = { status: 'False', reason: 'Moving', message: `moving to member ${move.to}` } as const;
-      reportCondition(metadata, status, readyCondition, saying, nowMs());
-    } else status.move = { instance: carrier.metadata.name, to: move.to };
+    if (isHandedOver(move)) handVolumeTo(draft, move.to, nowMs());
+    else status.move = { instance: carrier.metadata.name, to: move.to };
     return settled;
   },
 };
+
+export function handVolumeTo(
+  { metadata, status }: Draft<StorageVolume>,
+  member: string,
+  nowMs: number,
+): void {
+  status.member = member;
+  status.epoch = (status.epoch ?? 0) + 1;
+  // From here on a true one is the word of the target, at which the source deletes its copy.
+  const saying = { status: 'False', reason: 'Moving', message: `moving to member ${member}` } as const;
+  reportCondition(metadata, status, readyCondition, saying, nowMs);
+}

@@ -86,6 +86,29 @@ describe('apiserver: who may change what', () => {
     });
   }
 
+  const copy = { serial: 1, at: '2026-01-01T00:00:00Z' };
+  const keptBy = (member: string) => ({ standby: { member, pool: 'local' } });
+  const ofOthers = [
+    ['a member report its standby copy', keptBy('n1'), { standby: { copy } }, 200],
+    ['it report that of another', keptBy('n3'), { standby: { copy } }, 403],
+    ['it take the instance that it has a copy of', keptBy('n1'), { member: 'n1' }, 403],
+    [
+      'a source end the move of what is not deleted',
+      { move: { from: 'n1', to: 'n2', reason: 'Requested' } },
+      { move: null },
+      403,
+    ],
+  ] as const;
+  for (const [name, given, status, want] of ofOthers) {
+    it(`${want === 200 ? 'lets' : 'does not let'} ${name}`, async () => {
+      const path = `${instances}/theirs/status`;
+      await patch(admin, path, { status: given });
+      const { code, text } = await patch(n1, path, { status });
+      await patch(admin, path, { status: { move: null, standby: null } });
+      assert.equal(code, want, text);
+    });
+  }
+
   const refused: readonly [string, string, object, RegExp][] = [
     ['another Member', `${root}/members/n2/status`, { status: { version: '1' } }, /it is another member's/],
     [

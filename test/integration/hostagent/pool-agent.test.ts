@@ -75,6 +75,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
       },
       defaultDirectory: at('pools'),
       onVolumes: () => undefined,
+      isImageKnown: () => true,
       hasImage: () => Promise.resolve(true),
     });
     const read = () => clusterApi.get(storagePools, { name });

@@ -43,6 +43,13 @@ describe('hostagent: simulated drivers', () => {
     isSimulated: true,
   }));
 
+  describeStorageDriver('sim, shared', () => ({
+    driver: open().storage.ceph ?? assert.fail(),
+    pool: { name: 'common', uid: 'p2', source: path.join(directory, 'common'), member: 'm1' },
+    image: { path: path.join(directory, 'image'), compression: 'none' },
+    isSimulated: true,
+  }));
+
   describe('with two pools', () => {
     const end = (name: string) => ({
       driver: open().storage.dir,

@@ -48,6 +48,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       findImage: () => Promise.resolve(undefined),
       create: () => assert.fail('nothing is made here'),
       receive: () => assert.fail('nothing moves here'),
+      isShared: () => Promise.resolve(false),
       isBusy: () => false,
       grow: () => Promise.resolve(),
       takeOver: () => Promise.resolve(),

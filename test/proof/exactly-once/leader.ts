@@ -29,6 +29,9 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
         evacuation: 'auto',
         hasImage: true,
         hasSnapshots: false,
+        isPoolShared: false,
+        freeVolumes: [],
+        lastHeardMs: 0,
       }),
     findPlace() {
       const [found] = random.shuffle(
@@ -43,6 +46,7 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
     isResolvable: () => true,
     movesLive: () => false,
     listCarried: () => [],
+    listShared: () => [],
     getVolume: () => undefined,
     assume: () => undefined,
     findPlace: (_instance, { member = '' }) => ({ kind: 'found', member, message: '' }),

@@ -26,6 +26,12 @@ describe('hostagent/move/judge-copy', () => {
       build({ status: { epoch: 4, healed: { from: 'there', epoch: 3, at: '' } } }),
       undefined,
     ],
+    [
+      'leaves to a person what is newer than the copy that it was healed from',
+      'leaving',
+      build({ status: { arrivedEpoch: 5, healed: { from: 'here', epoch: 4, at: '', disk: 'Standby' } } }),
+      undefined,
+    ],
     ['keeps the source during the move', 'leaving', moving('here', 'there'), 'keep'],
     [
       'removes the source once it runs elsewhere',

@@ -1,15 +1,19 @@
 import assert from 'node:assert/strict';
-import type { InstanceDevice, InstanceSpec } from '../../../../src/api/generated/instance.ts';
+import type { InstanceDevice, InstanceSpec, InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import { judgeHealable, type HealableFacts } from '../../../../src/reconcilers/healing/healable.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 describe('reconcilers/healing/healable', () => {
   const having = (device: InstanceDevice) => ({ devices: new Map([['one', device]]) });
+  const shared = { sharedPool: 'common' };
+  const standby = { everySeconds: 10, maxAgeSeconds: 60 };
+  const copied = { standby: { member: 'b', pool: 'local', copy: { serial: 1, at: '1970-01-01T00:00:00Z' } } };
   const cases: readonly (readonly [
     string,
     Partial<InstanceSpec>,
     Partial<HealableFacts>,
     string | undefined,
+    InstanceStatus?,
   ])[] = [
     ['one that does not ask for it', { healing: undefined }, {}, undefined],
     ['a root disk', {}, having({ type: 'disk', disk: { path: '/' } }), 'Recreatable'],
@@ -23,8 +27,33 @@ describe('reconcilers/healing/healable', () => {
     ['a copy', { from: { kind: 'Snapshot', name: 'a' } }, {}, 'NoImage'],
     ['an image that is gone', {}, { hasImage: false }, 'NoImage'],
     ['snapshots', {}, { hasSnapshots: true }, 'HasSnapshots'],
+    [
+      'a shared disk, unasked',
+      { healing: undefined },
+      { hasSnapshots: true, hasImage: false },
+      'SharedDisk',
+      shared,
+    ],
+    ['a shared disk that is to stay', { healing: 'never' }, {}, undefined, shared],
+    ['a shared disk that may be half made', {}, { isPoolShared: true }, 'NoDisk'],
+    [
+      'a shared volume',
+      {},
+      { ...having({ type: 'disk', disk: { path: '/srv', volume: 'data' } }), freeVolumes: ['data'] },
+      'Recreatable',
+    ],
+    ['a copy that is not there yet', { standby }, {}, 'NoStandby'],
+    [
+      'a copy that was young when its member failed',
+      { standby },
+      { lastHeardMs: 60_000 },
+      'HasStandby',
+      copied,
+    ],
+    ['a copy that was not', { standby }, { lastHeardMs: 61_000 }, 'StandbyTooOld', copied],
+    ['a copy on its own member', { standby }, {}, 'NoStandby', { ...copied, member: 'b' }],
   ];
-  for (const [name, spec, facts, want] of cases) {
+  for (const [name, spec, facts, want, status = {}] of cases) {
     it(`judges ${name}`, () => {
       const usual = {
         isHealingOn: true,
@@ -32,8 +61,11 @@ describe('reconcilers/healing/healable', () => {
         evacuation: 'auto' as const,
         hasImage: true,
         hasSnapshots: false,
+        isPoolShared: false,
+        freeVolumes: [],
+        lastHeardMs: 0,
       };
-      const instance = buildInstance('web', { spec: { healing: 'recreate', ...spec } });
+      const instance = buildInstance('web', { spec: { healing: 'recreate', ...spec }, status });
       assert.equal(judgeHealable(instance, { ...usual, ...facts })?.reason, want);
     });
   }

@@ -55,7 +55,9 @@ describe('reconcilers/instance/deletion', () => {
   }
 
   it('waits for the source of a move, as long as that is a member', async () => {
-    const offline = buildMember('a', { status: { conditions: [buildCondition('Online', { status: 'False' })] } });
+    const offline = buildMember('a', {
+      status: { conditions: [buildCondition('Online', { status: 'False' })] },
+    });
     const move = { from: 'a', to: 'b', reason: 'Requested', phase: 'Starting' } as const;
     const instance = buildInstance('web', { status: { member: 'b', move } });
     const run = (source?: Member) =>

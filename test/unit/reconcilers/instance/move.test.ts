@@ -28,6 +28,7 @@ const deps: MoveDeps = {
       ? { kind: 'none', reason: '', message: 'member small has no room' }
       : { kind: 'found', member, message: '' },
   listCarried: () => [],
+  listShared: () => [],
   getVolume: () => undefined,
   assume: () => undefined,
   nowMs: () => Date.parse(now),
@@ -130,6 +131,18 @@ describe('reconcilers/instance/move', () => {
     const draft = build('b', { ...at('Copied'), runLease: { epoch: 1, heldBy: 'Guard' } });
     await runStep(move, draft, deps);
     assert.deepEqual(draft.status.runLease, { epoch: 2, unclaimed: true });
+  });
+
+  it('moves no machine live whose disk is shared, and evacuates it by a restart', async () => {
+    const run = async (more: InstanceStatus) => {
+      const draft = build('b', { state: 'Running', sharedPool: 'common', ...more });
+      draft.spec.migration = { stateful: true };
+      await runStep(move, draft, deps);
+      return draft.status;
+    };
+    assert.match((await run({})).lastMove?.message ?? '', /shared pool common cannot go with its memory/);
+    const { phase, live } = (await run({ move: { to: 'b', reason: 'Evacuation' } })).move ?? {};
+    assert.deepEqual([phase, live], ['Copying', undefined]);
   });
 
   const sayings: readonly (readonly [string, InstanceStatus, RegExp])[] = [

@@ -3,6 +3,24 @@ import { buildInstance, buildVolume } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/placement-world.ts';
 
 describe('reconcilers/placement/room', () => {
+  it('counts the room of a shared pool once for all members, and asks for none when a disk is in it', () => {
+    const world = createPlacementWorld([buildHost('a'), buildHost('b')]);
+    world.storagePools.put({
+      ...(world.storagePools.get('local') ?? assert.fail()),
+      spec: { driver: 'ceph' },
+    });
+    world.storageVolumes.put(buildVolume('data', {}, '60Gi'));
+    const spec = {
+      devices: { root: { type: 'disk', disk: { path: '/', pool: 'local', size: '50Gi' } } },
+    } as const;
+    assert.match(
+      world.findPlace(buildInstance('new', { spec }), { reason: 'new', member: 'b' }).message,
+      /no room/,
+    );
+    const made = buildInstance('made', { spec, status: { member: 'a', sharedPool: 'local' } });
+    assert.equal(world.findPlace(made, { reason: 'healing' }).kind, 'found');
+  });
+
   it('counts a volume that goes along, once', () => {
     const world = createPlacementWorld([buildHost('a'), buildHost('b')]);
     const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } as const;

@@ -1,0 +1,51 @@
+import type { Instance, InstanceStatusStandby } from './generated/instance.ts';
+import type { SnapshotOf } from './generated/snapshot.ts';
+import type { StorageVolume } from './generated/storage-volume.ts';
+import { findHealing } from './run-lease.ts';
+import { nameVolumeSnapshot } from './snapshot-source.ts';
+
+export type Standby = InstanceStatusStandby;
+export type StandbyRound = NonNullable<Standby['copy']>;
+
+/** On the Snapshots that a standby copy is being made from, which are deleted afterwards: the name of the instance. */
+export const standbyLabel = 'muster.dev/standby';
+
+// For the copying itself, and for the cluster to notice a failure.
+const allowanceSeconds = 300;
+
+export function nameStandbySnapshot({ kind, name }: SnapshotOf, { at }: StandbyRound): string {
+  const own = `standby-${at.replaceAll(/\D/g, '')}`;
+  return kind === 'Instance' ? `${name}.${own}` : nameVolumeSnapshot(name, own);
+}
+
+export interface CopiedDisk extends SnapshotOf {
+  readonly uid: string;
+  readonly pool: string;
+}
+
+/** What a copy consists of: the root disk, and volumes. */
+export function listCopiedDisks(
+  { metadata: { name, uid = '' }, status }: Instance,
+  round: StandbyRound | undefined,
+): readonly CopiedDisk[] {
+  const volumes = (round?.volumes ?? []).map((volume) => ({ ...volume, kind: 'StorageVolume' as const }));
+  return [{ kind: 'Instance', name, uid, pool: status?.standby?.pool ?? '' }, ...volumes];
+}
+
+/** The copy that a healing has given to the instance's member, until that keeps it no more as a copy. */
+export function findPromoted(instance: Instance): StandbyRound | undefined {
+  const { member, standby } = instance.status ?? {};
+  return findHealing(instance)?.disk === 'Standby' && standby?.member === member ? standby?.copy : undefined;
+}
+
+export function isCopiedIn(round: StandbyRound | undefined, { metadata }: StorageVolume): boolean {
+  return round?.volumes?.some(({ uid }) => uid === metadata.uid) === true;
+}
+
+/** Until when its copy is young enough to heal it from; undefined when no other member has one. */
+export function findFreshUntilMs({ spec, status: { member, standby } = {} }: Instance): number | undefined {
+  if (spec.standby === undefined || standby?.copy === undefined || standby.member === member)
+    return undefined;
+  const { everySeconds, maxAgeSeconds = 2 * everySeconds + allowanceSeconds } = spec.standby;
+  return Date.parse(standby.copy.at) + maxAgeSeconds * 1_000;
+}

@@ -1,0 +1,122 @@
+import { isApiError } from '../../api/api-error.ts';
+import { findCondition, setCondition } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances, snapshots } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { controllerComponent as fieldManager } from '../../api/names.ts';
+import { listCopiedDisks, nameStandbySnapshot, standbyLabel } from '../../api/standby.ts';
+import { isDeleting } from '../../reconcilers/finalizers.ts';
+import { planStandby, sayStandby } from '../../reconcilers/healing/standby.ts';
+import { findRootDisk } from '../../reconcilers/instance/devices.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { commit } from '../../runtime/commit.ts';
+import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { createWorkQueue } from '../../runtime/work-queue.ts';
+import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import { listCarriedVolumes } from '../views/carried-volumes.ts';
+import { keyOfStandby } from '../views/indexes.ts';
+import { findSharedPool } from '../views/shared-storage.ts';
+import type { World } from '../views/world.ts';
+
+type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
+
+const name = 'standby';
+const freshCondition = 'StandbyFresh';
+const deadlineMs = 60_000;
+// A copy grows old without an event.
+const recheckMs = 5_000;
+
+/** Asks for standby copies when they are due, with Snapshots that last until they have been fetched. */
+export function createStandbyController(world: World, tools: Tools): Controller {
+  const { informers } = world;
+  const { clock, random, logger } = tools;
+  const queue = createWorkQueue({
+    ...{ name, deadlineMs, clock, random, logger, workers: 2 },
+    async handle(key, signal) {
+      const stored = informers.instances.get(key);
+      const written =
+        isConcerned(stored) && !isDeleting(stored.metadata)
+          ? await keepStatus(world, tools, stored, signal)
+          : undefined;
+      await keepSnapshots(tools, written, world.indexes.snapshotsByStandby.of(key), signal);
+      return isConcerned(written) ? { recheckMs } : undefined;
+    },
+  });
+  const keys = mergeKeys(
+    ownKeys(informers.instances, ({ before, after }) => isConcerned(after ?? before)),
+    relatedKeys(informers.snapshots, ({ after }) =>
+      [after && keyOfStandby(after)].filter((key) => key !== undefined),
+    ),
+  );
+  return createQueueController(name, queue, keys);
+}
+
+function isConcerned(instance: Instance | undefined): instance is Instance {
+  const { spec, status } = instance ?? {};
+  return (spec?.standby ?? status?.standby ?? findCondition(status, freshCondition)) !== undefined;
+}
+
+async function keepStatus(
+  { informers, findPlace, references }: World,
+  { clock, clusterApi, events }: Tools,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<Instance> {
+  const nowMs = clock.now();
+  const pool = findRootDisk(references.devicesOf(stored))?.pool;
+  const { standby, problem } = planStandby(stored, {
+    findPlace,
+    nowMs,
+    volumes: listCarriedVolumes(stored, { informers, references }),
+    localPool: findSharedPool(informers, pool) === undefined ? pool : undefined,
+    getMember: (member) => informers.members.get(member),
+    listMembers: () => informers.members.list(),
+  });
+  const status = { ...structuredClone(stored.status), standby };
+  const draft = { ...stored, status };
+  const fresh = sayStandby(draft, problem, nowMs);
+  if (fresh === undefined)
+    status.conditions = status.conditions?.filter(({ type }) => type !== freshCondition);
+  else setCondition(status, { type: freshCondition, ...fresh }, nowMs);
+  const written = await commit(clusterApi, { resource: instances, stored, draft, fieldManager }, signal);
+  if (fresh?.reason === 'TooOld' && findCondition(stored.status, freshCondition)?.reason !== 'TooOld')
+    events.record(stored, 'Warning', 'StandbyTooOld', fresh.message);
+  return written;
+}
+
+async function keepSnapshots(
+  { clusterApi, events }: Tools,
+  instance: Instance | undefined,
+  found: readonly Snapshot[],
+  signal: AbortSignal,
+): Promise<void> {
+  const wanted = instance === undefined ? [] : buildSnapshots(instance);
+  const lacks = (list: readonly Snapshot[]) => (one: Snapshot) =>
+    list.every(({ metadata }) => metadata.name !== one.metadata.name);
+  for (const { metadata } of found.filter(lacks(wanted))) {
+    if (!isDeleting(metadata)) await clusterApi.delete(snapshots, metadata, {}, signal);
+  }
+  for (const snapshot of wanted.filter(lacks(found))) {
+    await clusterApi.create(snapshots, snapshot, signal).catch((error: unknown) => {
+      if (isApiError(error, 'Forbidden', 'Invalid'))
+        events.record(instance ?? snapshot, 'Warning', 'SnapshotRefused', error.message);
+      if (!isApiError(error, 'AlreadyExists')) throw error;
+    });
+  }
+}
+
+function buildSnapshots(instance: Instance): readonly Snapshot[] {
+  const next = instance.status?.standby?.next;
+  if (next === undefined) return [];
+  const { namespace = 'default' } = instance.metadata;
+  return listCopiedDisks(instance, next).map((disk) => ({
+    apiVersion: snapshots.apiVersion,
+    kind: snapshots.kind,
+    metadata: {
+      namespace,
+      name: nameStandbySnapshot(disk, next),
+      labels: { [standbyLabel]: instance.metadata.name },
+    },
+    spec: { of: { kind: disk.kind, name: disk.name } },
+  }));
+}

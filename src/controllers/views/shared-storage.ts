@@ -1,0 +1,27 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isSharedDriver } from '../../api/is-shared-driver.ts';
+import { keyBeside } from '../../api/resource.ts';
+import { volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
+import type { ControllerInformers } from '../informers.ts';
+
+/** Undefined for a pool of which each member has its own. */
+export function findSharedPool({ storagePools }: ControllerInformers, name = ''): StoragePool | undefined {
+  const pool = storagePools.get(name);
+  return pool !== undefined && isSharedDriver(pool.spec.driver) ? pool : undefined;
+}
+
+/** The instance's volumes that are made, in shared pools. */
+export function listSharedVolumes(
+  informers: ControllerInformers,
+  instance: Instance,
+  devices: Devices,
+): readonly StorageVolume[] {
+  return volumesOf(devices)
+    .toSorted()
+    .flatMap((name) => informers.storageVolumes.get(keyBeside(instance, name)) ?? [])
+    .filter(
+      ({ spec, status }) => status?.path !== undefined && findSharedPool(informers, spec.pool) !== undefined,
+    );
+}

@@ -1,0 +1,132 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
+import { findHealing } from '../../api/run-lease.ts';
+import { findPromoted } from '../../api/standby.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
+import { say, uidOf } from '../agent-tools.ts';
+import { HostError, isHostError } from '../exec/host-error.ts';
+import { commitReport } from '../instance/commit-report.ts';
+import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
+import { rememberObject, type InstanceRecord } from '../instance/instance-records.ts';
+import { instanceHostName, volumeName } from '../instance/names.ts';
+import { isRebuildDue } from '../instance/rebuild-disk.ts';
+import { removeForGood } from '../instance/remove-instance.ts';
+import { findRestore } from '../instance/restore-disk.ts';
+import { promoteCopy } from '../standby/promote-copy.ts';
+import { claimVolume } from '../storage/shared/claim-volume.ts';
+
+const soon: WorkResult = { recheckMs: 500 };
+
+interface Given {
+  readonly stored: Instance;
+  readonly hostName: string;
+  readonly pool: string;
+}
+
+/**
+ * Makes a disk that no move has copied here this member's: one in a shared pool, or a standby copy. Undefined when the instance
+ * can go on.
+ */
+export async function takeUpDisk(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const pool = findPool(stored);
+  if (pool === undefined) return undefined;
+  const { name, namespace = 'default' } = stored.metadata;
+  try {
+    return await takeUp(deps, { stored, pool, hostName: instanceHostName(namespace, name) }, signal);
+  } catch (error) {
+    if (isHostError(error) && !signal.aborted) await tellFailure(deps, stored, describeError(error), signal);
+    throw error;
+  }
+}
+
+function findPool(stored: Instance): string | undefined {
+  const { sharedPool, standby } = stored.status ?? {};
+  const isFromCopy = findPromoted(stored) !== undefined;
+  return isFromCopy && stored.metadata.deletionTimestamp === undefined ? standby?.pool : sharedPool;
+}
+
+async function takeUp(
+  deps: InstanceAgentDeps,
+  given: Given,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { stored, hostName, pool } = given;
+  const volume = volumeName(hostName, uidOf(stored));
+  const found = await deps.records.get(volume);
+  const record = found === 'unreadable' ? undefined : found;
+  if (record !== undefined && isOfThisStay(record, stored))
+    return isErasureDue(record, stored) && !(await isStillOwn(deps, stored, signal)) ? soon : undefined;
+  if (!(await isStillOwn(deps, stored, signal))) return soon;
+  if (record !== undefined) return dropEarlierStay(deps, given, record, signal);
+  if (!(await obtain(deps, given, volume, signal))) return soon;
+  const { imageDigest, restored, rebuilt } = stored.status ?? {};
+  const disk = { pool, isMade: true, imageDigest, restored, rebuilt };
+  await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
+  return undefined;
+}
+
+async function obtain(
+  deps: InstanceAgentDeps,
+  { stored, hostName, pool }: Given,
+  volume: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const copy = findPromoted(stored);
+  if (copy !== undefined) return promoteCopy(deps.disks, { hostName, pool, volume }, copy.serial, signal);
+  // Only a healing breaks a lock: the source of a move has let go, and any other holder may still run the instance.
+  if (findHealing(stored) === undefined) return true;
+  return claimVolume(deps.disks, { pool, volume, mayBreak: () => isStillOwn(deps, stored, signal) }, signal);
+}
+
+function isOfThisStay({ object, isDeleted }: InstanceRecord, { metadata, status }: Instance): boolean {
+  return (
+    object.status?.epoch === status?.epoch && (isDeleted !== true || metadata.deletionTimestamp !== undefined)
+  );
+}
+
+function isErasureDue({ disk }: InstanceRecord, stored: Instance): boolean {
+  return disk !== undefined && (isRebuildDue(stored, disk) || findRestore(stored, disk) !== undefined);
+}
+
+/** A member that is cut off from the cluster may still reach the pool, and its cache does not hear of a healing. */
+async function isStillOwn(
+  { clusterApi, memberName }: InstanceAgentDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { metadata, status } = (await clusterApi.get(instances, stored.metadata, signal)) ?? {};
+  return (
+    metadata?.uid === uidOf(stored) && status?.member === memberName && status.epoch === stored.status?.epoch
+  );
+}
+
+/** Such as a mount that was taken over since, or what a move had copied when its source failed. */
+async function dropEarlierStay(
+  deps: InstanceAgentDeps,
+  { stored, hostName }: Given,
+  record: InstanceRecord,
+  signal: AbortSignal,
+): Promise<WorkResult> {
+  if (stored.status?.sharedPool === undefined && record.move === undefined && record.isDeleted !== true)
+    throw new HostError('InUse', 'taking up its standby copy: this member has an older disk of it');
+  const waitMs = await removeForGood(deps, hostName, { ...record, isDeletedForAll: false }, signal);
+  return waitMs === undefined ? soon : { recheckMs: waitMs };
+}
+
+async function tellFailure(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  message: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const draft = structuredClone(stored);
+  const status = (draft.status ??= {});
+  for (const type of ['Prepared', 'Ready'])
+    say(draft, status, type, { status: 'False', reason: 'Failed', message }, deps.clock.now());
+  await commitReport(deps, stored, draft, signal);
+}

@@ -1,0 +1,87 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { snapshots } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { listCopiedDisks, nameStandbySnapshot, type StandbyRound } from '../../api/standby.ts';
+import type { AgentTools } from '../agent-tools.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceRecords } from '../instance/instance-records.ts';
+import type { RecordStore } from '../record-store.ts';
+import type { OpenRemoteSource } from '../transfer/remote-source.ts';
+import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
+import { nameSlot } from './name-slot.ts';
+import { describeDisk, idOfRecord, type StandbyRecord } from './standby-records.ts';
+
+export interface FetchDeps extends AgentTools {
+  readonly disks: Pick<InstanceDisks, 'receive' | 'remove'>;
+  readonly records: RecordStore<StandbyRecord>;
+  readonly instanceRecords: Pick<InstanceRecords, 'get'>;
+  readonly openRemoteSource: OpenRemoteSource;
+}
+
+interface Order {
+  readonly stored: Instance;
+  readonly disk: StandbyRecord;
+  readonly round: StandbyRound;
+}
+
+/** The beginning of all tags under which the instance's member keeps something for this one's copies. */
+export function tagStandby(memberName: string): string {
+  return tagReceiver(`standby ${memberName}`);
+}
+
+/** Brings the older of the two copies up to the snapshots of this round. */
+export async function fetchCopy(
+  deps: FetchDeps,
+  stored: Instance,
+  round: StandbyRound,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const copied of listCopiedDisks(stored, round)) {
+    const disk = describeDisk(stored, copied);
+    const own = await deps.instanceRecords.get(disk.volume);
+    // A healing would have to overwrite it.
+    if (own === 'unreadable' || (own !== undefined && own.move !== 'arriving'))
+      throw new HostError(
+        'Unavailable',
+        'it has an older disk of the instance, which "muster stray discard" removes',
+      );
+    await fetchDisk(deps, { stored, disk, round }, signal);
+  }
+}
+
+async function fetchDisk(deps: FetchDeps, order: Order, signal: AbortSignal): Promise<void> {
+  const { disks, records } = deps;
+  const { disk, round } = order;
+  const record = await records.get(idOfRecord(disk));
+  if (record?.doneAt === round.at) return;
+  const snapshot = await requireSnapshot(deps, order, signal);
+  if (record === undefined) await records.put(idOfRecord(disk), disk);
+  using remote = deps.openRemoteSource(snapshot.status?.member ?? '', snapshots, snapshot);
+  const { source } = remote;
+  const tagOf = (serial: number): string => `${tagStandby(deps.memberName)}${serial}s`;
+  const offer = { ...(await readOffer(source, signal)), snapshots: [] };
+  const slot = { volume: nameSlot(disk, round.serial), tag: tagOf(round.serial) };
+  await disks.receive(
+    disk.pool,
+    { ...slot, source, offer, isChanging: false, isRepeated: true },
+    signal,
+    () => undefined,
+  );
+  await records.put(idOfRecord(disk), { ...disk, doneAt: round.at });
+  if (round.serial > 2) await endTransfer(source, tagOf(round.serial - 2));
+}
+
+async function requireSnapshot(
+  { clusterApi }: FetchDeps,
+  { stored, disk, round }: Order,
+  signal: AbortSignal,
+): Promise<Snapshot> {
+  const name = nameStandbySnapshot(disk, round);
+  const snapshot = await clusterApi.get(snapshots, { ...stored.metadata, name }, signal);
+  if (snapshot?.status?.takenAt !== undefined && snapshot.metadata.deletionTimestamp === undefined)
+    return snapshot;
+  const why = findCondition(snapshot?.status, 'Ready')?.message ?? 'it does not exist';
+  throw new HostError('Unavailable', `waiting for snapshot ${name}: ${why}`);
+}

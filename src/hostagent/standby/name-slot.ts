@@ -1,0 +1,15 @@
+import { volumeName } from '../instance/names.ts';
+
+/** One disk in the standby copy of an instance. */
+export interface StandbyDisk {
+  /** Of the instance. A volume that has changed its user may for a while be in the copies of both. */
+  readonly hostName: string;
+  /** What the original is called in its pool. */
+  readonly volume: string;
+  readonly pool: string;
+}
+
+/** Copies take turns in two volumes, so that the last whole one is never written to. Neither name is an instance's. */
+export function nameSlot({ hostName, volume }: StandbyDisk, serial: number): string {
+  return volumeName(`standby${serial % 2}_${volume}`, hostName);
+}

@@ -1,0 +1,18 @@
+import type { InstanceDisks } from '../instance/instance-disks.ts';
+import { nameSlot, type StandbyDisk } from './name-slot.ts';
+
+/** Gives a standby copy the name of its original. True once it has it; the caller looks again until then. */
+export async function promoteCopy(
+  disks: Pick<InstanceDisks, 'changeSnapshot' | 'find' | 'isBusy'>,
+  disk: StandbyDisk,
+  serial: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { pool, volume } = disk;
+  const slot = nameSlot(disk, serial);
+  if (disks.isBusy(slot)) return false;
+  if ((await disks.find(pool, volume, signal)) !== undefined) return true;
+  const request = { doing: 'taking up its standby copy', wake: () => undefined };
+  disks.changeSnapshot(pool, { action: 'renameVolume', volume: slot, to: volume }, request);
+  return false;
+}

@@ -1,0 +1,43 @@
+import type { Saying } from '../../api/conditions.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { AgentTools } from '../agent-tools.ts';
+import type { InstanceDisks } from '../instance/instance-disks.ts';
+import { instanceHostName } from '../instance/names.ts';
+import type { RecordStore } from '../record-store.ts';
+import { isVolumeStillOwn } from '../volume/take-up-volume.ts';
+import { volumeIdOf } from '../volume/volume-id.ts';
+import type { VolumeRecord } from '../volume/volume-record.ts';
+import { promoteCopy } from './promote-copy.ts';
+
+interface PromoteDeps extends Pick<AgentTools, 'clusterApi'> {
+  readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'find' | 'isBusy' | 'remove'>;
+  readonly records: RecordStore<VolumeRecord>;
+}
+
+const underWay: Saying = { status: 'False', reason: 'Moving', message: 'taking up its standby copy' };
+
+/** Makes the standby copy the volume, after its user was healed to this member. Undefined when that is done, or not asked for. */
+export async function promoteVolume(
+  deps: PromoteDeps,
+  stored: StorageVolume,
+  signal: AbortSignal,
+): Promise<Saying | undefined> {
+  const { disks, records } = deps;
+  const { epoch, healed, restored } = stored.status ?? {};
+  if (healed === undefined || healed.epoch !== epoch) return undefined;
+  const { pool } = stored.spec;
+  const volume = volumeIdOf(stored);
+  const record = await records.get(volume);
+  if (record !== undefined && record.arrivesWith === undefined && (record.epoch ?? 0) >= epoch)
+    return undefined;
+  if (!(await isVolumeStillOwn(deps, stored, signal))) return underWay;
+  if (record !== undefined) {
+    // What a move had copied when its source failed, or has left here.
+    if ((await disks.remove(volume, record.pool, signal)) === 'Done') await records.remove(volume);
+    return underWay;
+  }
+  const hostName = instanceHostName(stored.metadata.namespace ?? 'default', healed.instance);
+  if (!(await promoteCopy(disks, { hostName, pool, volume }, healed.serial, signal))) return underWay;
+  await records.put(volume, { pool, isMade: true, epoch, restored });
+  return undefined;
+}

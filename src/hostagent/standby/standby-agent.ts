@@ -1,0 +1,111 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { keyOf, parseKey } from '../../api/resource.ts';
+import { snapshotSources } from '../../api/snapshot-source.ts';
+import { listCopiedDisks } from '../../api/standby.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
+import { commitDraft, type Reconcile } from '../agent-tools.ts';
+import { HostError } from '../exec/host-error.ts';
+import { instanceHostName, ownerOfVolume } from '../instance/names.ts';
+import type { Arrivals } from '../move/arrivals.ts';
+import { endTransfer } from '../transfer/volume-transfer.ts';
+import { fetchCopy, tagStandby, type FetchDeps } from './fetch-copy.ts';
+import { nameSlot } from './name-slot.ts';
+import { describeDisk, idOfRecord } from './standby-records.ts';
+
+interface StandbyDeps extends FetchDeps {
+  /** The instances of which this member keeps a copy. */
+  readonly standbys: Informer<Instance>;
+  readonly fetches: Arrivals;
+  readonly wake: (key: string) => void;
+}
+
+const removalRecheckMs = 500;
+const retryMs = 30_000;
+
+/** Keeps standby copies of other members' instances, and removes those that are not wanted any more. */
+export function createStandbyAgent(deps: StandbyDeps): Reconcile {
+  return async (key, signal) => {
+    const stored = deps.standbys.get(key);
+    if (stored?.status?.standby?.next === undefined) await deps.fetches.drop(key);
+    const { name, namespace = 'default' } = parseKey(key);
+    const ids = (await deps.records.list()).filter(
+      (id) => ownerOfVolume(id) === instanceHostName(namespace, name),
+    );
+    for (const id of ids.filter((one) => !isWanted(deps, stored, one))) {
+      if (!(await discard(deps, key, id, signal))) return { recheckMs: removalRecheckMs };
+    }
+    return stored && refresh(deps, stored, signal);
+  };
+}
+
+function isWanted({ memberName }: StandbyDeps, instance: Instance | undefined, id: string): boolean {
+  const standby = instance?.status?.standby;
+  if (instance === undefined || standby?.member !== memberName) return false;
+  return [standby.copy, standby.next]
+    .flatMap((round) => listCopiedDisks(instance, round))
+    .some((disk) => idOfRecord(describeDisk(instance, disk)) === id);
+}
+
+/** True once nothing is left of it. The cache may lag, so the API itself has to agree. */
+async function discard(deps: StandbyDeps, key: string, id: string, signal: AbortSignal): Promise<boolean> {
+  const { clusterApi, disks, records } = deps;
+  const disk = await records.get(id);
+  if (disk === undefined || isWanted(deps, await clusterApi.get(instances, parseKey(key), signal), id))
+    return false;
+  await deps.fetches.drop(key);
+  for (const slot of [0, 1].map((serial) => nameSlot(disk, serial))) {
+    const removal = await disks.remove(slot, disk.pool, signal);
+    if (removal === 'Unreachable')
+      throw new HostError('Unavailable', `removing ${slot}: pool ${disk.pool} cannot be reached`);
+    if (removal === 'UnderWay') return false;
+  }
+  await records.remove(id);
+  const resource = snapshotSources[disk.kind];
+  const original = await clusterApi.get<Instance | StorageVolume>(
+    resource,
+    { ...parseKey(key), name: disk.name },
+    signal,
+  );
+  if (original?.status?.member !== undefined) {
+    using remote = deps.openRemoteSource(original.status.member, resource, original);
+    await endTransfer(remote.source, tagStandby(deps.memberName));
+  }
+  return true;
+}
+
+async function refresh(
+  deps: StandbyDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { fetches, memberName } = deps;
+  const { member, standby } = stored.status ?? {};
+  if (standby?.next === undefined || member === memberName) return undefined;
+  const { next: round, pool } = standby;
+  const key = keyOf(stored);
+  const { kind, message = '' } = await fetches.ensure(key, {
+    id: round.at,
+    isLast: false,
+    work: (_tell, until) => fetchCopy(deps, stored, round, until),
+    wake: () => deps.wake(key),
+    end: () => Promise.resolve(),
+  });
+  if (kind === 'working') return undefined;
+  const told =
+    kind === 'done'
+      ? { member: memberName, pool, copy: round }
+      : { ...standby, message: `member ${memberName}: ${message}` };
+  await commitDraft(
+    deps,
+    instances,
+    stored,
+    { ...stored, status: { ...stored.status, standby: told } },
+    signal,
+  );
+  if (kind === 'done') return undefined;
+  await fetches.drop(key);
+  return { recheckMs: retryMs };
+}

@@ -1,0 +1,23 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { CopiedDisk } from '../../api/standby.ts';
+import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
+import type { StandbyDisk } from './name-slot.ts';
+
+/** Written before the first byte of a disk. */
+export interface StandbyRecord extends CopiedDisk, StandbyDisk {
+  /** The `at` of the last copy that is whole. The cluster may have heard of it, so it is not fetched again. */
+  readonly doneAt?: string;
+}
+
+export function describeDisk(
+  { metadata: { name, namespace = 'default' } }: Instance,
+  disk: CopiedDisk,
+): StandbyRecord {
+  const owner = (disk.kind === 'Instance' ? instanceHostName : storageVolumeName)(namespace, disk.name);
+  return { ...disk, hostName: instanceHostName(namespace, name), volume: volumeName(owner, disk.uid) };
+}
+
+/** `ownerOfVolume` finds the instance in it. */
+export function idOfRecord({ hostName, pool, volume }: StandbyDisk): string {
+  return volumeName(hostName, `${pool} ${volume}`);
+}

@@ -1,0 +1,60 @@
+import type { Saying } from '../../api/conditions.ts';
+import { members, storageVolumes } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isWrittenOff } from '../../api/outage.ts';
+import type { AgentTools } from '../agent-tools.ts';
+import { isHostError } from '../exec/host-error.ts';
+import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { RecordStore } from '../record-store.ts';
+import { claimVolume } from '../storage/shared/claim-volume.ts';
+import { volumeIdOf } from './volume-id.ts';
+import type { VolumeRecord } from './volume-record.ts';
+
+interface TakeUpDeps extends Pick<AgentTools, 'clusterApi'> {
+  readonly disks: Pick<InstanceDisks, 'detach' | 'find' | 'isShared' | 'takeOver'>;
+  readonly records: RecordStore<VolumeRecord>;
+}
+
+/** Makes a volume of a shared pool this member's, after it was another's. Answers what that waits for. */
+export async function takeUpVolume(
+  deps: TakeUpDeps,
+  stored: StorageVolume,
+  signal: AbortSignal,
+): Promise<Saying | undefined> {
+  const { disks, records } = deps;
+  const { epoch, formerMembers, restored } = stored.status ?? {};
+  if (formerMembers === undefined) return undefined;
+  const { pool } = stored.spec;
+  const volume = volumeIdOf(stored);
+  const record = await records.get(volume);
+  if (record?.epoch === epoch) return undefined;
+  // What an earlier stay has mounted may have been taken over since. If it is still used, it has never left.
+  if (record !== undefined)
+    await disks.detach(pool, volume, signal).catch((error: unknown) => {
+      if (!isHostError(error, 'Busy')) throw error;
+    });
+  const mayBreak = async (): Promise<boolean> => {
+    const holders = await Promise.all(
+      formerMembers.map((name) => deps.clusterApi.get(members, { name }, signal)),
+    );
+    return holders.some(isWrittenOff) && isVolumeStillOwn(deps, stored, signal);
+  };
+  if (!(await claimVolume(disks, { pool, volume, mayBreak }, signal)))
+    return {
+      status: 'False',
+      reason: 'Moving',
+      message: `waits until member ${formerMembers.join(' or ')} has let go of it, or is fenced`,
+    };
+  await records.put(volume, { pool, isMade: true, epoch, restored });
+  return undefined;
+}
+
+/** By the API itself: a member that is cut off from the cluster may still reach the pool. */
+export async function isVolumeStillOwn(
+  { clusterApi }: Pick<AgentTools, 'clusterApi'>,
+  { metadata, status }: StorageVolume,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const current = await clusterApi.get(storageVolumes, metadata, signal);
+  return current?.metadata.uid === metadata.uid && current?.status?.epoch === status?.epoch;
+}

@@ -1,0 +1,58 @@
+import type { Saying } from '../../api/conditions.ts';
+import { describeHealed } from '../../api/describe-healed.ts';
+import type { Instance, InstanceStatusHealed } from '../../api/generated/instance.ts';
+import { isHandedOver } from '../../api/move.ts';
+import { reportCondition } from '../../api/report-condition.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import type { Draft } from '../draft.ts';
+import type { FindPlace, Place } from '../placement/place.ts';
+
+type Disk = NonNullable<InstanceStatusHealed['disk']>;
+
+export interface Rescue {
+  readonly member: string;
+  readonly disk: Disk;
+}
+
+/** Where a healable instance goes on, and with which disk: the newest that can be had. */
+export function findRescue(
+  instance: Instance,
+  healable: Saying | undefined,
+  findPlace: FindPlace,
+): Place & Pick<Rescue, 'disk'> {
+  const { move, sharedPool, standby } = instance.status ?? {};
+  const ask = (disk: Disk, member?: string) => ({
+    ...findPlace(instance, { reason: 'healing', member, hasCopies: disk === 'Standby' }),
+    disk,
+  });
+  if (sharedPool !== undefined) return ask('Shared');
+  if (isHandedOver(move)) {
+    const back = ask('Source', move?.from);
+    if (back.kind === 'found' || healable?.reason === 'Moving') return back;
+  }
+  return healable?.reason === 'HasStandby' ? ask('Standby', standby?.member) : ask('Image');
+}
+
+/** Gives the instance to another member. Answers what people are told. */
+export function healOn(
+  { metadata, status }: Draft<Instance>,
+  { member, disk }: Rescue,
+  nowMs: number,
+): string {
+  const from = status.member ?? '';
+  const epoch = (status.epoch ?? 0) + 1;
+  const copiedAt = disk === 'Standby' ? status.standby?.copy?.at : undefined;
+  status.member = member;
+  status.epoch = epoch;
+  status.runLease = { epoch, unclaimed: true };
+  status.healed = { from, epoch, at: formatTimestamp(nowMs), disk, copiedAt };
+  status.state = 'Pending';
+  for (const field of ['pid', 'startedAt', 'addresses'] as const) status[field] = undefined;
+  // A member that finds no word of a disk makes one.
+  if (disk === 'Image') status.imageDigest = undefined;
+  const message = `member ${from} has failed; on ${member} it is ${describeHealed(status.healed)}`;
+  for (const type of ['Prepared', 'Running', 'Ready']) {
+    reportCondition(metadata, status, type, { status: 'False', reason: 'Healing', message }, nowMs);
+  }
+  return message;
+}

@@ -1,0 +1,120 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isTrue, type Saying } from '../../api/conditions.ts';
+import type { Instance, InstanceStandby } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isUnheard } from '../../api/is-unheard.ts';
+import { formatKey, keyOf } from '../../api/resource.ts';
+import { findFreshUntilMs, findPromoted, type Standby } from '../../api/standby.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { unavailability } from '../member/availability.ts';
+import type { FindPlace } from '../placement/place.ts';
+
+export interface StandbyFacts {
+  /** The one that its root disk names, unless that is shared. */
+  readonly localPool: string | undefined;
+  /** The local ones that it alone uses. */
+  readonly volumes: readonly StorageVolume[];
+  readonly getMember: (name: string) => Member | undefined;
+  readonly listMembers: () => readonly Member[];
+  readonly findPlace: FindPlace;
+  readonly nowMs: number;
+}
+
+export interface StandbyPlan {
+  readonly standby: Standby | undefined;
+  /** Why no copy is begun. */
+  readonly problem?: string;
+}
+
+/** Which member keeps the copy of an instance, and whether the next one is due. */
+export function planStandby(instance: Instance, facts: StandbyFacts): StandbyPlan {
+  const { spec, status = {} } = instance;
+  const { standby, move } = status;
+  const resting = { standby: standby && { ...standby, next: undefined } };
+  if (isBeingPromoted(instance)) return resting;
+  if (spec.standby === undefined) return { standby: undefined };
+  // A healing may need the copy just where it is.
+  if (isUnheard(facts.getMember(status.member ?? '')) || (move !== undefined && move.phase !== 'Pending'))
+    return resting;
+  if (status.imageDigest === undefined) return { standby: undefined, problem: 'it has no disk yet' };
+  const plan = chooseMember(instance, spec.standby, facts);
+  if (plan.standby === undefined || plan.problem !== undefined) return plan;
+  return { standby: withNextRound(plan.standby, spec.standby, facts) };
+}
+
+/** The condition `StandbyFresh`; undefined for an instance that wants no copy. */
+export function sayStandby(
+  instance: Instance,
+  problem: string | undefined,
+  nowMs: number,
+): Saying | undefined {
+  if (instance.spec.standby === undefined) return undefined;
+  const { member = '', copy, message } = instance.status?.standby ?? {};
+  const untilMs = findFreshUntilMs(instance);
+  const why = problem ?? message;
+  if (untilMs === undefined)
+    return { status: 'False', reason: 'NoCopy', message: why ?? 'its first copy is being made' };
+  const told = `member ${member} has its disk as of ${copy?.at ?? ''}${why === undefined ? '' : `; ${why}`}`;
+  return nowMs <= untilMs
+    ? { status: 'True', reason: 'Fresh', message: told }
+    : { status: 'False', reason: 'TooOld', message: `too old: ${told}` };
+}
+
+/** The copy is all that it has until its new member has made a root disk of it. */
+function isBeingPromoted(instance: Instance): boolean {
+  return findPromoted(instance) !== undefined && !isTrue(instance.status, 'Prepared');
+}
+
+function chooseMember(instance: Instance, wish: InstanceStandby, facts: StandbyFacts): StandbyPlan {
+  const { member: own, standby } = instance.status ?? {};
+  const named = wish.member === own ? undefined : wish.member;
+  const keeper =
+    standby === undefined || standby.member === own ? undefined : facts.getMember(standby.member);
+  if (keeper === undefined) return chooseAnew(instance, named, facts);
+  const { name } = keeper.metadata;
+  const away = unavailability(keeper);
+  if ((named ?? name) === name) {
+    if (away === undefined) return { standby };
+    // A restart of that member is not worth a whole new copy.
+    if (facts.nowMs <= (findFreshUntilMs(instance) ?? 0))
+      return { standby, problem: `member ${name} ${away}` };
+  }
+  const other = chooseAnew(instance, named, facts);
+  return { ...other, standby: other.standby ?? standby };
+}
+
+function chooseAnew(
+  instance: Instance,
+  named: string | undefined,
+  { localPool, listMembers, findPlace }: StandbyFacts,
+): StandbyPlan {
+  if (localPool === undefined || instance.status?.sharedPool !== undefined)
+    return { standby: undefined, problem: 'a disk in a shared pool is not copied; remove spec.standby' };
+  const clean = listMembers()
+    .filter(({ status }) => status?.strays?.some((stray) => formatKey(stray) === keyOf(instance)) !== true)
+    .map(({ metadata }) => metadata.name);
+  const wish = { reason: 'healing', member: named, hasCopies: true } as const;
+  const best = findPlace(instance, { ...wish, among: clean });
+  // A member with a stray of it says itself what would help.
+  const place = best.kind === 'found' ? best : findPlace(instance, wish);
+  return place.kind === 'found'
+    ? { standby: { member: place.member, pool: localPool } }
+    : { standby: undefined, problem: place.message };
+}
+
+function withNextRound(standby: Standby, { everySeconds }: InstanceStandby, facts: StandbyFacts): Standby {
+  const { copy, next } = standby;
+  const volumes = facts.volumes.map(({ metadata: { name, uid = '' }, spec: { pool } }) => ({
+    name,
+    uid,
+    pool,
+  }));
+  const last = next ?? copy;
+  // The clock of an earlier leader may have been ahead.
+  const ageSeconds = last === undefined ? Infinity : Math.abs(facts.nowMs - Date.parse(last.at)) / 1_000;
+  // Rounds are told apart by their second.
+  const hasOthers = ageSeconds >= 1 && !isDeepStrictEqual(last?.volumes ?? [], volumes);
+  if (!hasOthers && (next !== undefined || ageSeconds < everySeconds)) return standby;
+  return { ...standby, next: { serial: (copy?.serial ?? 0) + 1, at: formatTimestamp(facts.nowMs), volumes } };
+}

@@ -1,0 +1,26 @@
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import { isCreatedOn } from '../../api/is-created-on.ts';
+import { isSharedDriver } from '../../api/is-shared-driver.ts';
+import { mayTearDown } from '../../api/pending-deletion.ts';
+import type { ReadyDeps } from '../created-on-members.ts';
+import type { Draft } from '../draft.ts';
+import { settled, type Step } from '../step.ts';
+
+/** Chooses the member that does for all what has to be done once in a shared pool, and another while that one cannot. */
+export const keeper: Step<Draft<StoragePool>, ReadyDeps> = {
+  run(draft, { listOnlineMembers }) {
+    const { spec, status } = draft;
+    if (!isSharedDriver(spec.driver)) return settled;
+    const online = listOnlineMembers();
+    if (status.members?.some(({ state }) => state === 'Created') === true) status.made = true;
+    const isEnding = mayTearDown(draft);
+    // The keeper deletes it when no other part is left. Those that are away let go of it when they are back.
+    if (isEnding) status.members = status.members?.filter(({ name }) => online.includes(name));
+    const able = online.filter((name) =>
+      isEnding ? status.members?.some((part) => part.name === name) : isCreatedOn(draft, name),
+    );
+    const candidates = able.length > 0 ? able : online;
+    if (!candidates.includes(status.keeper ?? '')) status.keeper = candidates[0] ?? status.keeper;
+    return settled;
+  },
+};

@@ -1,0 +1,21 @@
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { findPromoted, isCopiedIn } from '../../api/standby.ts';
+import type { Draft } from '../draft.ts';
+import { settled, type Step } from '../step.ts';
+import { handVolumeTo, type FollowingDeps } from './following.ts';
+
+/** The healing of an instance from its standby copy decides for the volumes in that copy; this repeats it on each of them. */
+export const rescued: Step<Draft<StorageVolume>, FollowingDeps> = {
+  run(draft, { listInstances, nowMs }) {
+    const { status } = draft;
+    for (const user of listInstances()) {
+      const copy = findPromoted(user);
+      const { member = '', healed } = user.status ?? {};
+      if (copy === undefined || !isCopiedIn(copy, draft) || status.member !== healed?.from) continue;
+      handVolumeTo(draft, member, nowMs());
+      delete status.move;
+      status.healed = { instance: user.metadata.name, serial: copy.serial, epoch: status.epoch ?? 0 };
+    }
+    return settled;
+  },
+};

@@ -1,0 +1,32 @@
+import { isTrue } from '../../api/conditions.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isWrittenOff } from '../../api/outage.ts';
+import { readyCondition } from '../../api/report-condition.ts';
+import type { Draft } from '../draft.ts';
+import { settled, type Step } from '../step.ts';
+import { handVolumeTo, type FollowingDeps } from './following.ts';
+
+export interface SharingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowMs'> {
+  /** That of the volume, if all members share it. */
+  readonly sharedPool: StoragePool | undefined;
+  readonly getMember: (name: string) => Member | undefined;
+}
+
+/** A volume in a shared pool goes where its users are, however they got there. Its lock makes the new member wait for the old one. */
+export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
+  run(draft, { sharedPool, getMember, listInstances, nowMs }) {
+    const { status } = draft;
+    const { member, path } = status;
+    if (sharedPool === undefined || member === undefined || path === undefined) return settled;
+    if (isTrue(status, readyCondition)) delete status.formerMembers;
+    const wanted = listInstances().flatMap((user) => user.status?.member ?? []);
+    // Somebody has to be there to resize it, or to delete it.
+    const [to = isWrittenOff(getMember(member)) ? sharedPool.status?.keeper : undefined] = wanted;
+    if (wanted.includes(member) || to === undefined || to === member) return settled;
+    status.formerMembers = [...(status.formerMembers ?? []).filter((name) => name !== to), member];
+    handVolumeTo(draft, to, nowMs());
+    return settled;
+  },
+};

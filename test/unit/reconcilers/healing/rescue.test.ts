@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
+import { findRescue, healOn } from '../../../../src/reconcilers/healing/rescue.ts';
+import type { FindPlace } from '../../../../src/reconcilers/placement/place.ts';
+import { buildInstance } from '../../../support/build-objects.ts';
+
+const findPlace: FindPlace = (_instance, { member = 'any' }) =>
+  member === 'off' ? { kind: 'none', reason: '', message: '' } : { kind: 'found', member, message: '' };
+const cameFrom = (from: string): InstanceStatus => ({
+  move: { from, to: 'a', reason: 'Requested', phase: 'Starting' },
+});
+const copiedTo = (member: string): InstanceStatus => ({ standby: { member, pool: 'local' } });
+
+describe('reconcilers/healing/rescue', () => {
+  const cases = [
+    ['makes it anew', 'Recreatable', {}, 'any,Image,'],
+    ['keeps a shared disk', 'SharedDisk', { sharedPool: 'common' }, 'any,Shared,made'],
+    ['goes where the copy is', 'HasStandby', copiedTo('b'), 'b,Standby,made'],
+    ['waits for the member that has the copy', 'HasStandby', copiedTo('off'), 'a,,made'],
+    ['prefers the source of a move', 'HasStandby', { ...copiedTo('b'), ...cameFrom('c') }, 'c,Source,made'],
+    ['does without a source that is away', 'Recreatable', cameFrom('off'), 'any,Image,'],
+    ['waits for it when nothing else is allowed', 'Moving', cameFrom('off'), 'a,,made'],
+  ] as const;
+  for (const [name, reason, more, want] of cases) {
+    it(name, () => {
+      const web = buildInstance('web', { status: { member: 'a', imageDigest: 'made', ...more } });
+      const rescue = findRescue(web, { status: 'True', reason, message: '' }, findPlace);
+      if (rescue.kind === 'found') healOn(web, rescue, 0);
+      assert.equal([web.status.member, web.status.healed?.disk, web.status.imageDigest].join(), want);
+    });
+  }
+});

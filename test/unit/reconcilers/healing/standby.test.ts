@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import type { InstanceStandby, InstanceStatus } from '../../../../src/api/generated/instance.ts';
+import { formatTimestamp } from '../../../../src/api/timestamp.ts';
+import { planStandby, sayStandby } from '../../../../src/reconcilers/healing/standby.ts';
+import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
+import { buildHost, createPlacementWorld } from '../../../support/placement-world.ts';
+
+const nowMs = 1_000_000;
+const stray = {
+  id: 'i',
+  namespace: 'default',
+  name: 'web',
+  state: 'Stopped',
+  reason: 'PlacedElsewhere',
+} as const;
+const hosts = [
+  buildHost('a'),
+  buildHost('b'),
+  buildHost('littered', { status: { strays: [stray] } }),
+  buildHost('off', { status: { conditions: [buildCondition('Online', { status: 'False' })] } }),
+];
+const copied = (member: string, ageSeconds: number): InstanceStatus => ({
+  standby: { member, pool: 'local', copy: { serial: 4, at: formatTimestamp(nowMs - ageSeconds * 1_000) } },
+});
+const healed = { healed: { from: 'off', epoch: 1, at: '', disk: 'Standby' } } as const;
+
+describe('reconcilers/healing/standby', () => {
+  // Afterwards: the member, the copy that it has, the next one, the condition.
+  const cases: readonly (readonly [string, Partial<InstanceStandby> | undefined, InstanceStatus, string])[] =
+    [
+      ['begins on a member without a stray of it', {}, {}, 'b,,1,NoCopy'],
+      ['waits for its disk', {}, { imageDigest: undefined }, ',,,NoCopy'],
+      ['copies no shared disk', {}, { sharedPool: 'common' }, ',,,NoCopy'],
+      ['rests between two copies', {}, copied('b', 59), 'b,4,,Fresh'],
+      ['asks for the next one', {}, copied('b', 60), 'b,4,5,Fresh'],
+      ['says when it is too old', { maxAgeSeconds: 90 }, copied('b', 91), 'b,4,5,TooOld'],
+      ['waits for a member that is away', {}, copied('off', 420), 'off,4,,Fresh'],
+      ['takes another when that copy is too old', {}, copied('off', 421), 'b,,1,NoCopy'],
+      ['keeps what it has while the named member cannot', { member: 'off' }, copied('b', 1), 'b,4,,Fresh'],
+      ['takes another when it has moved to its copy', { member: 'a' }, copied('a', 1), 'b,,1,NoCopy'],
+      [
+        'changes nothing while its own member is away',
+        { member: 'a' },
+        { ...copied('b', 99), member: 'off' },
+        'b,4,,Fresh',
+      ],
+      ['gives the copy up with the wish', undefined, copied('b', 1), ',,,'],
+      ['but not while a healing needs it', undefined, { ...copied('a', 1), ...healed }, 'a,4,,'],
+      [
+        'goes on after the healing',
+        {},
+        { ...copied('a', 1), ...healed, conditions: [buildCondition('Prepared')] },
+        'b,,1,NoCopy',
+      ],
+    ];
+  for (const [name, wish, status, want] of cases) {
+    it(name, () => {
+      const { findPlace, members } = createPlacementWorld(hosts);
+      const web = buildInstance('web', {
+        spec: { standby: wish && { everySeconds: 60, ...wish } },
+        status: { member: 'a', epoch: 1, imageDigest: 'd', ...status },
+      });
+      const facts = { findPlace, nowMs, localPool: 'local', volumes: [], listMembers: () => hosts };
+      const { standby, problem } = planStandby(web, { ...facts, getMember: (one) => members.get(one) });
+      const said = sayStandby({ ...web, status: { ...web.status, standby } }, problem, nowMs);
+      assert.equal(
+        [standby?.member, standby?.copy?.serial, standby?.next?.serial, said?.reason].join(),
+        want,
+      );
+    });
+  }
+});

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { sharing } from '../../../../src/reconcilers/storagevolume/sharing.ts';
+import {
+  buildInstance,
+  buildMember,
+  buildPool,
+  buildVolume,
+  runStep,
+} from '../../../support/build-objects.ts';
+
+describe('reconcilers/storagevolume/sharing', () => {
+  // The members of its users; afterwards its own, and those that may still hold it.
+  const cases = [
+    ['stays without users', {}, [], 'a,'],
+    ['stays with one of its users', {}, ['b', 'a'], 'a,'],
+    ['follows them', {}, ['b'], 'b,a'],
+    ['is made first', { path: undefined }, ['b'], 'a,'],
+    ['remembers all that may hold it', { formerMembers: ['c'] as string[] }, ['b'], 'b,c,a'],
+    ['goes to the keeper when its member is gone', { member: 'gone' }, [], 'k,gone'],
+  ] as const;
+  for (const [name, status, users, want] of cases) {
+    it(name, async () => {
+      const volume = buildVolume('data', status);
+      await runStep(sharing, volume, {
+        sharedPool: buildPool('common', { status: { keeper: 'k' } }),
+        getMember: (member) => (member === 'gone' ? undefined : buildMember(member)),
+        listInstances: () => users.map((member) => buildInstance(member, { status: { member } })),
+        nowMs: () => 0,
+      });
+      assert.equal([volume.status.member, volume.status.formerMembers].join(), want);
+    });
+  }
+});
