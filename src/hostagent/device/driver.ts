@@ -55,6 +55,8 @@ export interface DirectorySpec {
   readonly isRecursive?: boolean;
   /** With what the host mounts below it later. */
   readonly followsMounts?: boolean;
+  /** A FUSE server with its arguments, which brings the files in place of a folder of the host. */
+  readonly server?: readonly string[];
   /** Left out where the host lacks it. */
   readonly isOptional?: boolean;
   /** Of a machine that has lost the files, and not yet let go of their card. Nobody wants it so: it is unplugged again. */
@@ -174,7 +176,7 @@ export interface TpmAttachment extends Omit<TpmSpec, 'type'> {
 
 export interface DirectoryAttachment extends Pick<
   DirectorySpec,
-  'followsMounts' | 'isOptional' | 'isRecursive'
+  'followsMounts' | 'isOptional' | 'isRecursive' | 'server'
 > {
   readonly kind: 'directory';
   /** Below it no link is followed on the way to `source`. */

@@ -2,6 +2,7 @@
  * muster-plug: gives something of the host to a container that runs or is just about to.
  *
  *   muster-plug directory PID FLAGS BASE PATH TARGET   PATH below BASE, in which no link is followed
+ *   muster-plug served    PID FLAGS TARGET PROGRAM...  a file system that the program serves: see fuse.c
  *   muster-plug tmpfs     PID BYTES TARGET
  *   muster-plug node      PID c|b MAJOR MINOR MODE UID GID TARGET
  *   muster-plug unplug    PID TARGET
@@ -153,14 +154,12 @@ static int open_below(const char *base, const char *path, bool is_optional)
  * Whoever owns a mount namespace may make a mount writable again that is read-only, unless the kernel has locked it. It
  * does so where a namespace with fewer rights gets a copy of one with more: the mount passes through such a copy.
  */
-static int lock_attributes(int tree, struct container container, const char *what)
+static int lock_attributes(int tree, bool is_directory, struct container container, const char *what)
 {
-	struct stat root;
-	must(fstat(tree, &root), "looking at", what);
 	must(unshare(CLONE_NEWNS), "locking", what);
 	must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), "locking", what);
 	/* Any place does; this copy of the host's mounts is gone in a moment. */
-	const char *place = S_ISDIR(root.st_mode) ? "/proc" : "/proc/version";
+	const char *place = is_directory ? "/proc" : "/proc/version";
 	unsigned from_here = MOVE_MOUNT_F_EMPTY_PATH;
 	must(syscall(SYS_move_mount, tree, "", AT_FDCWD, place, from_here), "locking", what);
 	become_its_root(container);
@@ -255,9 +254,28 @@ static void plug_directory(struct container container, char **args)
 	/* Left alone, the copy of a shared mount is its peer: mounts would pass both ways. */
 	uint64_t propagation = strchr(flags, 's') != NULL ? MS_SLAVE : MS_PRIVATE;
 	set_attributes(tree, attributes, propagation, is_mapped ? container.users : -1, path);
+	struct stat root;
+	must(fstat(tree, &root), "looking at", path);
 	if (container.users >= 0)
-		tree = clone_tree(lock_attributes(tree, container, path), "", depth, path);
+		tree = clone_tree(lock_attributes(tree, S_ISDIR(root.st_mode), container, path), "", depth, path);
 	enter(container);
+	give(tree, target);
+}
+
+static void plug_served(struct container container, const char *pid, char **args)
+{
+	const char *target = args[1];
+	struct statfs there;
+	uint64_t attributes = MOUNT_ATTR_NODEV | (container.users >= 0 ? 0 : MOUNT_ATTR_NOSUID);
+	if (strchr(args[0], 'r') != NULL)
+		attributes |= MOUNT_ATTR_RDONLY;
+	int tree = serve_fuse(container, pid, attributes, args + 2);
+	if (container.users >= 0)
+		tree = clone_tree(lock_attributes(tree, true, container, target), "", 0, target);
+	enter(container);
+	/* That of a step that was cut off makes way. */
+	if (statfs(target, &there) == 0 ? there.f_type == FUSE_SUPER_MAGIC : errno == ENOTCONN)
+		umount2(target, MNT_DETACH);
 	give(tree, target);
 }
 
@@ -318,6 +336,10 @@ static const struct {
 
 int main(int argc, char **argv)
 {
+	if (strncmp(basename(argv[0]), "fusermount", 10) == 0) {
+		act_as_fusermount();
+		return EXIT_SUCCESS;
+	}
 	if (argc == 8 && strcmp(argv[1], "tpm") == 0) {
 		plug_tpm(find_container(argv[2]), argv[2], argv + 3);
 		return EXIT_SUCCESS;
@@ -326,6 +348,10 @@ int main(int argc, char **argv)
 		run_proxy(find_container(argv[2]), argv[2], argv + 3);
 	if ((argc == 9 || argc == 11 || argc == 12) && strcmp(argv[1], "nic") == 0) {
 		plug_nic(argv[2], argv + 3);
+		return EXIT_SUCCESS;
+	}
+	if (argc > 5 && strcmp(argv[1], "served") == 0) {
+		plug_served(find_container(argv[2]), argv[2], argv + 3);
 		return EXIT_SUCCESS;
 	}
 	if (argc == 3 && strcmp(argv[1], "unproxy") == 0) {

@@ -38,6 +38,8 @@ export function plugCommand(
         o: isOptional,
         s: followsMounts,
       });
+      if (attachment.server !== undefined)
+        return { program: plugProgram, args: ['served', pid, flags, target, ...attachment.server] };
       return { program: plugProgram, args: ['directory', pid, flags, base, source, target] };
     }
     case 'proxy': {

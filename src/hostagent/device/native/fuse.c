@@ -1,0 +1,121 @@
+/*
+ * A FUSE file system of a container's own. It is made in the container's user namespace, so the kernel shows the ids that the
+ * server speaks of as those inside: a mapped mount would need the help of the server, which ceph-fuse does not give.
+ *
+ * The server is a process of the host, with its network and keys. It goes into the background once it serves, and ends with
+ * the mount. libfuse 2, which Debian's ceph-fuse has, takes a connection only from fusermount, and asks that only when it may not
+ * mount. So the server may not, and to it this program is fusermount.
+ */
+#define _GNU_SOURCE
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "container.h"
+
+#define SERVER_DESCRIPTOR 3
+#define START_SECONDS 25
+
+static const char what[] = "a FUSE file system";
+/* Where the server believes that it is mounted. Any folder does that it has no use for. */
+static char pretended_place[] = "/sys/fs/fuse";
+
+static void await(pid_t child)
+{
+	int status;
+	must(waitpid(child, &status, 0), "making", what);
+	if (status == 0)
+		return;
+	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM)
+		fprintf(stderr, "making %s: its server is not ready after %d s\n", what, START_SECONDS);
+	kill(-child, SIGKILL);
+	exit(EXIT_FAILURE);
+}
+
+/* Puts the connection and the mount in the place of those two descriptors. */
+static void make_mount(struct container container, unsigned attributes, int connection, int tree)
+{
+	char number[16];
+	if (container.users >= 0)
+		must(setns(container.users, CLONE_NEWUSER), "making", what);
+	must(unshare(CLONE_NEWNS), "making", what);
+	int opened = must(open("/dev/fuse", O_RDWR), "opening", "/dev/fuse");
+	must(dup2(opened, connection), "making", what);
+	close(opened);
+	snprintf(number, sizeof number, "%d", connection);
+	int made = must(syscall(SYS_fsopen, "fuse", FSOPEN_CLOEXEC), "making", what);
+	const char *settings[][2] = { { "fd", number },	   { "rootmode", "40000" }, { "user_id", "0" },
+				      { "group_id", "0" }, { "allow_other", NULL }, { "default_permissions", NULL } };
+	for (unsigned index = 0; index < sizeof settings / sizeof *settings; index++) {
+		const char *name = settings[index][0], *value = settings[index][1];
+		must(syscall(SYS_fsconfig, made, value == NULL ? FSCONFIG_SET_FLAG : FSCONFIG_SET_STRING, name, value, 0), "setting", name);
+	}
+	must(syscall(SYS_fsconfig, made, FSCONFIG_CMD_CREATE, NULL, NULL, 0), "making", what);
+	must(dup2(must(syscall(SYS_fsmount, made, FSMOUNT_CLOEXEC, attributes), "making", what), tree), "making", what);
+}
+
+static void run_server(const char *pid, int connection, char **words)
+{
+	char *self = realpath("/proc/self/exe", NULL);
+	move_beside(pid);
+	setsid();
+	must(unshare(CLONE_NEWNS), "starting", words[0]);
+	must(mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL), "starting", words[0]);
+	must(mount(self, "/bin/fusermount", NULL, MS_BIND, NULL), "standing in for", "/bin/fusermount");
+	must(mount("none", pretended_place, "tmpfs", MS_RDONLY, NULL), "starting", words[0]);
+	must(prctl(PR_CAPBSET_DROP, CAP_SYS_ADMIN, 0, 0, 0), "starting", words[0]);
+	must(dup2(open("/dev/null", O_WRONLY), STDOUT_FILENO), "starting", words[0]);
+	must(dup2(connection, SERVER_DESCRIPTOR), "starting", words[0]);
+	/* With a descriptor of the mount, or of a namespace, it would keep itself alive. */
+	closefrom(SERVER_DESCRIPTOR + 1);
+	alarm(START_SECONDS);
+	size_t count = 0;
+	while (words[count] != NULL)
+		count++;
+	char **all = memcpy(calloc(count + 2, sizeof *words), words, count * sizeof *words);
+	all[count] = pretended_place;
+	execvp(all[0], all);
+	fail("starting", words[0]);
+}
+
+void act_as_fusermount(void)
+{
+	const char *asker = getenv("_FUSE_COMMFD");
+	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))] = { 0 };
+	struct iovec byte = { "", 1 };
+	struct msghdr message = { .msg_iov = &byte, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control };
+	struct cmsghdr *header = CMSG_FIRSTHDR(&message);
+	*header = (struct cmsghdr){ .cmsg_len = CMSG_LEN(sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS };
+	memcpy(CMSG_DATA(header), &(int){ SERVER_DESCRIPTOR }, sizeof(int));
+	/* Otherwise it asks to unmount, which is the container's business. */
+	if (asker != NULL)
+		must(sendmsg(atoi(asker), &message, 0), "handing over", what);
+}
+
+int serve_fuse(struct container container, const char *pid, unsigned attributes, char **words)
+{
+	int connection = must(dup(STDERR_FILENO), "making", what), tree = must(dup(STDERR_FILENO), "making", what);
+	/* There is no way back out of a user namespace, so a process goes there that shares our descriptors. */
+	pid_t child = must(syscall(SYS_clone, CLONE_FILES | SIGCHLD, NULL, NULL, NULL, NULL), "making", what);
+	if (child == 0) {
+		make_mount(container, attributes, connection, tree);
+		_exit(EXIT_SUCCESS);
+	}
+	await(child);
+	child = must(fork(), "starting", words[0]);
+	if (child == 0)
+		run_server(pid, connection, words);
+	close(connection);
+	await(child);
+	return tree;
+}
