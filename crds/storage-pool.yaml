@@ -81,9 +81,9 @@ spec:
                 - rule: has(self.volumeSize) == has(oldSelf.volumeSize) && (!has(self.volumeSize) || self.volumeSize == oldSelf.volumeSize)
                   fieldPath: .volumeSize
                   message: cannot be changed; give the root disk of a profile a size
-                - rule: self.driver in ['lvm', 'zfs', 'ceph', 'cephfs'] || !has(self.takeOver)
+                - rule: self.driver in ['lvm', 'zfs', 'ceph'] || !has(self.takeOver)
                   fieldPath: .takeOver
-                  message: only the drivers lvm, zfs, ceph and cephfs can take over what is there
+                  message: only the drivers lvm, zfs and ceph can take over what is there
                 - rule: self.driver in ['lvm', 'zfs'] || !has(self.members) || self.members.all(m, !has(m.source) || m.source.startsWith('/'))
                   fieldPath: .members
                   message: with this driver a source is an absolute path
@@ -99,6 +99,9 @@ spec:
                 - rule: has(self.zfs) == has(oldSelf.zfs) && (!has(self.zfs) || self.zfs == oldSelf.zfs)
                   fieldPath: .zfs
                   message: cannot be changed; make a new pool and move the volumes
+                - rule: "!(self.driver in ['ceph', 'cephfs']) || !has(self.members) || self.members.all(m, !has(m.source))"
+                  fieldPath: .members
+                  message: a shared pool is in one place for all members; name it in ceph.osdPool or cephfs.path
                 - rule: self.driver == 'ceph' || !has(self.ceph)
                   fieldPath: .ceph
                   message: only for a pool with the driver ceph
@@ -134,7 +137,7 @@ spec:
                       alletra,
                       truenas,
                     ]
-                  x-muster-served: [dir, btrfs]
+                  x-muster-served: [dir, btrfs, ceph]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: the driver of a pool cannot be changed; make a new pool and move the volumes
@@ -195,17 +198,16 @@ spec:
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                 ceph:
-                  description: >-
-                    For the driver ceph. Cannot be changed.
+                  description: For the driver ceph. Cannot be changed.
                   type: object
-                  x-muster-served: []
                   properties:
-                    cluster:
+                    configFile:
                       description: >-
-                        Each member has /etc/ceph/CLUSTER.conf. Default: ceph. LXD: ceph.cluster_name.
+                        The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD:
+                        ceph.cluster_name.
                       type: string
-                      maxLength: 64
-                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                      maxLength: 1024
+                      pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
                     user:
                       description: >-
                         Whose keyring each member has. Default: admin. LXD: ceph.user.name.
@@ -214,28 +216,65 @@ spec:
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                     osdPool:
                       description: >-
-                        Default: the name of this object. LXD: ceph.osd.pool_name.
+                        It is made, or with takeOver used. Default: the name of this object. LXD: ceph.osd.pool_name.
                       type: string
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
-                cephfs:
-                  description: >-
-                    For the driver cephfs. Cannot be changed.
-                  type: object
-                  x-muster-served: []
-                  properties:
-                    cluster:
+                    placementGroups:
                       description: >-
-                        Each member has /etc/ceph/CLUSTER.conf. Default: ceph. LXD: cephfs.cluster_name.
+                        Of an OSD pool that is made. Default: Ceph decides. LXD: ceph.osd.pg_num.
+                      type: integer
+                      minimum: 1
+                      maximum: 65536
+                    replicas:
+                      description: >-
+                        How many copies an OSD pool keeps that is made. Default: Ceph decides. LXD: ceph.osd.pool_size.
+                      type: integer
+                      minimum: 1
+                      maximum: 10
+                    dataPool:
+                      description: >-
+                        Another OSD pool, which is there already, for the data; it may be erasure-coded. LXD:
+                        ceph.osd.data_pool_name.
                       type: string
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    client:
+                      description: >-
+                        What makes devices of the disks. Kernel: the module rbd. Userspace: qemu-storage-daemon, which
+                        is slower. Default: the kernel on members that have the module.
+                      type: string
+                      enum: [Kernel, Userspace]
+                cephfs:
+                  description: For the driver cephfs. Cannot be changed.
+                  type: object
+                  properties:
+                    configFile:
+                      description: >-
+                        The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD:
+                        cephfs.cluster_name.
+                      type: string
+                      maxLength: 1024
+                      pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
                     user:
                       description: >-
                         Whose keyring each member has. Default: admin. LXD: cephfs.user.name.
                       type: string
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    fileSystem:
+                      description: >-
+                        One that is there. Default: Ceph's default one. LXD: the first part of cephfs.path.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    path:
+                      description: >-
+                        An empty or absent folder in it, in a folder that is there. Default: / and the name of this
+                        object. LXD: the rest of cephfs.path.
+                      type: string
+                      maxLength: 1024
+                      pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
                 description:
                   description: A note for people.
                   type: string

@@ -15,6 +15,8 @@ import type { NetworkDrivers } from './network/network-agent.ts';
 import { createRecordStore } from './record-store.ts';
 import { createIdBook, type IdBook } from './storage/id-book.ts';
 import { createBtrfsDriver } from './storage/btrfs/btrfs-driver.ts';
+import { createCephDriver } from './storage/ceph/ceph-driver.ts';
+import { createCephfsDriver } from './storage/ceph/fs/cephfs-driver.ts';
 import { createDirDriver } from './storage/dir/dir-driver.ts';
 import { createLvmDriver } from './storage/lvm/lvm-driver.ts';
 import { createPoolFiles } from './storage/pool-files.ts';
@@ -79,6 +81,15 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     virtualAddress: createKeepalivedDriver({ commands, clock, directory: places.virtualAddress }),
     storage: {
       btrfs: guardStorageDriver(createBtrfsDriver({ ...trees, directory: places.pools }), clock),
+      ceph: guardStorageDriver(
+        createCephDriver({
+          ...trees,
+          directory: places.pools,
+          mappingsDirectory: join(places.records, 'rbd'),
+        }),
+        clock,
+      ),
+      cephfs: guardStorageDriver(createCephfsDriver({ ...trees, directory: places.pools }), clock),
       dir: guardStorageDriver(createDirDriver(trees), clock),
       lvm: guardStorageDriver(createLvmDriver({ ...trees, directory: places.pools }), clock),
     },

@@ -64,7 +64,10 @@ export async function startCeph(options: TestCephOptions): Promise<TestCeph> {
     await mkdir(join(directory, 'no-modules'), { recursive: true });
     await startMonitor(ceph, address, osds);
     ceph.start('mgr', 'a');
-    await startOsds(ceph, osds);
+    await Promise.all([
+      startOsds(ceph, osds),
+      ceph.run('ceph', 'config', 'set', 'mon', 'mon_allow_pool_delete', 'true'),
+    ]);
     if (hasFileSystem) await startFileSystem(ceph);
   } catch (error) {
     await ceph.remove();
@@ -81,7 +84,11 @@ async function startMonitor(ceph: Starting, address: string, osds: number): Prom
   const key = (await ceph.run('ceph-authtool', '--gen-print-key')).trim();
   const rights = ['mon', 'mgr', 'osd', 'mds'].map((kind) => `caps ${kind} = "allow *"\n`).join('');
   const users = ['mon.', 'client.admin', 'mgr.a', 'mds.a', 'osd.0', 'osd.1', 'osd.2'];
-  await writeFile(join(directory, 'keyring'), users.map((user) => `[${user}]\nkey = ${key}\n${rights}`), { mode: 0o600 });
+  await writeFile(
+    join(directory, 'keyring'),
+    users.map((user) => `[${user}]\nkey = ${key}\n${rights}`),
+    { mode: 0o600 },
+  );
   const map = join(directory, 'monmap');
   await ceph.run('monmaptool', '--create', '--fsid', fsid, '--addv', 'a', monitor, map);
   await ceph.run('ceph-mon', '--mkfs', '-i', 'a', '--monmap', map);
@@ -137,7 +144,6 @@ osd_pool_default_pg_autoscale_mode = off
 [mon]
 mon_data = ${directory}/$name
 mon_cluster_log_file = ${directory}/cluster.log
-mon_allow_pool_delete = true
 mon_allow_pool_size_one = true
 mon_data_avail_crit = 1
 paxos_propose_interval = 0.05

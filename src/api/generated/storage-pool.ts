@@ -98,30 +98,54 @@ export interface StoragePoolZfs {
  */
 export interface StoragePoolCeph {
   /**
-   * Each member has /etc/ceph/CLUSTER.conf. Default: ceph. LXD: ceph.cluster_name.
+   * The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD: ceph.cluster_name.
    */
-  cluster?: string | undefined;
+  configFile?: string | undefined;
   /**
    * Whose keyring each member has. Default: admin. LXD: ceph.user.name.
    */
   user?: string | undefined;
   /**
-   * Default: the name of this object. LXD: ceph.osd.pool_name.
+   * It is made, or with takeOver used. Default: the name of this object. LXD: ceph.osd.pool_name.
    */
   osdPool?: string | undefined;
+  /**
+   * Of an OSD pool that is made. Default: Ceph decides. LXD: ceph.osd.pg_num.
+   */
+  placementGroups?: number | undefined;
+  /**
+   * How many copies an OSD pool keeps that is made. Default: Ceph decides. LXD: ceph.osd.pool_size.
+   */
+  replicas?: number | undefined;
+  /**
+   * Another OSD pool, which is there already, for the data; it may be erasure-coded. LXD: ceph.osd.data_pool_name.
+   */
+  dataPool?: string | undefined;
+  /**
+   * What makes devices of the disks. Kernel: the module rbd. Userspace: qemu-storage-daemon, which is slower. Default: the kernel on members that have the module.
+   */
+  client?: ('Kernel' | 'Userspace') | undefined;
 }
 /**
  * For the driver cephfs. Cannot be changed.
  */
 export interface StoragePoolCephfs {
   /**
-   * Each member has /etc/ceph/CLUSTER.conf. Default: ceph. LXD: cephfs.cluster_name.
+   * The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD: cephfs.cluster_name.
    */
-  cluster?: string | undefined;
+  configFile?: string | undefined;
   /**
    * Whose keyring each member has. Default: admin. LXD: cephfs.user.name.
    */
   user?: string | undefined;
+  /**
+   * One that is there. Default: Ceph's default one. LXD: the first part of cephfs.path.
+   */
+  fileSystem?: string | undefined;
+  /**
+   * An empty or absent folder in it, in a folder that is there. Default: / and the name of this object. LXD: the rest of cephfs.path.
+   */
+  path?: string | undefined;
 }
 /**
  * One member's part.

@@ -16,7 +16,6 @@ import { fill } from './fill-tree.ts';
 import { packTree } from './pack-tree.ts';
 import { volumesOf } from './pool-files.ts';
 import { createPool, deletePool, letPass } from './pool-place.ts';
-import { volumeOfTransfer } from '../transfer/transfer-entries.ts';
 import {
   describeEntries,
   findEntry,
@@ -29,6 +28,7 @@ import {
   removeImages,
   removeLeftovers,
   requireRoomToRename,
+  volumeOfPart,
   withDraft,
 } from './tree-entries.ts';
 import { giveTo, readIds, readOwned, sharedIds } from './tree-owners.ts';
@@ -119,7 +119,7 @@ async function observe(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Pr
     const nothing = { volumes: [], snapshots: [], images: [], hasLeftovers: false };
     return { exists: false, ...nothing, ...(mark === undefined ? {} : { occupant: mark }) };
   }
-  const { volumes, ...others } = describeEntries(entries);
+  const { volumes, ...others } = describeEntries(entries, (entry) => volumeOfPart(deps, entry));
   return {
     exists: true,
     ...others,
@@ -255,7 +255,7 @@ async function deleteVolume(
   signal: AbortSignal,
 ): Promise<void> {
   const { entries } = await lookInto(deps.files, pool, signal);
-  for (const entry of entries.filter((one) => volumeOfTransfer(one) === name)) {
+  for (const entry of entries.filter((one) => volumeOfPart(deps, one) === name)) {
     await deps.trees.remove(join(volumesOf(pool), entry), signal);
   }
   const snapshots = entries.filter((entry) => parseSnapshot(entry)?.volume === name);

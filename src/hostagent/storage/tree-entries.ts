@@ -8,7 +8,7 @@ import type { TreeDriverDeps, TreeDriver } from './trees.ts';
 
 // Names of volumes never start with a dot, and hold no @: that stands between a volume and its snapshot.
 export const draftPrefix = '.new-';
-const doomedPrefix = '.old-';
+export const doomedPrefix = '.old-';
 export const imagePrefix = 'image@';
 const digestPrefix = 'sha256:';
 const tidyMs = 10_000;
@@ -29,10 +29,11 @@ export function parseSnapshot(name: string): SnapshotRef | undefined {
 /** What the names in a pool stand for. */
 export function describeEntries(
   entries: readonly string[],
+  volumeOf = volumeOfTransfer,
 ): Pick<PoolObservation, 'images' | 'inTransfer' | 'snapshots'> & { readonly volumes: readonly string[] } {
   const isImage = (name: string): boolean => name.startsWith(imagePrefix);
   const names = entries.filter((name) => !name.startsWith('.') && !isImage(name));
-  const inTransfer = [...new Set(entries.flatMap((name) => volumeOfTransfer(name) ?? []))];
+  const inTransfer = [...new Set(entries.flatMap((name) => volumeOf(name) ?? []))];
   return {
     volumes: names.filter((name) => parseSnapshot(name) === undefined),
     snapshots: names.map(parseSnapshot).filter((snapshot) => snapshot !== undefined),
@@ -99,17 +100,25 @@ export async function removeLeftovers(deps: TreeDriver, pool: PoolRef, signal: A
 }
 
 export function findLeftovers(
-  { beingMade, clock }: TreeDriver,
+  { beingMade, clock, trees }: TreeDriver,
   pool: PoolRef,
   entries: readonly string[],
 ): readonly string[] {
   return entries
     .filter(
       (name) =>
-        name.startsWith(draftPrefix) || name.startsWith(doomedPrefix) || isAbandoned(name, clock.now()),
+        (name.startsWith(draftPrefix) && trees.areShared !== true) ||
+        name.startsWith(doomedPrefix) ||
+        isAbandoned(name, clock.now()),
     )
     .map((name) => join(volumesOf(pool), name))
     .filter((path) => !beingMade.has(path));
+}
+
+/** The volume that an entry is removed with, although it is none of its snapshots. */
+export function volumeOfPart({ trees }: TreeDriver, entry: string): string | undefined {
+  const isDraft = trees.areShared === true && entry.startsWith(draftPrefix);
+  return isDraft ? entry.slice(draftPrefix.length).split('@')[0] : volumeOfTransfer(entry);
 }
 
 /** What it holds; never that of another pool, or of a mount point without its disk. */

@@ -7,6 +7,8 @@ import type { UnpackTools } from './unpack-image.ts';
 export interface Trees {
   /** A copy costs nothing: images are unpacked once, and volumes are copies of that. */
   readonly areCopiedAtOnce: boolean;
+  /** Other members work there too. What is half made may be theirs, so it is no leftover, and goes with its volume. */
+  readonly areShared?: true;
   /** The user that files of a container's root are stored with. */
   rootOf(ids: IdMap): number;
   /** A new folder that holds nothing, and that nobody else may enter. */

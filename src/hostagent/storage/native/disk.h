@@ -3,6 +3,10 @@
 
 _Noreturn void fail(const char *doing, const char *what);
 
+/* cephfs.c */
+int is_in_ceph_fuse(const char *directory);
+int open_shifted(const char *directory, long offset);
+
 /* project.c */
 void make_project(const char *path);
 void limit_project(const char *path, const char *bytes);

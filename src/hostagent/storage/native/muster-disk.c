@@ -83,14 +83,15 @@ static int open_user_namespace(char **ids)
 static void map_ids(char **ids, const char *directory, unsigned flags)
 {
 	struct mount_attr attributes = { .attr_set = flags };
-	int tree;
+	int is_mapped = strcmp(ids[0], ids[1]) != 0, is_shifted = is_mapped && is_in_ceph_fuse(directory), tree;
 	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
 		fail("leaving", "the mounts of the host");
-	tree = syscall(SYS_open_tree, AT_FDCWD, directory, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	tree = is_shifted ? open_shifted(directory, atol(ids[1]) - atol(ids[0])) :
+			    syscall(SYS_open_tree, AT_FDCWD, directory, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
 	if (tree < 0)
 		fail("opening", directory);
 	/* Some file systems cannot map ids, and do well where none have to be. */
-	if (strcmp(ids[0], ids[1]) != 0) {
+	if (is_mapped && !is_shifted) {
 		attributes.attr_set |= MOUNT_ATTR_IDMAP;
 		attributes.userns_fd = open_user_namespace(ids);
 	}

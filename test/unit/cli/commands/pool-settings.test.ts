@@ -13,6 +13,16 @@ describe('cli/commands/pool-settings', () => {
     );
   });
 
+  it('finds the file of a Ceph cluster, and parts a file system from the path in it', () => {
+    assert.deepEqual(
+      readPoolSettings({ 'cephfs.cluster_name': 'east', 'cephfs.path': 'files/a/b', 'ceph.osd.pg_num': '8' }),
+      {
+        ceph: { placementGroups: 8 },
+        cephfs: { configFile: '/etc/ceph/east.conf', fileSystem: 'files', path: '/a/b' },
+      },
+    );
+  });
+
   it('refuses by name what it does not know', () => {
     assert.throws(() => readPoolSettings({ 'source.wipe': 'true' }), /no setting "source.wipe"/);
     assert.throws(

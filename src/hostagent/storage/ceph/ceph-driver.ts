@@ -1,0 +1,129 @@
+import { randomUUID } from 'node:crypto';
+import { isHostError } from '../../exec/host-error.ts';
+import { tagReceiver } from '../../transfer/volume-transfer.ts';
+import type { BlockDevices, Disk, DiskListing, PoolStep } from '../block/block-devices.ts';
+import { createBlockDriver } from '../block/block-driver.ts';
+import type { PoolRef, StorageDriver } from '../driver.ts';
+import { nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
+import type { MountedTools } from '../mounted/pool-work.ts';
+import { doomedPrefix, draftPrefix } from '../tree-entries.ts';
+import { createCephTools, type CephTools } from './ceph-tools.ts';
+import { createPool, deletePool, listImages, measurePool } from './osd-pool.ts';
+import { cloneImage, createImage, describeDisk, removeImage, renameImage } from './rbd-images.ts';
+import { vacate } from './rbd-lock.ts';
+import { RbdMappings } from './rbd-mappings.ts';
+
+interface CephDriverDeps extends Omit<MountedTools, 'fileSystems'> {
+  /** For what this host knows of the images that it has mapped. */
+  readonly mappingsDirectory: string;
+}
+
+interface RbdWork extends CephTools, Pick<MountedTools, 'clock'> {
+  readonly mappings: RbdMappings;
+  /** They look like leftovers, and are none. */
+  readonly beingRemoved: Set<string>;
+}
+
+/** Each volume, snapshot and image is an RBD image, which every member sees and one at most has mapped. */
+export function createCephDriver({ mappingsDirectory, ...deps }: CephDriverDeps): StorageDriver {
+  const mappings = new RbdMappings(mappingsDirectory);
+  const beingRemoved = new Set<string>();
+  const on = (pool: PoolRef, signal: AbortSignal): RbdWork => ({
+    ...createCephTools(deps.files, pool, signal),
+    clock: deps.clock,
+    mappings,
+    beingRemoved,
+  });
+  const devices: BlockDevices = {
+    areClonedAtOnce: () => true,
+    list: (pool, signal) => list(on(pool, signal)),
+    measure: (pool, signal) => measurePool(on(pool, signal)),
+    apply: (pool, step, signal) => apply(on(pool, signal), step),
+    async create(pool, name, sizeBytes, signal) {
+      await createImage(on(pool, signal), describeDisk(name).id, sizeBytes);
+      return describeDisk(name);
+    },
+    async clone(pool, from, name, signal) {
+      await cloneImage(on(pool, signal), from, describeDisk(name).id);
+      return describeDisk(name);
+    },
+    rename: (pool, disk, name, signal) => rename(on(pool, signal), disk, describeDisk(name).id),
+    resize: (pool, disk, sizeBytes, signal) => mappings.resize(on(pool, signal), disk, sizeBytes),
+    remove: (pool, disk, signal) => remove(on(pool, signal), disk),
+    map: (pool, disk, { isTakeover }, signal) => mappings.map(on(pool, signal), disk, isTakeover),
+    unmap: (pool, disk, signal) => mappings.unmap(on(pool, signal), disk),
+  };
+  return createBlockDriver({ ...deps, devices, name: 'ceph', defaultSource: (_directory, name) => name });
+}
+
+async function list(work: RbdWork): Promise<DiskListing> {
+  const images = await listImages(work);
+  if (images === undefined) return { disks: [] };
+  return {
+    mark: work.pool.uid,
+    disks: images.filter((image) => !isDoomed(image)).map(describeDisk),
+    hasLeftovers: findHalfRemoved(work, images).length > 0 || (await findVanished(work, images)).length > 0,
+  };
+}
+
+async function apply(work: RbdWork, { action }: PoolStep): Promise<void> {
+  if (action === 'openPool') return;
+  if (action === 'createPool') return createPool(work);
+  if (action === 'removeLeftovers') return removeLeftovers(work);
+  for (const disk of await work.mappings.listOthers(work, [])) await work.mappings.unmap(work, disk);
+  if (action === 'closePool') return;
+  for (const image of (await listImages(work))?.filter(isDoomed) ?? []) await removeImage(work, image);
+  await deletePool(work);
+}
+
+async function rename(work: RbdWork, disk: Disk, image: string): Promise<void> {
+  if (!disk.name.startsWith(draftPrefix)) await vacate(work, disk, { isTakeover: false });
+  // From here on it counts as the volume: the holder of that would write on in vain.
+  if (image === nameSuccessor(subjectOf(image)))
+    await vacate(work, describeDisk(subjectOf(image)), { isTakeover: false });
+  await renameImage(work, disk.id, image);
+}
+
+async function remove(work: RbdWork, disk: Disk): Promise<void> {
+  // Nobody takes it for whole, and it may be too unfinished to be renamed.
+  if (disk.name.startsWith(draftPrefix)) return removeImage(work, disk.id);
+  const doomed = doomedPrefixOf(work.pool) + randomUUID();
+  work.beingRemoved.add(doomed);
+  try {
+    await rename(work, disk, doomed);
+    await removeImage(work, doomed);
+  } finally {
+    work.beingRemoved.delete(doomed);
+  }
+}
+
+async function removeLeftovers(work: RbdWork): Promise<void> {
+  const images = await listImages(work);
+  if (images === undefined) return;
+  for (const disk of await findVanished(work, images))
+    await work.mappings.unmap(work, disk).catch(ignoreBusy);
+  for (const image of findHalfRemoved(work, images)) await removeImage(work, image).catch(ignoreBusy);
+}
+
+/** It stays a leftover, and the pool serves on. */
+function ignoreBusy(error: unknown): void {
+  if (!isHostError(error, 'Busy')) throw error;
+}
+
+function findHalfRemoved({ beingRemoved, pool }: RbdWork, images: readonly string[]): readonly string[] {
+  return images.filter((image) => image.startsWith(doomedPrefixOf(pool)) && !beingRemoved.has(image));
+}
+
+/** Still mapped here, though another member has taken them over and deleted them. A draft may just be newer than the list. */
+async function findVanished(work: RbdWork, images: readonly string[]): Promise<readonly Disk[]> {
+  const others = await work.mappings.listOthers(work, images.map(describeDisk));
+  return others.filter(({ name }) => !name.startsWith(draftPrefix));
+}
+
+function doomedPrefixOf({ member = '' }: PoolRef): string {
+  return `${doomedPrefix}${tagReceiver(member)}-`;
+}
+
+function isDoomed(image: string): boolean {
+  return image.startsWith(doomedPrefix);
+}

@@ -1,0 +1,63 @@
+import { isHostError } from '../../exec/host-error.ts';
+import type { PoolRef } from '../driver.ts';
+import type { PoolFiles } from '../pool-files.ts';
+import { listLoginArgs } from './ceph-login.ts';
+
+type Tool = (args: readonly string[], timeoutMs?: number) => Promise<string>;
+
+/** For one call of the driver. `rbd` and `rados` reach nothing outside the pool's own namespace. */
+export interface CephTools {
+  readonly files: PoolFiles;
+  readonly pool: PoolRef;
+  readonly signal: AbortSignal;
+  readonly osdPool: string;
+  readonly namespace: string;
+  readonly ceph: Tool;
+  readonly rados: Tool;
+  readonly rbd: Tool;
+}
+
+/** Ceph takes half a minute to give up on a client or an OSD that has fallen silent. */
+export const answerMs = 60_000;
+/** For what touches all of a disk. */
+export const wholeDiskMs = 60 * 60_000;
+
+export function createCephTools(
+  files: PoolFiles,
+  pool: PoolRef,
+  signal: AbortSignal,
+  osdPool = pool.settings?.ceph?.osdPool ?? pool.source,
+): CephTools {
+  const namespace = `muster-${pool.uid}`;
+  const login = listLoginArgs(pool.settings?.ceph);
+  const within = ['--pool', osdPool, '--namespace', namespace];
+  const tool =
+    (program: string, last: readonly string[]): Tool =>
+    (args, timeoutMs = answerMs) =>
+      files.run(program, [...login, ...args, ...last], signal, timeoutMs);
+  return {
+    files,
+    pool,
+    signal,
+    osdPool,
+    namespace,
+    ceph: tool('ceph', []),
+    rados: tool('rados', within),
+    rbd: tool('rbd', within),
+  };
+}
+
+export async function askJson<Answer>(tool: Tool, args: readonly string[]): Promise<Answer> {
+  return JSON.parse(await tool([...args, '--format=json'])) as Answer; // Ceph keeps these forms from release to release
+}
+
+/** Undefined where the tool has failed in these words. Its exit code would not tell a missing image from a missing keyring. */
+export async function unlessSaid<T>(complaint: RegExp, answer: Promise<T>): Promise<T | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (isHostError(error, 'CommandFailed') && complaint.test(error.failed?.stderrTail ?? ''))
+      return undefined;
+    throw error;
+  }
+}

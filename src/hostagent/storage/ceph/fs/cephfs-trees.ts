@@ -1,0 +1,96 @@
+import { basename, dirname } from 'node:path';
+import { answerMs, wholeDiskMs } from '../ceph-tools.ts';
+import type { PoolFiles } from '../../pool-files.ts';
+import { parseSnapshot } from '../../tree-entries.ts';
+import type { Trees } from '../../trees.ts';
+
+const pageBytes = 4096;
+const objectBytes = 4 * 1024 ** 2;
+
+// CephFS keeps a snapshot inside its folder. A link beside the volume stands for it, and comes first, so that none is forgotten.
+const snapshotScript = `
+cd -- "$1" && ln -sT -- "$3" "$2" && chown -h -- "$4:$4" "$2" && exec mkdir -- "$3"
+`;
+
+// From what cannot change: so it is of one moment, and root follows no link that somebody puts in its way.
+const copyScript = `
+case "\${1##*/}" in *@*) exec cp -aT -- "$1/." "$2" ;; esac
+moment=$1/.snap/for\${2##*/}
+[ ! -d "$moment" ] || rmdir -- "$moment" || exit
+mkdir -- "$moment" && cp -aT -- "$moment" "$2"
+copied=$?
+rmdir -- "$moment" && exit $copied
+`;
+
+const removalScript = `
+if [ -L "$1" ]; then
+  [ ! -d "$1" ] || rmdir -- "\${1%/*}/$(readlink -- "$1")" || exit
+else
+  for moment in "$1"/.snap/[!_]*; do [ ! -d "$moment" ] || rmdir -- "$moment" || exit; done
+fi
+exec rm -rf --one-file-system -- "$1"
+`;
+
+// The volume's own folder stays, with the snapshots in it. Nothing is renamed across the edge of a quota, which is set again later.
+const exchangeScript = `
+setfattr -n ceph.quota.max_bytes -v 0 -- "$2" || exit
+[ ! -e "$2/rootfs" ] || mv -T -- "$2/rootfs" "$1/former" || exit
+exec mv -T -- "$1/rootfs" "$2/rootfs"
+`;
+
+const relinkScript = `
+cd -- "$1" || exit
+for link in "$2"@*; do [ ! -L "$link" ] || ln -sfT -- "$2/.snap/at-\${link#*@}" "$link" || exit; done
+`;
+
+/** Files are stored with the ids that they have inside. */
+export function createCephfsTrees(files: PoolFiles): Trees {
+  const run = async (script: string, args: readonly string[], signal: AbortSignal): Promise<void> => {
+    await files.run('sh', ['-c', script, 'cephfs', ...args], signal, wholeDiskMs);
+  };
+  return {
+    areCopiedAtOnce: false,
+    areShared: true,
+    rootOf: () => 0,
+    async make(folder, signal) {
+      await files.run('mkdir', ['--mode=700', '--', folder], signal);
+    },
+    copy(from, folder, { base }, signal) {
+      const snapshot = parseSnapshot(basename(folder))?.snapshot;
+      if (snapshot === undefined) return run(copyScript, [from, folder], signal);
+      return run(
+        snapshotScript,
+        [dirname(folder), folder, `${basename(from)}/.snap/at-${snapshot}`, `${base}`],
+        signal,
+      );
+    },
+    async limit(folder, sizeBytes, signal) {
+      // To Ceph 0 is no limit, and it takes only whole pages, or from 4 MiB on whole objects.
+      const stepBytes = (sizeBytes ?? 0) < objectBytes ? pageBytes : objectBytes;
+      const bytes = sizeBytes === undefined ? 0 : Math.max(1, Math.ceil(sizeBytes / stepBytes)) * stepBytes;
+      await files.run('setfattr', ['-n', 'ceph.quota.max_bytes', '-v', `${bytes}`, '--', folder], signal);
+    },
+    remove: (folder, signal) => run(removalScript, [folder], signal),
+  };
+}
+
+/** With the patience that Ceph needs, and without the exchange of two names that it lacks. */
+export function adaptFiles(files: PoolFiles): PoolFiles {
+  return {
+    ...files,
+    run: (program, args, signal, timeoutMs = answerMs) => files.run(program, args, signal, timeoutMs),
+    async exchange(draft, volume, signal) {
+      await files.run('sh', ['-c', exchangeScript, 'exchange', draft, volume], signal, answerMs);
+    },
+  };
+}
+
+/** Of a volume that was renamed. */
+export async function relinkSnapshots(
+  files: PoolFiles,
+  volumes: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await files.run('sh', ['-c', relinkScript, 'relink', volumes, name], signal);
+}

@@ -1,0 +1,98 @@
+import { HostError } from '../../exec/host-error.ts';
+import type { PoolUsage } from '../driver.ts';
+import { listLoginArgs } from './ceph-login.ts';
+import { answerMs, askJson, createCephTools, unlessSaid, type CephTools } from './ceph-tools.ts';
+
+const absence = /error opening pool .*\(2\)|namespace .* does not exist/;
+/** In the namespace of the pool for which the OSD pool was made. */
+const madeObject = 'muster_made';
+
+// Prints the first object that is neither in our namespace nor the list of namespaces. A failure must not pass for none.
+const foreignScript = `
+own=$1; shift
+{ rados "$@" --all ls || echo unknown; } | grep -v -m 1 -e "^$own\t" -e '^\trbd_namespace$' -e '^\trbd_info$' || [ $? = 1 ]
+`;
+
+/** Undefined where Ceph says that the pool is not there. */
+export function listImages({ rbd }: CephTools): Promise<readonly string[] | undefined> {
+  return unlessSaid(absence, askJson(rbd, ['ls']));
+}
+
+export async function createPool(tools: CephTools): Promise<void> {
+  const { ceph, osdPool, pool, rbd } = tools;
+  if ((await listImages(tools)) !== undefined) return;
+  const known = await askJson<string[]>(ceph, ['osd', 'pool', 'ls']);
+  const dataPool = pool.settings?.ceph?.dataPool;
+  if (dataPool !== undefined && !known.includes(dataPool))
+    throw new HostError(
+      'NotFound',
+      `making pool ${pool.name}: Ceph has no OSD pool ${dataPool} for its data`,
+    );
+  if (!known.includes(osdPool)) return makeOsdPool(tools);
+  if (pool.settings?.takeOver !== true) {
+    throw new HostError(
+      'InUse',
+      `making pool ${pool.name}: Ceph has an OSD pool ${osdPool} already; spec.takeOver allows its use, and leaves alone what it holds`,
+    );
+  }
+  await rbd(['namespace', 'create']);
+}
+
+/** Under a name that nobody else has, so that a step that was cut off knows what is its own. */
+async function makeOsdPool({ files, pool, signal, osdPool, namespace: draft }: CephTools): Promise<void> {
+  const { ceph, rados, rbd } = createCephTools(files, pool, signal, draft);
+  const { placementGroups, replicas } = pool.settings?.ceph ?? {};
+  await ceph([
+    'osd',
+    'pool',
+    'create',
+    draft,
+    ...(placementGroups === undefined ? [] : [`${placementGroups}`]),
+  ]);
+  if (replicas !== undefined)
+    await ceph(['osd', 'pool', 'set', draft, 'size', `${replicas}`, '--yes-i-really-mean-it']);
+  await ceph(['osd', 'pool', 'application', 'enable', draft, 'rbd']);
+  await rados(['put', madeObject, '/dev/null']);
+  await unlessSaid(/File exists/, rbd(['namespace', 'create']));
+  await ceph(['osd', 'pool', 'rename', draft, osdPool]);
+}
+
+/** The OSD pool goes too if it was made for this pool, holds nothing else, and Ceph allows it. */
+export async function deletePool(tools: CephTools): Promise<void> {
+  const { namespace, osdPool, rbd } = tools;
+  if ((await listImages(tools)) === undefined) {
+    await deleteOsdPool(tools, namespace);
+    return;
+  }
+  if ((await isAllOurs(tools)) && (await deleteOsdPool(tools, osdPool))) return;
+  await unlessSaid(/error removing .*\(2\)/, tools.rados(['rm', madeObject]));
+  await rbd(['namespace', 'remove']);
+}
+
+async function isAllOurs({ files, namespace, osdPool, pool, rados, signal }: CephTools): Promise<boolean> {
+  if ((await unlessSaid(/error stat-ing .*\(2\)/, rados(['stat', madeObject]))) === undefined) return false;
+  const where = [...listLoginArgs(pool.settings?.ceph), '--pool', osdPool];
+  return (await files.run('sh', ['-c', foreignScript, 'list', namespace, ...where], signal, answerMs)) === '';
+}
+
+async function deleteOsdPool({ ceph }: CephTools, name: string): Promise<boolean> {
+  const deletion = ceph(['osd', 'pool', 'delete', name, name, '--yes-i-really-really-mean-it']);
+  return (await unlessSaid(/^Error (EPERM|EACCES)/m, deletion)) !== undefined;
+}
+
+interface Usage {
+  readonly stats: { readonly total_avail_bytes: number };
+  readonly pools: readonly {
+    readonly name: string;
+    readonly stats: Readonly<Record<'max_avail' | 'stored', number>>;
+  }[];
+}
+
+/** Counted as users see it, without the copies that Ceph keeps. */
+export async function measurePool({ ceph, osdPool, pool }: CephTools): Promise<PoolUsage> {
+  const { pools, stats } = await askJson<Usage>(ceph, ['df']);
+  const own = pools.find(({ name }) => name === (pool.settings?.ceph?.dataPool ?? osdPool))?.stats;
+  // Ceph counts a new pool some seconds later.
+  if (own === undefined) return { totalBytes: stats.total_avail_bytes, usedBytes: 0 };
+  return { totalBytes: own.stored + own.max_avail, usedBytes: own.stored };
+}

@@ -1,0 +1,111 @@
+import type { Clock } from '../../../base/clock.ts';
+import { HostError } from '../../exec/host-error.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { imagePrefix } from '../tree-entries.ts';
+import { unlessSaid, wholeDiskMs, type CephTools } from './ceph-tools.ts';
+import { listImages } from './osd-pool.ts';
+
+// Those that Linux knows since 5.3. With a map of its objects, removing a disk takes time by what it holds and not by its size.
+const features = '--image-feature=layering,exclusive-lock,object-map,fast-diff,deep-flatten';
+// Ceph forgets a client that was killed after 30 s.
+const forgetClientMs = 40_000;
+const retryMs = 2_000;
+const depthKey = 'muster.depth';
+// Linux maps nothing with more than 16 ancestors. A restore is flattened early, so that the snapshots after it need not be.
+const mostAncestors = { ofRestore: 8, ofAny: 14 };
+
+/** To RBD, an @ begins the name of one of its own snapshots. */
+export function describeDisk(nameOrImage: string): Disk {
+  return { name: nameOrImage.replaceAll('+', '@'), id: nameOrImage.replaceAll('@', '+') };
+}
+
+export async function createImage(tools: CephTools, image: string, sizeBytes: number): Promise<void> {
+  await takeName(tools, image, ['create', image, `--size=${sizeBytes}B`, ...listLayoutArgs(tools)]);
+}
+
+export async function cloneImage(tools: CephTools, from: Disk, image: string): Promise<void> {
+  const isAtRest = from.name.includes('@');
+  await (isAtRest ? cloneAtRest : cloneInUse)(tools, from.id, image);
+  if (from.name.startsWith(imagePrefix)) return;
+  const inherited = await unlessSaid(
+    /failed to get metadata .*\(2\)/,
+    tools.rbd(['image-meta', 'get', from.id, depthKey]),
+  );
+  const depth = Number(inherited ?? 1) + 1;
+  const isTooDeep = depth > (isAtRest ? mostAncestors.ofRestore : mostAncestors.ofAny);
+  if (isTooDeep) await tools.rbd(['flatten', '--no-progress', image], wholeDiskMs);
+  await tools.rbd(['image-meta', 'set', image, depthKey, `${isTooDeep ? 0 : depth}`]);
+}
+
+/** All clones of an image or a snapshot hang from one RBD snapshot: Linux maps nothing whose parent has over 510. */
+async function cloneAtRest(tools: CephTools, from: string, image: string): Promise<void> {
+  const base = `${from}@base`;
+  if ((await unlessSaid(/clone error: \(2\)/, clone(tools, base, image))) !== undefined) return;
+  await unlessSaid(/File exists/, tools.rbd(['snap', 'create', '--no-progress', base]));
+  await clone(tools, base, image);
+}
+
+async function cloneInUse(tools: CephTools, from: string, image: string): Promise<void> {
+  const moment = `${from}@${image}`;
+  const snap = (verb: string): Promise<string> => tools.rbd(['snap', verb, '--no-progress', moment]);
+  if ((await unlessSaid(/File exists/, snap('create'))) === undefined) {
+    // Of a try that was cut off, and so of another moment.
+    await snap('rm');
+    await snap('create');
+  }
+  await clone(tools, moment, image);
+  // Ceph keeps it out of sight for as long as the clone needs it.
+  await snap('rm');
+}
+
+function clone(tools: CephTools, snapshot: string, image: string): Promise<string> {
+  return takeName(tools, image, [
+    'clone',
+    snapshot,
+    locate(tools, image),
+    '--rbd-default-clone-format=2',
+    ...listLayoutArgs(tools),
+  ]);
+}
+
+export async function renameImage(tools: CephTools, image: string, to: string): Promise<void> {
+  await takeName(tools, to, ['rename', image, locate(tools, to)]);
+}
+
+/** A rename that was killed leaves one of its two names taken by an object, and not in the list. */
+async function takeName(tools: CephTools, image: string, args: readonly string[]): Promise<string> {
+  const answer = await unlessSaid(/File exists/, tools.rbd(args));
+  if (answer !== undefined) return answer;
+  if ((await listImages(tools))?.includes(image) === false) await tools.rados(['rm', `rbd_id.${image}`]);
+  return tools.rbd(args);
+}
+
+/** One that has clones goes out of sight, and Ceph removes it with the last of them. */
+export async function removeImage(
+  { clock, rbd, signal }: CephTools & { readonly clock: Clock },
+  image: string,
+): Promise<void> {
+  // One that is half removed cannot be opened any more.
+  await unlessSaid(
+    /error opening image .*\(2\)/,
+    rbd(['snap', 'purge', '--no-progress', image], wholeDiskMs),
+  );
+  const args = ['rm', '--no-progress', '--rbd-move-parent-to-trash-on-remove=true', image];
+  const remove = async (): Promise<string> =>
+    (await unlessSaid(/delete error: \(2\)/, rbd(args, wholeDiskMs))) ?? '';
+  const untilMs = clock.monotonicMs() + forgetClientMs;
+  while ((await unlessSaid(/still has watchers/, remove())) === undefined) {
+    if (clock.monotonicMs() > untilMs)
+      throw new HostError('Busy', `removing ${image}: a client of Ceph has it open; "rbd status" names it`);
+    await clock.sleep(retryMs, signal);
+  }
+}
+
+function locate({ namespace, osdPool }: CephTools, image: string): string {
+  return `${osdPool}/${namespace}/${image}`;
+}
+
+function listLayoutArgs({ pool }: CephTools): readonly string[] {
+  const dataPool = pool.settings?.ceph?.dataPool;
+  return dataPool === undefined ? [features] : [features, `--data-pool=${dataPool}`];
+}

@@ -1,0 +1,118 @@
+import { createHash } from 'node:crypto';
+import { realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import { HostError } from '../../exec/host-error.ts';
+import { withRevert } from '../../exec/revert.ts';
+import { createRecordStore, type RecordStore } from '../../record-store.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { diskProgram } from '../disk-program.ts';
+import { draftPrefix } from '../tree-entries.ts';
+import { answerMs, createCephTools, type CephTools } from './ceph-tools.ts';
+import { hasKernelClient, kernelClient } from './kernel-client.ts';
+import type { Mapping } from './rbd-client.ts';
+import { describeLock, releaseLock, takeLock, vacate, type DiskLock } from './rbd-lock.ts';
+import { userspaceClient } from './userspace-client.ts';
+
+const clients = { Kernel: kernelClient, Userspace: userspaceClient };
+
+/** Written before each step that it tells of, so that one that was cut off can be undone. */
+interface MappingRecord {
+  readonly disk: Disk;
+  readonly client: keyof typeof clients;
+  readonly lock?: DiskLock;
+  /** All steps are done. */
+  readonly isReady?: true;
+}
+
+/** The images that this host has as devices. Nobody learns of a device before this member holds the lock of its image. */
+export class RbdMappings {
+  readonly #directory: string;
+  readonly #records: RecordStore<MappingRecord>;
+
+  constructor(directory: string) {
+    this.#directory = directory;
+    this.#records = createRecordStore(directory);
+  }
+
+  async map(tools: CephTools, disk: Disk, isTakeover: boolean): Promise<string> {
+    const mapping = await this.#describe(tools, disk);
+    const known = await this.#records.get(keyOf(tools, disk));
+    if (known !== undefined) {
+      const device = await clients[known.client].find(mapping);
+      if (device !== undefined && known.isReady === true && (await clients[known.client].isServing(mapping)))
+        return device;
+      await close(mapping, known);
+    }
+    // A draft has its member in its name, and no other touches it.
+    const object = disk.name.startsWith(draftPrefix)
+      ? undefined
+      : await vacate(tools, disk, { isTakeover, former: known?.lock });
+    return withRevert((revert) => {
+      revert.add(() =>
+        this.unmap(createCephTools(tools.files, tools.pool, AbortSignal.timeout(answerMs)), disk),
+      );
+      return this.#open(mapping, disk, object);
+    });
+  }
+
+  async unmap(tools: CephTools, disk: Disk): Promise<void> {
+    const known = await this.#records.get(keyOf(tools, disk));
+    if (known === undefined) return;
+    await close(await this.#describe(tools, disk), known);
+    if (known.lock !== undefined) await releaseLock(tools, known.lock);
+    await this.#records.remove(keyOf(tools, disk));
+  }
+
+  async resize(tools: CephTools, disk: Disk, sizeBytes: number): Promise<void> {
+    const device = await this.map(tools, disk, false);
+    const client = device.startsWith('/dev/rbd') ? kernelClient : userspaceClient;
+    await client.resize(await this.#describe(tools, disk), device, sizeBytes);
+  }
+
+  /** Those of the pool that are mapped, and not among these. */
+  async listOthers(tools: CephTools, disks: readonly Disk[]): Promise<readonly Disk[]> {
+    const named = new Set(disks.map((disk) => keyOf(tools, disk)));
+    const keys = (await this.#records.list()).filter(
+      (key) => key.startsWith(`${tools.pool.uid}.`) && !named.has(key),
+    );
+    return (await Promise.all(keys.map((key) => this.#records.get(key)))).flatMap(
+      (record) => record?.disk ?? [],
+    );
+  }
+
+  async #open(mapping: Mapping, disk: Disk, object: string | undefined): Promise<string> {
+    const key = keyOf(mapping, disk);
+    const client =
+      mapping.pool.settings?.ceph?.client ?? ((await hasKernelClient(mapping)) ? 'Kernel' : 'Userspace');
+    let record: MappingRecord = { disk, client };
+    await this.#records.put(key, record);
+    const device = await clients[client].open(mapping);
+    if (object !== undefined) {
+      const lock = await describeLock(mapping, disk, object);
+      record = { ...record, lock };
+      await this.#records.put(key, record);
+      await takeLock(mapping, disk, lock);
+    }
+    await this.#records.put(key, { ...record, isReady: true });
+    return device;
+  }
+
+  async #describe(tools: CephTools, disk: Disk): Promise<Mapping> {
+    return { ...tools, image: disk.id, place: join(await realpath(this.#directory), keyOf(tools, disk)) };
+  }
+}
+
+async function close(mapping: Mapping, { client, disk }: MappingRecord): Promise<void> {
+  const device = await clients[client].find(mapping);
+  if (
+    device !== undefined &&
+    (await mapping.files.run(diskProgram, ['idle', device], mapping.signal, answerMs)) !== ''
+  )
+    throw new HostError('Busy', `letting go of ${disk.name}: something still has ${device} mounted`);
+  await clients[client].close(mapping, device);
+}
+
+/** The name of a disk may be too long for a file. */
+function keyOf({ pool }: CephTools, { id }: Disk): string {
+  return `${pool.uid}.${createHash('sha256').update(id).digest('hex').slice(0, 24)}`;
+}

@@ -1,0 +1,81 @@
+import { listDirectory } from '../../exec/list-directory.ts';
+import { readText } from '../../exec/read-text.ts';
+import { readLogin } from './ceph-login.ts';
+import { answerMs, wholeDiskMs } from './ceph-tools.ts';
+import type { Mapping, RbdClient } from './rbd-client.ts';
+
+// It is the last that may be killed for its memory, where the host lets us say so.
+const openScript = `
+place=$1; shift
+umask 077
+{ echo -1000 >/proc/self/oom_score_adj; } 2>/dev/null
+: >"$place" && qemu-storage-daemon --daemonize --pidfile "$place.pid" "$@" && exec losetup --find --show --direct-io=on -- "$place"
+`;
+
+// All is written by now. One that ends in good order tells Ceph so, which else waits for it for half a minute.
+const closeScript = `
+[ -z "$2" ] || losetup --detach "$2" || exit
+if [ -n "$3" ]; then
+  kill "$3"
+  for _ in $(seq 500); do [ -e "/proc/$3/exe" ] && sleep 0.02 || break; done
+  [ ! -e "/proc/$3/exe" ] || kill -KILL "$3"
+fi
+umount --lazy --no-canonicalize -- "$1" 2>/dev/null
+exec rm -f -- "$1" "$1.pid"
+`;
+
+/** qemu-storage-daemon shows the image as a file, of which a loop device is made. It outlives musterd, as instances do. */
+export const userspaceClient: RbdClient = {
+  async find({ place }) {
+    const loops = (await listDirectory('/sys/block')).filter((name) => name.startsWith('loop'));
+    const files = await Promise.all(
+      loops.map((loop) => readFleeting(`/sys/block/${loop}/loop/backing_file`)),
+    );
+    const found = loops[files.indexOf(place)];
+    return found === undefined ? undefined : `/dev/${found}`;
+  },
+  isServing: async (mapping) => (await findServer(mapping)) !== undefined,
+  async open({ files, image, namespace, osdPool, place, pool, signal }) {
+    const { configFile: conf, user } = readLogin(pool.settings?.ceph);
+    const disk = {
+      driver: 'rbd',
+      pool: osdPool,
+      namespace,
+      image,
+      conf,
+      user,
+      discard: 'unmap',
+      cache: { direct: true },
+    };
+    const file = { type: 'fuse', id: 'file', mountpoint: place, writable: true, 'allow-other': 'off' };
+    const format = (part: object): string => JSON.stringify({ ...part, 'node-name': 'disk' });
+    const args = ['-c', openScript, 'open', place, '--blockdev', format(disk), '--export', format(file)];
+    return (await files.run('sh', args, signal, answerMs)).trim();
+  },
+  async resize({ files, place, signal }, device, sizeBytes) {
+    await files.run('truncate', [`--size=${sizeBytes}`, '--', place], signal, wholeDiskMs);
+    await files.run('losetup', ['--set-capacity', device], signal, answerMs);
+  },
+  async close(mapping, device = '') {
+    const { files, place, signal } = mapping;
+    await files.run(
+      'sh',
+      ['-c', closeScript, 'close', place, device, (await findServer(mapping)) ?? ''],
+      signal,
+      answerMs,
+    );
+  },
+};
+
+/** Its process id, unless that is another's by now. */
+async function findServer({ place }: Mapping): Promise<string | undefined> {
+  const pid = await readFleeting(`${place}.pid`);
+  return pid !== '' && (await readFleeting(`/proc/${pid}/cmdline`)).includes(`\0${place}.pid\0`)
+    ? pid
+    : undefined;
+}
+
+/** Processes and devices may go while they are read. */
+async function readFleeting(path: string): Promise<string> {
+  return (await readText(path).catch(() => '')).trim();
+}

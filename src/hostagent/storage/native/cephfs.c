@@ -1,0 +1,74 @@
+/*
+ * The kernel cannot map the ids of a mount of ceph-fuse, so bindfs does. It works by paths and as root, which is safe on what
+ * nobody else can change: the drafts and snapshots that are all that is packed, unpacked or sent in such a pool.
+ */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <linux/magic.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <sys/wait.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "disk.h"
+
+#define START_MS 20000
+#define LOOK_MS 5
+
+int is_in_ceph_fuse(const char *directory)
+{
+	struct statfs found;
+	return statfs(directory, &found) == 0 && found.f_type == FUSE_SUPER_MAGIC && getxattr(directory, "ceph.dir.entries", NULL, 0) > 0;
+}
+
+static dev_t device_of(const char *path)
+{
+	struct stat found;
+	if (stat(path, &found) < 0)
+		fail("looking at", path);
+	return found.st_dev;
+}
+
+static void run_bindfs(const char *directory, long offset)
+{
+	char users[48], groups[48];
+	int nothing = open("/dev/null", O_RDWR);
+	snprintf(users, sizeof users, "--uid-offset=%ld", offset);
+	snprintf(groups, sizeof groups, "--gid-offset=%ld", offset);
+	dup2(nothing, STDIN_FILENO);
+	dup2(nothing, STDOUT_FILENO);
+	prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+	execlp("bindfs", "bindfs", "-f", users, groups, directory, directory, NULL);
+	fail("starting", "bindfs");
+}
+
+/* In a mount namespace of our own. The mount is attached nowhere, and is served for as long as this process lives. */
+int open_shifted(const char *directory, long offset)
+{
+	struct stat entry;
+	dev_t before = device_of(directory);
+	pid_t child = fork();
+	if (child == 0)
+		run_bindfs(directory, offset);
+	for (int waited_ms = 0; device_of(directory) == before; waited_ms += LOOK_MS) {
+		errno = EIO;
+		if (waited_ms > START_MS || waitpid(child, NULL, WNOHANG) != 0)
+			fail("having bindfs map the ids of", directory);
+		usleep(LOOK_MS * 1000);
+	}
+	int tree = open_tree(AT_FDCWD, directory, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	/* A snapshot is a link into its volume, which only root may pass. To this process it becomes a folder. */
+	if (lstat(directory, &entry) == 0 && S_ISLNK(entry.st_mode) &&
+	    (mount("none", dirname(strdup(directory)), "tmpfs", 0, "mode=711") < 0 || mkdir(directory, 0700) < 0))
+		fail("making a folder of", directory);
+	return tree;
+}

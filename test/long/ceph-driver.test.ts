@@ -1,0 +1,18 @@
+import { describeBlockDriver } from '../support/block-driver-contract.ts';
+import { useCephHosts } from '../support/ceph-hosts.ts';
+import { describeStorageDriver } from '../support/storage-driver-contract.ts';
+import { describeTransfer } from '../support/transfer-contract.ts';
+
+describe('long: the driver ceph', () => {
+  const { describePool } = useCephHosts('ceph');
+
+  describeStorageDriver('ceph', describePool('contract'));
+
+  describe('with two pools', () => {
+    const [from, to] = [describePool('from'), describePool('to')];
+    before(() => Promise.all([from(), to('m2')].map((end) => end.apply({ action: 'createPool' }))));
+    after(() => Promise.all([from(), to('m2')].map((end) => end.apply({ action: 'closePool' }))));
+    describeBlockDriver('ceph', from);
+    describeTransfer('ceph to ceph', from, () => to('m2'));
+  });
+});

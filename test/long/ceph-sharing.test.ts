@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile, statfs, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { useCephHosts } from '../support/ceph-hosts.ts';
+
+const { signal } = new AbortController();
+const mib = 1024 ** 2;
+const name = 'default_web_1';
+const create = { action: 'createVolume', volume: { name, from: { kind: 'nothing' } } } as const;
+const attach = { action: 'attachVolume', name } as const;
+const detach = { action: 'detachVolume', name } as const;
+const remove = { action: 'deleteVolume', name } as const;
+
+describe('long: sharing a Ceph', () => {
+  const { describePool, open } = useCephHosts('ceph', 'share');
+  const run = async (program: string, line: string) =>
+    (await open().ceph.run(program, ...line.split(' '))).trim();
+
+  describe('a disk that two members see', () => {
+    const on = describePool('both');
+    const letterOn = async (member: 'm1' | 'm2') => join(await on(member).find(name), 'letter');
+    const write = async (member: 'm1' | 'm2', text: string) =>
+      writeFile(await letterOn(member), text, { flush: true });
+    const read = async (member: 'm1' | 'm2') => readFile(await letterOn(member), 'utf8');
+    const rbd = (line: string) => run('rbd', `${line} --pool both --namespace muster-${on().pool.uid}`);
+
+    before(() => on().apply({ action: 'createPool' }, create));
+    after(() => Promise.all([on('m1'), on('m2')].map((one) => one.apply({ action: 'closePool' }))));
+
+    it('goes to one of two who attach it at once', async () => {
+      const results = await Promise.allSettled([on('m1').apply(attach), on('m2').apply(attach)]);
+      assert.deepEqual(results.map(({ status }) => status).toSorted(), ['fulfilled', 'rejected']);
+      const loser = on(results[0].status === 'rejected' ? 'm1' : 'm2');
+      await assert.rejects(loser.apply(attach), /InUse/);
+      await Promise.all([on('m1').apply(detach), on('m2').apply(detach)]);
+    });
+
+    it('is neither attached, restored nor deleted by another member than its holder', async () => {
+      const snapshot = { volume: name, snapshot: 'empty' };
+      await on('m1').apply(attach, { action: 'createSnapshot', ...snapshot });
+      await write('m1', 'of m1');
+      for (const step of [attach, remove, { action: 'restoreSnapshot', ...snapshot } as const])
+        await assert.rejects(on('m2').apply(step), /InUse.*member m1 has it/);
+      await on('m1').apply(detach);
+      await on('m2').apply(attach);
+      assert.deepEqual([await read('m2'), (await on().observe()).snapshots], ['of m1', [snapshot]]);
+    });
+
+    it('is taken over with its last synced write, and its former holder writes no more', async () => {
+      await write('m2', 'synced');
+      await on('m1').apply({ ...attach, isTakeover: true });
+      await assert.rejects(write('m2', 'too late'), /EIO|EROFS/);
+      await on('m2').apply(detach);
+      await assert.rejects(on('m2').apply(attach), /member m1 has it/);
+      await on('m1').apply(detach, attach);
+      assert.equal(await read('m1'), 'synced');
+    });
+
+    it('is attached again by a member that has lost its client, and has another name by now', async () => {
+      const { driver, host, pool, test } = on('m1');
+      const folder = join(host.places.records, 'rbd');
+      const pidFile =
+        (await readdir(folder)).find((file) => file.endsWith('.pid')) ?? assert.fail('no client');
+      process.kill(Number(await readFile(join(folder, pidFile), 'utf8')), 'SIGKILL');
+      test.run('umount', join(await on('m1').find(name), '..'));
+      await driver.apply({ ...pool, member: 'renamed' }, attach, signal);
+      assert.equal(await read('m1'), 'synced');
+      await write('m1', 'again');
+    });
+
+    it('gets a name that a killed rename has left half taken', async () => {
+      await run(
+        'rados',
+        `--pool both --namespace muster-${on().pool.uid} cp rbd_id.${name} rbd_id.default_other_1`,
+      );
+      const there = { action: 'renameVolume', volume: name, to: 'default_other_1' } as const;
+      await on().apply(there, { ...there, volume: there.to, to: name }, attach);
+      assert.equal(await read('m1'), 'again');
+    });
+
+    it('grows and shrinks', async () => {
+      for (const sizeBytes of [256 * mib, 48 * mib]) {
+        await on().apply({ action: 'limitVolume', name, sizeBytes });
+        const { blocks, bsize } = await statfs(await on().find(name));
+        assert(blocks * bsize > 0.7 * sizeBytes && blocks * bsize <= sizeBytes, `${blocks} blocks`);
+        assert.match(await rbd(`info ${name}`), new RegExp(`size ${sizeBytes / mib} MiB`));
+        assert.equal(await read('m1'), 'again');
+      }
+    });
+
+    it('does not hang from ever more ancestors when it is restored again and again', async () => {
+      const infos = [];
+      for (const snapshot of ['a', 'b', 'c', 'd']) {
+        const steps = (['createSnapshot', 'restoreSnapshot'] as const).map((action) => ({
+          action,
+          volume: name,
+          snapshot,
+        }));
+        await on().apply(...steps);
+        infos.push(await rbd(`info ${name}`));
+      }
+      assert.equal(infos.filter((info) => !info.includes('parent:')).length, 1);
+      await on().apply(attach);
+      assert.equal(await read('m1'), 'again');
+    });
+
+    it('leaves nothing in Ceph, nor on a member that it was taken from', async () => {
+      await on('m2').apply({ ...attach, isTakeover: true }, remove);
+      assert.deepEqual([await rbd('ls'), await rbd('trash ls --all')], ['', '']);
+      await on('m1').apply(detach, { action: 'removeLeftovers' });
+      assert.deepEqual(on('m1').test.findLeftovers(), []);
+    });
+  });
+
+  describe('an OSD pool', () => {
+    it('is made as the pool says, measured, and deleted with it', async () => {
+      const own = describePool('own', { ceph: { osdPool: 'named', placementGroups: 2, replicas: 1 } })();
+      await own.apply({ action: 'createPool' });
+      assert.equal(await run('ceph', 'osd pool get named pg_num'), 'pg_num: 2');
+      assert((await own.driver.measure(own.pool, signal)).totalBytes > 1024 * mib);
+      await own.apply({ action: 'deletePool' });
+      assert.doesNotMatch(await run('ceph', 'osd pool ls'), /named|muster/);
+    });
+
+    it('stays when somebody else has put something into it', async () => {
+      const own = describePool('theirs')();
+      await own.apply({ action: 'createPool' });
+      await run('rbd', 'create --size=4M theirs/precious');
+      await own.apply({ action: 'deletePool' });
+      assert.deepEqual([await run('rbd', 'ls theirs'), (await own.observe()).exists], ['precious', false]);
+    });
+
+    it('is taken over only when the pool says so, and stays even if it is empty', async () => {
+      await run('ceph', 'osd pool create old');
+      await assert.rejects(describePool('old')().apply({ action: 'createPool' }), /InUse.*spec.takeOver/);
+      const taken = describePool('old', { takeOver: true, ceph: { dataPool: 'theirs' } })();
+      await taken.apply({ action: 'createPool' }, create);
+      assert.match(await run('rbd', `info old/muster-${taken.pool.uid}/${name}`), /data_pool: theirs/);
+      await taken.apply(remove, { action: 'deletePool' });
+      assert.equal(await run('rbd', 'namespace ls old'), '');
+    });
+
+    it('stays where Ceph lets none be deleted', async () => {
+      const own = describePool('kept')();
+      await run('ceph', 'config set mon mon_allow_pool_delete false');
+      await own.apply({ action: 'createPool' }, { action: 'deletePool' }, { action: 'deletePool' });
+      assert.equal(await run('rbd', 'namespace ls kept'), '');
+    });
+
+    it('is not taken for absent by a member that cannot log in', async () => {
+      for (const ceph of [{ user: 'nobody' }, { configFile: '/nonexistent' }])
+        await assert.rejects(describePool('both', { ceph })().observe(), /running rbd/);
+    });
+  });
+});

@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { load } from 'js-yaml';
+import { systemClock as clock } from '../../src/base/clock.ts';
+import { silentLogger } from '../../src/base/logger.ts';
+import { createCommandBroker } from '../../src/hostagent/exec/command-broker.ts';
+import { createHost } from '../../src/hostagent/host.ts';
+import type { PoolSettings, StorageStep } from '../../src/hostagent/storage/driver.ts';
+import { startCeph } from './ceph.ts';
+import { createTestHost, eventually } from './host/test-host.ts';
+
+const { signal } = new AbortController();
+
+/** A Ceph, and the drivers of two members that use it, for the tests of one `describe`. */
+export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = driverName) {
+  const stack = new AsyncDisposableStack();
+  let started: Awaited<ReturnType<typeof start>> | undefined;
+  const open = () => started ?? assert.fail('Ceph has not started');
+
+  async function start() {
+    const ceph = stack.adopt(
+      await startCeph({ name, osds: 1, hasFileSystem: driverName === 'cephfs' }),
+      (one) => one.remove(),
+    );
+    const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
+    const startHost = async (member: string) => {
+      const test = stack.adopt(await createTestHost(`${name}-${member}`), (one) => one.dispose());
+      return {
+        test,
+        host: await createHost({ commands, clock, dataDir: test.dataDir, parseYaml: (text) => load(text) }),
+      };
+    };
+    return { ceph, commands, m1: await startHost('m1'), m2: await startHost('m2') };
+  }
+
+  before(async () => {
+    started = await start();
+  });
+  after(async () => {
+    await using _ = stack;
+    await eventually(
+      () => [open().m1, open().m2].flatMap(({ test }) => test.findLeftovers()),
+      (left) => left.length === 0,
+    );
+  });
+
+  /** A pool that is yet to be made, as each member sees it. */
+  function describePool(source: string, more: PoolSettings = {}) {
+    const uid = randomUUID();
+    return (member: 'm1' | 'm2' = 'm1') => {
+      const {
+        ceph: { configFile },
+        [member]: { host, test },
+      } = open();
+      // The members of tests would share a kernel.
+      const ceph = { configFile, client: 'Userspace', ...more.ceph } as const;
+      const pool = {
+        name: source,
+        uid,
+        source,
+        member,
+        settings: { volumeSize: '64MiB', ...more, ceph, cephfs: { configFile, ...more.cephfs } },
+      };
+      const driver = host.storage[driverName] ?? assert.fail(`there is no driver ${driverName}`);
+      const observe = () => driver.observe(pool, signal);
+      return {
+        ...{ driver, pool, host, test, observe },
+        image: { path: test.image, compression: 'xz' } as const,
+        async apply(...steps: readonly StorageStep[]) {
+          for (const step of steps) await driver.apply(pool, step, signal);
+        },
+        find: async (volume: string) =>
+          (await observe()).volumes.find((one) => one.name === volume)?.rootfs ??
+          assert.fail(`there is no volume ${volume}`),
+      };
+    };
+  }
+
+  return { open, describePool };
+}
