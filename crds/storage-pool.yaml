@@ -29,6 +29,10 @@ spec:
           type: string
           description: Whether every member has its part.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Healthy
+          type: string
+          description: Whether no member warns of it.
+          jsonPath: .status.conditions[?(@.type=="Healthy")].status
         - name: In-Use
           type: string
           description: Whether something refers to it.
@@ -193,10 +197,16 @@ spec:
                   properties:
                     poolName:
                       description: >-
-                        The name of a zpool that is made. LXD: zfs.pool_name.
+                        The name of a zpool that is made. Default: muster- and the name of this object. LXD: zfs.pool_name.
                       type: string
                       maxLength: 64
-                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                      pattern: ^[A-Za-z][A-Za-z0-9_.-]*$
+                    recordSize:
+                      description: >-
+                        The largest block of a file. Small ones suit databases and virtual machines. Default: that of
+                        ZFS, 128KiB. LXD: volume.zfs.blocksize.
+                      type: string
+                      enum: [4KiB, 8KiB, 16KiB, 32KiB, 64KiB, 128KiB, 256KiB, 512KiB, 1MiB]
                 ceph:
                   description: For the driver ceph. Cannot be changed.
                   type: object
@@ -373,6 +383,32 @@ spec:
                         description: How much of that is taken, in bytes.
                         type: integer
                         format: int64
+                      metadataPercent:
+                        description: How much of the metadata of a thin pool is taken.
+                        type: integer
+                      scrub:
+                        description: The last check of all its data, in the words of its tools.
+                        type: string
+                      warnings:
+                        description: >-
+                          What needs a person, the gravest first. The pool is used all the same, and its condition
+                          Healthy is False.
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: One warning.
+                          type: object
+                          required: [reason, message]
+                          properties:
+                            reason:
+                              description: >-
+                                Faulty: its tools tell of errors or of a missing disk. DiskFailing: SMART says so.
+                                MetadataNearlyFull and NearlyFull: 85 % are taken.
+                              type: string
+                              enum: [Faulty, DiskFailing, MetadataNearlyFull, NearlyFull]
+                            message:
+                              description: What is wrong and what helps, in one sentence.
+                              type: string
                 conditions:
                   description: >-
                     Ready is True when every member that is online has Created its part; InUse while an instance or a

@@ -4,6 +4,7 @@ import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-p
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { keeper } from '../reconcilers/storagepool/keeper.ts';
+import { healthy } from '../reconcilers/storagepool/healthy.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { partHolders } from './views/part-holders.ts';
@@ -27,7 +28,7 @@ export function createStoragePoolController(world: World, tools: ControllerTools
       resource,
       informer: storagePools,
       metadataSteps: [protection],
-      statusSteps: [keeper, departedParts, inUse, ready],
+      statusSteps: [keeper, departedParts, inUse, healthy, ready],
       deletionSteps: [keeper, departedParts, inUse],
       depsFor,
       alsoOn: [

@@ -43,6 +43,7 @@ import { createRecordStore } from './record-store.ts';
 import { createSnapshotAgent } from './snapshot/snapshot-agent.ts';
 import { createStandbyAgent } from './standby/standby-agent.ts';
 import type { StandbyRecord } from './standby/standby-records.ts';
+import { createSmartCheck } from './storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from './storage/pool-agent.ts';
 import type { OpenRemoteSource } from './transfer/remote-source.ts';
 import { createVolumeAgent } from './volume/volume-agent.ts';
@@ -64,6 +65,8 @@ export interface HostAgentDeps extends AgentTools {
   readonly isReady: (signal: AbortSignal) => Promise<boolean>;
   /** Absent where there is no database to look after. */
   readonly databaseDisk?: DatabaseDisk;
+  /** Gets the agent's view of the pools, which also answers while the cluster does not. */
+  readonly sharePools?: (pools: AgentInformers['pools']) => void;
 }
 
 const longestPassMs = 20 * 60_000; // fetching a large image
@@ -79,6 +82,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   const { host, logger, memberName } = deps;
   const informers = createInformers(deps.createInformer, memberName);
   for (const informer of Object.values(informers)) informer.start(signal);
+  deps.sharePools?.(informers.pools);
   // While the cluster is led by an earlier release it does not know these kinds, or moves.
   const {
     remotes: _remotes,
@@ -171,6 +175,7 @@ function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, impo
     ...deps,
     drivers: host.storage,
     records: poolRecords,
+    checkSmart: createSmartCheck(host.commands, clock),
     pools: informers.pools,
     defaultDirectory: places.pools,
     hasImage: async (digest) => (await host.imageStore.find(digest)) !== undefined,

@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { chmod, readFile, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { WebSocket } from 'ws';
 
+import { describeTestFolder } from '../../scripts/lab/checkout.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { createTestClient, type TestClient } from '../support/api-client.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
+import { fillDisk, freeDisk, mountSmallDisk } from '../support/small-disk.ts';
 import { createTenant, type Tenant } from '../support/tenant.ts';
 
 const pods = '/api/v1/namespaces/default/pods';
@@ -34,6 +36,14 @@ const reads: readonly (readonly [string, RegExp])[] = [
 /** The programs themselves are not run: these are their requests, written down by hand. */
 describe('cluster: what k9s, Headlamp and Grafana ask for', function () {
   this.timeout(clusterTimeoutMs);
+  const smallDisk = describeTestFolder('small-disk');
+  let unmount: () => Promise<void>;
+  // Before the members, each of which has mounts of its own.
+  before(async () => {
+    unmount = await mountSmallDisk(smallDisk, 10);
+    await chmod(smallDisk, 0o711);
+  });
+  after(() => unmount().then(() => rmdir(smallDisk)));
   const cluster = useTestCluster({ name: 'boards', subnet: 121, members: 2, prepare: applyImage });
   let url = '';
   let admin: TestClient;
@@ -147,6 +157,36 @@ describe('cluster: what k9s, Headlamp and Grafana ask for', function () {
       const { text } = await admin.send('GET', '/api/v1/events?fieldSelector=reason%3DExec');
       assert.match(text, /default-admin asked to run a command/);
     }));
+
+  it('a pool that fills up says so in a condition, an Event and a series, and stays ready', async () => {
+    const kubectl = (words: string) => cluster().kubectl(words.split(' '), { member: 2 });
+    const apply = (description: string) =>
+      cluster().apply({
+        ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name: 'tight' } },
+        spec: {
+          driver: 'dir',
+          description,
+          members: ['n1', 'n2'].map((name) => ({ name, source: path.join(smallDisk, name) })),
+        },
+      });
+    await fillDisk(smallDisk, 1);
+    await apply('full');
+    await kubectl('wait pool/tight --for=condition=Ready');
+    await kubectl('wait pool/tight --for=condition=Healthy=False');
+    await eventually('the Event and the series', 20_000, async () => {
+      assert.match(
+        await kubectl('get events -A'),
+        /Warning +NearlyFull +storagepool\/tight +n2: the pool has reached 85 %/,
+      );
+      assert.match(
+        await kubectl('get --raw /metrics'),
+        /^muster_pool_warnings\{member="n2",pool="tight",driver="dir"\} 1$/m,
+      );
+    });
+    await freeDisk(smallDisk);
+    await apply('a change saves the minute until the next look');
+    await kubectl('wait pool/tight --for=condition=Healthy');
+  });
 
   it('Grafana: a member has every series that the dashboard names', async () => {
     const dashboard = await readFile(

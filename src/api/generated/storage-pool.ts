@@ -89,9 +89,14 @@ export interface StoragePoolLvm {
  */
 export interface StoragePoolZfs {
   /**
-   * The name of a zpool that is made. LXD: zfs.pool_name.
+   * The name of a zpool that is made. Default: muster- and the name of this object. LXD: zfs.pool_name.
    */
   poolName?: string | undefined;
+  /**
+   * The largest block of a file. Small ones suit databases and virtual machines. Default: that of ZFS, 128KiB. LXD: volume.zfs.blocksize.
+   */
+  recordSize?:
+    ('4KiB' | '8KiB' | '16KiB' | '32KiB' | '64KiB' | '128KiB' | '256KiB' | '512KiB' | '1MiB') | undefined;
 }
 /**
  * For the driver ceph. Cannot be changed.
@@ -217,4 +222,29 @@ export interface StoragePoolStatusMember {
    * How much of that is taken, in bytes.
    */
   usedBytes?: number | undefined;
+  /**
+   * How much of the metadata of a thin pool is taken.
+   */
+  metadataPercent?: number | undefined;
+  /**
+   * The last check of all its data, in the words of its tools.
+   */
+  scrub?: string | undefined;
+  /**
+   * What needs a person, the gravest first. The pool is used all the same, and its condition Healthy is False.
+   */
+  warnings?: StoragePoolStatusMemberWarning[] | undefined;
+}
+/**
+ * One warning.
+ */
+export interface StoragePoolStatusMemberWarning {
+  /**
+   * Faulty: its tools tell of errors or of a missing disk. DiskFailing: SMART says so. MetadataNearlyFull and NearlyFull: 85 % are taken.
+   */
+  reason: 'Faulty' | 'DiskFailing' | 'MetadataNearlyFull' | 'NearlyFull';
+  /**
+   * What is wrong and what helps, in one sentence.
+   */
+  message: string;
 }

@@ -14,6 +14,7 @@ const columns: readonly Column<StoragePool>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
   { title: 'DRIVER', cell: ({ spec }) => spec.driver },
   { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+  { title: 'HEALTHY', cell: ({ status }) => findCondition(status, 'Healthy')?.status },
   { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
@@ -36,7 +37,10 @@ export async function printPool({ clusterApi, signal }: ClusterConnection, name:
     bytes === undefined ? '' : `${(bytes / gibibyte).toFixed(2)}GiB`;
   const rows = (pool.status?.members ?? []).map((part) => [
     ...[part.name, part.state, inGibibytes(part.usedBytes), inGibibytes(part.totalBytes)],
-    ...[part.source ?? '', part.message ?? ''],
+    ...[
+      part.source ?? '',
+      [part, ...(part.warnings ?? [])].flatMap(({ message }) => message ?? []).join('. '),
+    ],
   ]);
   console.log(`${name}: ${pool.spec.driver}\n`);
   console.log(formatTable(['MEMBER', 'STATE', 'USED', 'TOTAL', 'SOURCE', 'MESSAGE'], rows));

@@ -1,6 +1,7 @@
 import { load } from 'js-yaml';
 import { healingSettings } from '../../api/defaults.ts';
 import { clusters, images, instances, members, profiles } from '../../api/generated/resources.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { agentComponent } from '../../api/names.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import type { DiskView } from '../../consensus/consensus.ts';
@@ -46,6 +47,8 @@ export interface HostAgentPart {
   /** What the API serves from this host itself. */
   readonly subresources: readonly StreamedSubresource[];
   readonly usage: UsageReader;
+  /** As they were last heard of. */
+  listPools(): readonly StoragePool[];
   /** Makes this host match its objects until the signal aborts. Instances keep running. */
   run(deps: HostAgentDeps, signal: AbortSignal): Promise<void>;
   readonly runHook: RunHook;
@@ -70,6 +73,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
   const broker = createCommandBroker(context.logger.child({ part: 'broker' }));
   const held: {
     host?: Host;
+    pools?: { list(): readonly StoragePool[] };
     deps?: HostAgentDeps;
     surroundings?: Surroundings;
     work?: Promise<void>;
@@ -90,6 +94,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
   const usage = createUsageReader(serving);
   return {
     usage,
+    listPools: () => held.pools?.list() ?? [],
     subresources: [
       createImageContent({
         imageStore: { open: (digest) => held.host?.imageStore.open(digest) ?? Promise.resolve(undefined) },
@@ -128,7 +133,8 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       // A recorder of their own: many commands must not use up what an instance may tell about itself.
       const sessionEvents = (held.sessionEvents = createAgentEvents(context, deps.clusterApi));
       held.work = runTogether(either, [
-        (until) => runAgent(context, deps, { host, uploads }, until),
+        (until) =>
+          runAgent(context, deps, { host, uploads, sharePools: (pools) => (held.pools = pools) }, until),
         (until) => sessionEvents.run(until),
         (until) => keepHistory(usage, context, until),
       ]);
@@ -250,7 +256,7 @@ function openSurroundings({ identity }: MemberContext, deps: HostAgentDeps): Sur
 async function runAgent(
   context: MemberContext,
   { clusterApi, endpoint, peers, disk }: HostAgentDeps,
-  own: Pick<AgentDeps, 'host' | 'uploads'>,
+  own: Pick<AgentDeps, 'host' | 'sharePools' | 'uploads'>,
   signal: AbortSignal,
 ): Promise<void> {
   const { clock, random, version, featureLevels, config } = context;

@@ -13,6 +13,7 @@ import { createRaftNodesRoute } from '../../membership/standing/raft-nodes-route
 import { createStandingRoutes } from '../../membership/standing/standing-route.ts';
 import { createTrustRoute } from '../../membership/trust/trust-route.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { formatPools } from '../../subresources/format-pools.ts';
 import { formatUsage } from '../../subresources/format-usage.ts';
 import { createBackupRoute } from '../backup/backup-route.ts';
 import { describeAudit } from './audit-options.ts';
@@ -25,7 +26,7 @@ export interface ServeApiDeps {
   readonly record: StoredExchange;
   /** Speaks for the cluster. */
   readonly clusterApi: ClusterApi;
-  readonly hostAgent: Pick<HostAgentPart, 'subresources' | 'usage'>;
+  readonly hostAgent: Pick<HostAgentPart, 'listPools' | 'subresources' | 'usage'>;
 }
 
 /** Serves the API at this member's port, with the routes by which members and hosts that join speak to one another. */
@@ -54,7 +55,9 @@ export async function serveApi(
     signCertificate: (request) => signClientCertificate(authority, { ...request, groups: [] }, clock.now()),
     subresources: hostAgent.subresources,
     readUsage: hostAgent.usage.read,
-    formatMetrics: async () => formatUsage(context.config.name, await hostAgent.usage.readOwn()),
+    formatMetrics: async () =>
+      formatUsage(memberName, await hostAgent.usage.readOwn()) +
+      formatPools(memberName, hostAgent.listPools()),
     extraRoutes: [
       createReachRoute(deps),
       createJoinRoute(deps),

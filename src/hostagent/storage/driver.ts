@@ -167,6 +167,8 @@ export interface PoolHealth {
   readonly metadataPercent?: number;
   /** What is wrong, each in a sentence that stays the same while it lasts. */
   readonly faults?: readonly string[];
+  /** The last check of all its data. */
+  readonly scrub?: string;
   /** The disks that it lies on, such as `/dev/sdb`. */
   readonly devices?: readonly string[];
 }

@@ -9,6 +9,7 @@ import { createMemberPartAgent } from '../member-part-agent.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { PoolObservation, PoolRef, PoolSettings, PoolUsage, StorageDriver } from './driver.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from './locate-pool.ts';
+import { reportHealth, type HealthDeps } from './health/report-health.ts';
 import { explainMissing, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
 import { judgeDuty, waitsForGuests } from './shared/pool-duty.ts';
@@ -20,7 +21,7 @@ export interface PoolRecord extends Omit<PoolRef, 'name'> {
   readonly isBeingMade?: true;
 }
 
-export interface PoolAgentDeps extends AgentTools {
+export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly drivers: StorageDrivers;
   readonly records: RecordStore<PoolRecord>;
   readonly pools: Informer<StoragePool>;
@@ -106,6 +107,7 @@ async function keepPool(
     state: 'Created',
     source,
     ...roundUsage(usage, told),
+    ...(await reportHealth(deps, stored, usage, signal)),
     ...sayMoved(source, wanted),
   };
 }

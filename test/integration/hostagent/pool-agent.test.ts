@@ -9,6 +9,7 @@ import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import { createBtrfsDriver } from '../../../src/hostagent/storage/btrfs/btrfs-driver.ts';
 import { createDirDriver } from '../../../src/hostagent/storage/dir/dir-driver.ts';
+import { createSmartCheck } from '../../../src/hostagent/storage/health/smart-check.ts';
 import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { createPoolAgent, type PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
@@ -61,6 +62,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
         random: () => 0,
         logger: silentLogger,
       },
+      checkSmart: createSmartCheck(broker, clock),
       events: { record: () => undefined },
       drivers: {
         dir: createDirDriver(trees),

@@ -1,0 +1,44 @@
+import type { StoragePoolStatusMember } from '../../../api/generated/storage-pool.ts';
+import type { PoolUsage } from '../driver.ts';
+
+export type PartHealth = Pick<StoragePoolStatusMember, 'metadataPercent' | 'scrub' | 'warnings'>;
+type Warning = NonNullable<PartHealth['warnings']>[number];
+
+const warnPercent = 85;
+// A pool that stays about the line must not warn anew each minute.
+const calmPercent = 83;
+
+/** The gravest warning first. Their words stay the same while they last: each change is a write and an Event. */
+export function judgeHealth(
+  { totalBytes, usedBytes, health = {} }: PoolUsage,
+  failingDisks: readonly string[],
+  told: PartHealth = {},
+): PartHealth {
+  const { faults = [], metadataPercent, scrub } = health;
+  const ifFull = (percent: number, reason: Warning['reason'], message: string): readonly Warning[] => {
+    const hasWarned = told.warnings?.some((one) => one.reason === reason) === true;
+    return percent >= (hasWarned ? calmPercent : warnPercent) ? [{ reason, message }] : [];
+  };
+  const warnings = [
+    ...faults.map((message): Warning => ({ reason: 'Faulty', message })),
+    ...failingDisks.map((disk): Warning => ({
+      reason: 'DiskFailing',
+      message: `SMART says that ${disk} is failing; replace it`,
+    })),
+    ...ifFull(
+      metadataPercent ?? 0,
+      'MetadataNearlyFull',
+      `the metadata of the thin pool has reached ${warnPercent} %; "lvextend --poolmetadatasize" gives it more`,
+    ),
+    ...ifFull(
+      (100 * usedBytes) / totalBytes,
+      'NearlyFull',
+      `the pool has reached ${warnPercent} % of its size; delete or move volumes and snapshots, or give it more room`,
+    ),
+  ];
+  return {
+    ...(metadataPercent === undefined ? {} : { metadataPercent: Math.floor(metadataPercent) }),
+    ...(scrub === undefined ? {} : { scrub }),
+    ...(warnings.length === 0 ? {} : { warnings }),
+  };
+}

@@ -1,0 +1,28 @@
+import type { StoragePool } from '../../../api/generated/storage-pool.ts';
+import type { AgentTools } from '../../agent-tools.ts';
+import type { PoolUsage } from '../driver.ts';
+import { judgeHealth, type PartHealth } from './judge-health.ts';
+import type { SmartCheck } from './smart-check.ts';
+
+export interface HealthDeps extends Pick<AgentTools, 'events' | 'memberName'> {
+  readonly checkSmart: SmartCheck;
+}
+
+/** For this member's part of the status. What is new in it becomes an Event. */
+export async function reportHealth(
+  { checkSmart, events, memberName }: HealthDeps,
+  stored: StoragePool,
+  usage: PoolUsage,
+  signal: AbortSignal,
+): Promise<PartHealth> {
+  const told = stored.status?.members?.find(({ name }) => name === memberName);
+  const health = judgeHealth(usage, await checkSmart(usage.health?.devices ?? [], signal), told);
+  const [before, now] = [told?.warnings ?? [], health.warnings ?? []];
+  for (const { reason, message } of now) {
+    if (!before.some((one) => one.message === message))
+      events.record(stored, 'Warning', reason, `${memberName}: ${message}`);
+  }
+  if (before.length > 0 && now.length === 0)
+    events.record(stored, 'Normal', 'Healthy', `${memberName}: no warning is left`);
+  return health;
+}

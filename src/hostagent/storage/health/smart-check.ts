@@ -1,0 +1,38 @@
+import type { Clock } from '../../../base/clock.ts';
+import type { CommandRunner } from '../../exec/command.ts';
+import { isHostError } from '../../exec/host-error.ts';
+
+/** Answers those of the disks that say of themselves that they are failing. */
+export type SmartCheck = (disks: readonly string[], signal: AbortSignal) => Promise<readonly string[]>;
+
+const askEveryMs = 3_600_000;
+const answerMs = 10_000;
+const failingBit = 8; // of the exit code
+
+/** Of a disk that sleeps, knows no SMART or does not answer, and without smartctl, what was known last holds. */
+export function createSmartCheck(commands: CommandRunner, clock: Clock): SmartCheck {
+  const known = new Map<string, { readonly atMs: number; readonly isFailing: boolean }>();
+
+  async function ask(disk: string, signal: AbortSignal): Promise<void> {
+    const before = known.get(disk);
+    if (before !== undefined && clock.monotonicMs() - before.atMs < askEveryMs) return;
+    const command = {
+      program: 'smartctl',
+      args: ['--health', '--nocheck=standby', disk],
+      timeoutMs: answerMs,
+    };
+    const isFailing = await commands.run(command, signal).then(
+      () => false,
+      (error: unknown) => {
+        if (!isHostError(error)) throw error;
+        return ((error.failed?.exitCode ?? 0) & failingBit) !== 0 || before?.isFailing === true;
+      },
+    );
+    known.set(disk, { atMs: clock.monotonicMs(), isFailing });
+  }
+
+  return async (disks, signal) => {
+    await Promise.all(disks.map((disk) => ask(disk, signal)));
+    return disks.filter((disk) => known.get(disk)?.isFailing);
+  };
+}

@@ -1,0 +1,33 @@
+import type { StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
+import type { ReadyDeps } from '../created-on-members.ts';
+import { enumerate } from '../in-use.ts';
+import { settled, type Step } from '../step.ts';
+
+interface Parted {
+  readonly status: { readonly members?: readonly StoragePoolStatusMember[] | undefined };
+}
+
+/** Settled either way: a pool with a warning is still used. The Events are those of the members. */
+export const healthy: Step<Parted, ReadyDeps> = {
+  condition: 'Healthy',
+  isBookkeeping: true,
+  run({ status: { members = [] } }, { listOnlineMembers }) {
+    const online = new Set(listOnlineMembers());
+    const troubles = members
+      .filter(({ name }) => online.has(name))
+      .flatMap(({ name, state, warnings }) => {
+        const warning =
+          state === 'Unavailable' ? { reason: state, message: 'the pool cannot be reached' } : warnings?.[0];
+        return warning === undefined ? [] : [{ name, ...warning }];
+      });
+    const [first, ...others] = troubles;
+    if (first === undefined) return settled;
+    const more = others.length === 0 ? '' : ` (see also ${enumerate(others.map(({ name }) => name))})`;
+    return {
+      kind: 'settled',
+      status: 'False',
+      reason: first.reason,
+      message: `${first.name}: ${first.message}${more}`,
+    };
+  },
+};
