@@ -22,6 +22,7 @@ import { createLvmDriver } from './storage/lvm/lvm-driver.ts';
 import { createPoolFiles } from './storage/pool-files.ts';
 import { guardStorageDriver } from './storage/guard-driver.ts';
 import type { StorageDrivers } from './storage/locate-pool.ts';
+import { createZfsDriver } from './storage/zfs/zfs-driver.ts';
 import type { VirtualAddressDriver } from './virtual-address/driver.ts';
 import { createKeepalivedDriver } from './virtual-address/keepalived-driver.ts';
 import { readOnce } from '../base/read-once.ts';
@@ -92,6 +93,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
       cephfs: guardStorageDriver(createCephfsDriver({ ...trees, directory: places.pools }), clock),
       dir: guardStorageDriver(createDirDriver(trees), clock),
       lvm: guardStorageDriver(createLvmDriver({ ...trees, directory: places.pools }), clock),
+      zfs: guardStorageDriver(createZfsDriver({ ...trees, directory: places.pools }), clock),
     },
     networks: {
       bridge: createBridgeDriver({

@@ -20,6 +20,9 @@ const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
   ['lvm.thinpool_name', ['lvm.thinPool']],
   ['lvm.thinpool_metadata_size', ['lvm.metadataSize']],
   ['lvm.vg.force_reuse', ['takeOver', readSwitch]],
+  ['zfs.pool_name', ['zfs.poolName']],
+  ['volume.zfs.blocksize', ['zfs.recordSize']],
+  ['source.take_over', ['takeOver', readSwitch]],
 ]);
 
 /** A part of a StoragePool's spec. */

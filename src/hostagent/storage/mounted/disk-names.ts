@@ -14,6 +14,6 @@ export function nameSuccessor(volume: string): string {
 
 /** The volume or image that a disk goes with. */
 export function subjectOf(name: string): string {
-  const plain = name.replace(/^\.(new-[0-9a-f]+|next|in)-/, '');
+  const plain = name.replace(/^\.(new-[0-9a-f]+|next|in|out)-/, '');
   return plain.startsWith(imagePrefix) ? plain : plain.replace(/@.*/, '');
 }

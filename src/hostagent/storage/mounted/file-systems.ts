@@ -1,5 +1,6 @@
 import type { BlockDevices, Disk } from '../block/block-devices.ts';
 import type { PoolRef } from '../driver.ts';
+import type { DiskStreams } from './disk-streams.ts';
 
 /** What differs between backends that give each volume a file system of its own. The rules are those of `BlockDevices`. */
 export interface FileSystems extends Omit<BlockDevices, 'create' | 'map' | 'resize'> {
@@ -13,6 +14,8 @@ export interface FileSystems extends Omit<BlockDevices, 'create' | 'map' | 'resi
     signal: AbortSignal,
   ): Promise<void>;
   readonly room: FixedSizes | Quotas;
+  /** Absent where there are only files to send. */
+  readonly streams?: DiskStreams;
 }
 
 interface Quotas {

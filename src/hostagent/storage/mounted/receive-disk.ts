@@ -6,6 +6,7 @@ import type { Reception } from '../../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameSnapshot, parseSnapshot } from '../tree-entries.ts';
 import { giveTo, sharedIds, workerOf } from '../tree-owners.ts';
+import type { DiskStreams, StreamPart } from './disk-streams.ts';
 import { clone, discard, place, withDraft } from './drafts.ts';
 import { createEmpty, markOwner } from './fill-disk.ts';
 import { mount, unmount } from './mounts.ts';
@@ -34,6 +35,9 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
   const { files, idMap, sessions, signal } = turn;
   const { volume, offer, isChanging, sizeBytes = offer.sizeBytes } = reception;
   const name = snapshot === undefined ? volume : nameSnapshot({ volume, snapshot });
+  const { streams } = turn.fileSystems;
+  if (streams !== undefined && streams.format === offer.format)
+    return receiveByStream(turn, streams, name, { ...reception, snapshot });
   const begun = findDisk(turn, nameArriving(name));
   const disk = begun ?? (await begin(turn, name, sizeBytes));
   const folder = await mount(turn, disk);
@@ -55,6 +59,24 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
   if (offer.hasState) await receiveState(sessions, pass, signal);
   await files.run('sh', ['-c', dropIndexScript, 'tidy', folder], signal);
   await place(turn, await markOwner(turn, disk, offer), name);
+}
+
+function receiveByStream(
+  turn: Turn,
+  streams: DiskStreams,
+  name: string,
+  part: Reception & StreamPart,
+): Promise<void> {
+  const arriving = nameArriving(name);
+  const source = counted(turn, part.source, turn.tell);
+  // What an earlier pass has brought is the base of this stream, and gone by the time that gets its name.
+  const disks = turn.disks.filter((disk) => disk.name !== arriving);
+  return withDraft({ ...turn, disks }, part.isChanging ? arriving : name, async (draft) => {
+    const disk = await streams.receive(turn.pool, draft, { ...part, source }, turn.signal);
+    await discard(turn, arriving);
+    // A snapshot stays as it came, so that it can be sent on as a difference.
+    return part.isChanging || part.snapshot !== undefined ? disk : markOwner(turn, disk, part.offer);
+  });
 }
 
 /** Of a volume that is here, most is still right. */

@@ -1,25 +1,30 @@
 import { HostError } from '../../exec/host-error.ts';
-import { readCommand } from '../../exec/stream-command.ts';
+import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
 import { describeFilesCall } from '../../transfer/send-tree.ts';
+import { nameSent } from '../../transfer/transfer-entries.ts';
 import type { VolumeOffer } from '../../transfer/volume-transfer.ts';
 import type { Sending, SnapshotRef } from '../driver.ts';
 import { packTree } from '../pack-tree.ts';
 import { nameSnapshot, parseSnapshot } from '../tree-entries.ts';
 import { readOwned } from '../tree-owners.ts';
 import { subjectOf } from './disk-names.ts';
-import { inTurn } from './drafts.ts';
+import type { StreamCall } from './disk-streams.ts';
+import { discard, inTurn } from './drafts.ts';
 import { listMounted, mountAsOwn, unmount } from './mounts.ts';
 import { folderOf, regardless, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { readShape } from './sizes.ts';
 
-/** As files, which every driver can receive. */
+/** As files, which every driver can receive, or as a stream of the backend. */
 export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending): AsyncGenerator<Buffer> {
-  const { pool, sessions, signal } = work;
-  if (call.kind === 'end') return;
-  if (call.kind === 'stream')
-    throw new HostError('NotSupported', `sending ${volume}: pool ${pool.name} makes no streams`);
+  const { sessions, signal } = work;
+  if (call.kind === 'end') return dropSent(work, volume, call.tag);
   const snapshot = call.kind === 'offer' ? undefined : call.snapshot;
-  await using read = await borrow(work, snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }));
+  const name = snapshot === undefined ? volume : nameSnapshot({ volume, snapshot });
+  if (call.kind === 'stream') {
+    yield* readCommand(sessions, await describeStream(work, name, call), signal);
+    return;
+  }
+  await using read = await borrow(work, name);
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(read.turn, volume)));
   else yield* readCommand(sessions, await describeFilesCall(work, read.folder, call, signal), signal, input);
 }
@@ -29,12 +34,35 @@ export async function* packDisk(work: PoolWork, snapshot: SnapshotRef): AsyncGen
   yield* packTree(work.sessions, await readOwned(work, read.folder, work.signal), work.signal);
 }
 
+function describeStream(work: PoolWork, name: string, call: StreamCall): Promise<StreamedCommand> {
+  const { fileSystems, pool, signal } = work;
+  const { streams } = fileSystems;
+  if (streams === undefined)
+    throw new HostError('NotSupported', `sending ${name}: pool ${pool.name} makes no streams`);
+  return inTurn(work, subjectOf(name), (turn) =>
+    streams.describeSending(pool, requireDisk(turn, name), call, signal),
+  );
+}
+
+async function dropSent(work: PoolWork, volume: string, tag: string): Promise<void> {
+  if (work.fileSystems.streams === undefined) return;
+  // The receiver does not wait for long, and what stays holds on to room for a day.
+  await inTurn(regardless(work), volume, async (turn) => {
+    for (const { name } of turn.disks) if (name.startsWith(nameSent(volume, tag))) await discard(turn, name);
+  });
+}
+
 async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
   const snapshots = turn.disks
     .flatMap(({ name }) => parseSnapshot(name) ?? [])
     .filter((one) => one.volume === volume);
   const shape = await readShape(turn, requireDisk(turn, volume));
-  return { ...shape, snapshots: snapshots.map(({ snapshot }) => snapshot), hasState: true };
+  return {
+    ...shape,
+    snapshots: snapshots.map(({ snapshot }) => snapshot),
+    hasState: true,
+    format: turn.fileSystems.streams?.format,
+  };
 }
 
 /** What was not mounted is so until its last reader is done. */

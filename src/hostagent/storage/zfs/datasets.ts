@@ -1,0 +1,91 @@
+import { randomBytes } from 'node:crypto';
+import { ask, hasSaid, topOf, type ZfsWork } from './zfs-tools.ts';
+
+/** A file system or a snapshot of ZFS. */
+export interface Dataset {
+  readonly path: string;
+  /** The name of the disk that it is, or is a snapshot of. Absent in what somebody else has made. */
+  readonly disk?: string | undefined;
+  /** The path of the snapshot that it is a clone of. */
+  readonly origin?: string | undefined;
+  /** A snapshot keeps it when it is sent. */
+  readonly guid: string;
+  /** Since its last snapshot, or else its origin. */
+  readonly isWritten: boolean;
+}
+
+export interface DatasetListing {
+  readonly mark?: string;
+  /** All below the top, oldest first. */
+  readonly datasets: readonly Dataset[];
+}
+
+export const markProperty = 'muster:pool';
+// Not in the path: that has no room for our longest names, and cannot change while a container has it mounted.
+export const nameProperty = 'muster:name';
+/** The name of every disk that was removed. */
+export const doomedName = '.old';
+
+/** What our own snapshots begin with: the origin of a clone, and what has arrived. */
+export const snapshotKinds = { origin: '@muster-for-', received: '@muster-in-' } as const;
+
+const columns = ['name', 'guid', 'written', 'origin', nameProperty, markProperty].join(',');
+const listMs = 30_000;
+
+export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
+  const top = topOf(work.pool);
+  const args = [
+    'list',
+    '-Hp',
+    '-d',
+    '2',
+    '-t',
+    'filesystem,volume,snapshot',
+    '-s',
+    'createtxg',
+    '-o',
+    columns,
+    top,
+  ];
+  const text = await ask(work, 'zfs', args, listMs).catch((error: unknown) => {
+    if (hasSaid(error, /dataset does not exist/)) return '';
+    throw error;
+  });
+  const rows = text
+    .split('\n')
+    .map((line) => line.split('\t').map((cell) => (cell === '-' ? undefined : cell)));
+  const mark = rows.find(([path]) => path === top)?.at(-1);
+  const datasets = rows.flatMap(([path = '', guid = '', written, origin, name]) => {
+    if (!path.startsWith(`${top}/`)) return [];
+    // What somebody makes below a disk inherits its name.
+    const disk = path.includes('/', top.length + 1) ? undefined : name;
+    return [{ path, guid, origin, disk, isWritten: written !== '0' }];
+  });
+  return mark === undefined ? { datasets } : { mark, datasets };
+}
+
+export function isSnapshot({ path }: Dataset): boolean {
+  return path.includes('@');
+}
+
+export function fileSystemOf(path: string): string {
+  return path.replace(/@.*/, '');
+}
+
+export function snapshotsOf(datasets: readonly Dataset[], fileSystem: string): readonly Dataset[] {
+  return datasets.filter(({ path }) => path.startsWith(`${fileSystem}@`));
+}
+
+/** The snapshots that it has come from, also through origins, newest first; a snapshot is the first of its own. */
+export function listAncestors(datasets: readonly Dataset[], path: string): readonly Dataset[] {
+  const fileSystem = fileSystemOf(path);
+  const all = snapshotsOf(datasets, fileSystem).toReversed();
+  const own = path === fileSystem ? all : all.slice(all.findIndex((one) => one.path === path));
+  const origin = datasets.find((one) => one.path === fileSystem)?.origin;
+  return origin === undefined ? own : [...own, ...listAncestors(datasets, origin)];
+}
+
+/** Also for snapshots: any of them may be handed on to any other disk. */
+export function drawId(): string {
+  return randomBytes(8).toString('hex');
+}

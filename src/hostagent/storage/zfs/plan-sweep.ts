@@ -1,0 +1,44 @@
+import { isAbandoned } from '../../transfer/transfer-entries.ts';
+import { subjectOf } from '../mounted/disk-names.ts';
+import {
+  doomedName,
+  fileSystemOf,
+  isSnapshot,
+  nameProperty,
+  snapshotKinds,
+  snapshotsOf,
+  type Dataset,
+} from './datasets.ts';
+
+/** Arguments of `zfs`, each of which could come next to free what no disk needs. After one of them, look again. */
+export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly (readonly string[])[] {
+  const clones = Map.groupBy(datasets, ({ origin }) => origin);
+  const isReceived = ({ path }: Dataset): boolean => path.includes(snapshotKinds.received);
+  const newest = new Map(datasets.filter(isReceived).map((one) => [fileSystemOf(one.path), one]));
+  return datasets.flatMap((dataset) => {
+    const { disk, path } = dataset;
+    if (disk === doomedName) return isSnapshot(dataset) ? [] : planRemoval(datasets, clones, path);
+    if (disk === undefined || clones.has(path)) return [];
+    if (!isSnapshot(dataset))
+      return isAbandoned(disk, nowMs) ? [['set', `${nameProperty}=${doomedName}`, path]] : [];
+    // The next stream builds on what has arrived. Under a volume it would hold on to all that is deleted there.
+    const isBase = disk !== subjectOf(disk) && newest.get(fileSystemOf(path)) === dataset;
+    const isSpent = path.includes(snapshotKinds.origin) || (isReceived(dataset) && !isBase);
+    return isSpent ? [['destroy', path]] : [];
+  });
+}
+
+/** ZFS destroys nothing that has clones. The youngest is promoted, which hands it all the others. */
+function planRemoval(
+  datasets: readonly Dataset[],
+  clones: ReadonlyMap<string | undefined, readonly Dataset[]>,
+  path: string,
+): readonly (readonly string[])[] {
+  if (datasets.some((one) => one.path.startsWith(`${path}/`))) return [];
+  const heir = snapshotsOf(datasets, path)
+    .flatMap((one) => clones.get(one.path) ?? [])
+    .at(-1);
+  if (heir === undefined) return [['destroy', '-r', path]];
+  // One that is doomed itself goes first: two would hand their snapshots back and forth.
+  return heir.disk === undefined || heir.disk === doomedName ? [] : [['promote', heir.path]];
+}

@@ -1,0 +1,161 @@
+import { parseBytes } from '../../../api/quantity.ts';
+import { HostError } from '../../exec/host-error.ts';
+import type { PoolHealth, PoolRef, PoolUsage } from '../driver.ts';
+import { chooseFileSize, lieOn, occupied, requireBlank } from '../pool-ground.ts';
+import { listDatasets, markProperty } from './datasets.ts';
+import {
+  ask,
+  change,
+  changeMs,
+  hasSaid,
+  isTakenOver,
+  needs,
+  runScript,
+  topOf,
+  zpoolOf,
+  type ZfsWork,
+} from './zfs-tools.ts';
+import { canMapIds, findImportable, parseStatus } from './zpool-status.ts';
+
+// While a file is being made or removed it has a second name, $2, by which the next try knows it for its own.
+const makeFileScript = `
+[ ! "$1" -ef "$2" ] || exit 0
+[ ! -e "$1" ] || { echo taken; exit; }
+umask 077
+mkdir -p -- "$(dirname -- "$1")"
+truncate --size="$3" -- "$2"
+exec ln -T -- "$2" "$1"
+`;
+const claimFileScript = '[ ! -e "$1" ] || [ "$1" -ef "$2" ] || exec ln -T -- "$1" "$2"';
+const removeFileScript = '[ ! "$1" -ef "$2" ] || rm -- "$1"; exec rm -f -- "$2"';
+
+// ZFS gives a whole disk partitions, and the first of them a name of its own.
+const destroyOnDiskScript = `
+zpool destroy "$1"
+zpool labelclear "$2"
+disk=$2
+if grep -q '^PARTNAME=zfs-[0-9a-f]\\{16\\}$' "/sys/class/block/\${2##*/}/uevent"; then
+  disk=$(lsblk --nodeps --noheadings --paths --output PKNAME -- "$2")
+  wipefs --all --quiet -- "$disk"
+fi
+exec dd if=/dev/zero of="$disk" bs=4M count=1 conv=fsync,nocreat status=none
+`;
+
+/** Never with force: ZFS then refuses what it knows to be in use. */
+export async function createPool(work: ZfsWork, sizeBytes: number | undefined): Promise<void> {
+  const { files, pool, signal } = work;
+  const versions = await ask(work, 'zfs', ['version']);
+  if (!canMapIds(versions))
+    throw new HostError(
+      'NotSupported',
+      `creating pool ${pool.name}: this member has ${versions.trim().replace('\n', ' and ')}; ${needs}`,
+    );
+  await openPool(work);
+  if (!(await isThere(work))) await (isTakenOver(pool) ? createBelow(work) : createZpool(work, sizeBytes));
+  if (isInFile(pool)) await files.run('rm', ['-f', '--', claimOf(pool)], signal);
+}
+
+async function createBelow(work: ZfsWork): Promise<void> {
+  const { pool } = work;
+  const doing = `using ${pool.source} for pool ${pool.name}`;
+  if (pool.settings?.takeOver !== true)
+    throw new HostError(
+      'InUse',
+      `${doing}: a zpool or dataset that is there is used only with spec.takeOver: true`,
+    );
+  const mark = await ask(work, 'zfs', ['get', '-H', '-o', 'value', markProperty, pool.source]);
+  if (mark.trim() !== '-') throw new HostError('InUse', `${doing}: it belongs to another pool`);
+  await change(work, 'create', ...describeTop(pool).flatMap((one) => ['-o', one]), topOf(pool));
+}
+
+async function createZpool(work: ZfsWork, sizeBytes: number | undefined): Promise<void> {
+  const { files, pool, signal } = work;
+  const { name, source, uid } = pool;
+  if (lieOn(source) === 'folder')
+    throw new HostError(
+      'NotSupported',
+      `using ${source} for pool ${name}: name a disk (/dev/...), a file to be made (....img), a dataset, or no source at all`,
+    );
+  if (isInFile(pool)) {
+    const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
+    if ((await runScript(work, makeFileScript, source, claimOf(pool), `${size}`)) !== '')
+      throw occupied(pool, 'there is a file already');
+  } else await requireBlank(files, pool, signal);
+  const properties = [
+    ...[`comment=${uid}`, 'autotrim=on', 'cachefile=none'].flatMap((one) => ['-o', one]),
+    ...[...describeTop(pool), 'compression=on'].flatMap((one) => ['-O', one]),
+  ];
+  await ask(work, 'zpool', ['create', ...properties, zpoolOf(pool), source], changeMs);
+}
+
+/** Every disk inherits these. */
+function describeTop({ settings, uid }: PoolRef): readonly string[] {
+  const recordSize = settings?.zfs?.recordSize;
+  return [
+    ...[`${markProperty}=${uid}`, 'mountpoint=legacy', 'acltype=posix', 'xattr=sa', 'snapdir=hidden'],
+    ...(recordSize === undefined ? [] : [`recordsize=${parseBytes(recordSize)}`]),
+  ];
+}
+
+/** Imports a zpool that we have made, whatever its disk is called by now. One that another host uses is refused. */
+export async function openPool(work: ZfsWork): Promise<void> {
+  const { files, pool, signal } = work;
+  if (isTakenOver(pool) || (await isThere(work))) return;
+  if (isInFile(pool) && (await files.list(pool.source, signal)).length === 0) return;
+  const search = ['import', ...(isInFile(pool) ? ['-d', pool.source] : [])];
+  const offered = await ask(work, 'zpool', search, changeMs).catch((error: unknown) => {
+    if (hasSaid(error, /no pools available/)) return '';
+    throw error;
+  });
+  const id = findImportable(offered, pool.uid);
+  if (id !== undefined)
+    await ask(work, 'zpool', [...search, '-N', '-o', 'cachefile=none', id, zpoolOf(pool)], changeMs);
+}
+
+export async function deletePool(work: ZfsWork): Promise<void> {
+  const { pool } = work;
+  const { mark, datasets } = await listDatasets(work);
+  if (mark === pool.uid) {
+    const paths = datasets.slice(0, 5).map(({ path }) => path);
+    if (paths.length > 0)
+      throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${paths.join(', ')}`);
+    await (isTakenOver(pool) ? change(work, 'destroy', '-r', topOf(pool)) : destroyZpool(work));
+  }
+  if (isInFile(pool)) await runScript(work, removeFileScript, pool.source, claimOf(pool));
+}
+
+/** Where somebody has added disks, nobody knows which was ours, and none is wiped. */
+async function destroyZpool(work: ZfsWork): Promise<void> {
+  const { pool } = work;
+  if (isInFile(pool)) await runScript(work, claimFileScript, pool.source, claimOf(pool));
+  const [disk, other] = isInFile(pool) ? [] : ((await readHealth(work)).devices ?? []);
+  if (disk !== undefined && other === undefined)
+    await runScript(work, destroyOnDiskScript, zpoolOf(pool), disk);
+  else await ask(work, 'zpool', ['destroy', zpoolOf(pool)], changeMs);
+}
+
+/** Of one that was taken over, what others keep in its source counts as used. */
+export async function measurePool(work: ZfsWork): Promise<PoolUsage> {
+  const { pool } = work;
+  const whole = isTakenOver(pool) ? pool.source : topOf(pool);
+  const answer = await ask(work, 'zfs', ['list', '-Hp', '-o', 'used,available', whole]);
+  const [usedBytes = 0, freeBytes = 0] = answer.split('\t').map(Number);
+  return { totalBytes: usedBytes + freeBytes, usedBytes, health: await readHealth(work) };
+}
+
+async function readHealth(work: ZfsWork): Promise<PoolHealth> {
+  const zpool = zpoolOf(work.pool);
+  return parseStatus(zpool, await ask(work, 'zpool', ['status', '-PLp', zpool]));
+}
+
+async function isThere(work: ZfsWork): Promise<boolean> {
+  return (await listDatasets(work)).mark === work.pool.uid;
+}
+
+function isInFile(pool: PoolRef): boolean {
+  return !isTakenOver(pool) && lieOn(pool.source) === 'file';
+}
+
+function claimOf({ source, uid }: PoolRef): string {
+  return `${source}.${uid}`;
+}

@@ -1,0 +1,64 @@
+import type { SessionRunner } from '../../exec/session.ts';
+import { feedCommand, type StreamedCommand } from '../../exec/stream-command.ts';
+import { nameSent, tagStream } from '../../transfer/transfer-entries.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { subjectOf } from '../mounted/disk-names.ts';
+import type { StreamCall, StreamPart } from '../mounted/disk-streams.ts';
+import { drawId, listAncestors, listDatasets, nameProperty, snapshotKinds } from './datasets.ts';
+import { cloneSnapshot, takeSnapshot, type DiskWork } from './zfs-disks.ts';
+import { topOf } from './zfs-tools.ts';
+
+/** The receiver names its parent by the guid. If the disk has not come from that one, as after a restore, all is sent. */
+export async function describeSending(
+  work: DiskWork,
+  disk: Disk,
+  { parent, snapshot, tag }: StreamCall,
+): Promise<StreamedCommand> {
+  const { datasets } = await listDatasets(work);
+  const ancestors = listAncestors(datasets, disk.id);
+  const base = ancestors.find(({ guid }) => guid === parent);
+  // A snapshot is sent as the moment of its volume that it is a clone of, so that the next one can build on it.
+  const isAsTaken =
+    snapshot !== undefined && datasets.some(({ path, isWritten }) => path === disk.id && !isWritten);
+  const taken = isAsTaken && ancestors[0] !== base ? ancestors[0]?.path : undefined;
+  const sent = taken ?? (await takeSnapshot(work, disk));
+  await cloneSnapshot(work, sent, nameSent(subjectOf(disk.name), tag));
+  return {
+    program: 'zfs',
+    args: ['send', '--compressed', '--large-block', ...(base === undefined ? [] : ['-i', base.path]), sent],
+    doing: `sending ${disk.name}`,
+  };
+}
+
+/** Each stream becomes a disk of its own, as a clone of the one before. ZFS itself removes one that is cut off. */
+export async function receiveStream(
+  work: DiskWork,
+  sessions: SessionRunner,
+  name: string,
+  { snapshot, source, tag, volume }: StreamPart,
+): Promise<Disk> {
+  const { datasets } = await listDatasets(work);
+  const base = datasets.findLast(
+    ({ disk = '', path }) => subjectOf(disk) === volume && path.includes(snapshotKinds.received),
+  );
+  const own = drawId();
+  const id = `${topOf(work.pool)}/${own}`;
+  const origin = base === undefined ? [] : ['-o', `origin=${base.path}`];
+  const args = [
+    'receive',
+    '-u',
+    ...origin,
+    '-o',
+    `${nameProperty}=${name}`,
+    id + snapshotKinds.received + own,
+  ];
+  const call = {
+    kind: 'stream',
+    snapshot,
+    tag: tagStream(tag, work.clock.now()),
+    parent: base?.guid,
+  } as const;
+  const command = { program: 'zfs', args, doing: `receiving ${volume}` };
+  await feedCommand(sessions, command, (_output, until) => source(call, until), work.signal);
+  return { name, id };
+}

@@ -1,0 +1,67 @@
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import type { PoolRef } from '../driver.ts';
+import type { PoolFiles } from '../pool-files.ts';
+
+/** One call on one pool. */
+export interface ZfsWork {
+  readonly files: PoolFiles;
+  readonly pool: PoolRef;
+  readonly signal: AbortSignal;
+}
+
+// Each change waits until all that was written to the zpool is on its disks.
+export const changeMs = 10 * 60_000;
+export const needs = 'it takes the packages zfsutils-linux and zfs-dkms, 2.2 or later';
+
+/** Its source is a zpool or a dataset that somebody else has made. */
+export function isTakenOver({ source }: PoolRef): boolean {
+  return !source.startsWith('/');
+}
+
+/** The dataset that has the pool's mark, and all its disks as children. */
+export function topOf(pool: PoolRef): string {
+  const own = `muster-${pool.name}`;
+  return isTakenOver(pool) ? `${pool.source}/${own}` : (pool.settings?.zfs?.poolName ?? own);
+}
+
+export function zpoolOf(pool: PoolRef): string {
+  return topOf(pool).replace(/\/.*/, '');
+}
+
+/** `NotSupported` only where the host has no ZFS. */
+export async function ask(
+  { files, pool, signal }: ZfsWork,
+  program: 'zfs' | 'zpool',
+  args: readonly string[],
+  timeoutMs?: number,
+): Promise<string> {
+  try {
+    return await files.run(program, args, signal, timeoutMs);
+  } catch (cause) {
+    if (isHostError(cause, 'NotFound') || hasSaid(cause, /ZFS modules|\/dev\/zfs/))
+      throw new HostError(
+        'NotSupported',
+        `using pool ${pool.name}: this member has no ZFS for the kernel that it runs; ${needs}`,
+      );
+    if (hasSaid(cause, /out of space/))
+      throw new HostError('NoSpace', `changing pool ${pool.name}`, { cause });
+    throw cause;
+  }
+}
+
+export async function change(work: ZfsWork, ...args: readonly string[]): Promise<void> {
+  await ask(work, 'zfs', args, changeMs);
+}
+
+export function runScript(
+  { files, signal }: ZfsWork,
+  script: string,
+  ...args: readonly string[]
+): Promise<string> {
+  return files.run('sh', ['-ec', script, 'zfs', ...args], signal, changeMs);
+}
+
+/** The tools of ZFS end with 1, whatever was wrong. */
+export function hasSaid(error: unknown, words: RegExp): boolean {
+  return isHostError(error) && words.test(error.failed?.stderrTail ?? '');
+}

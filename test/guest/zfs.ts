@@ -1,0 +1,254 @@
+import assert from 'node:assert/strict';
+import { existsSync, statSync } from 'node:fs';
+import { systemClock } from '../../src/base/clock.ts';
+import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-error.ts';
+import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/storage/driver.ts';
+import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check.ts';
+import { blankDisks, useGuestHost, wornDisk } from '../support/guest/guest-host.ts';
+import { installZfs, zfsOf } from '../support/guest/zfs-host.ts';
+import { eventually } from '../support/host/test-host.ts';
+import { describeStorageDriver } from '../support/storage-driver-contract.ts';
+import { describeTransfer, received, runInVolume, sent, transferOnce } from '../support/transfer-contract.ts';
+
+const signal = new AbortController().signal;
+const mib = 1024 ** 2;
+const digest = `sha256:${'0'.repeat(64)}`;
+const web = 'default_web_1';
+const guest = useGuestHost();
+const { run } = guest;
+
+const withCode = (code: HostErrorCode) => (error: unknown) => isHostError(error, code);
+const createPool: StorageStep = { action: 'createPool', sizeBytes: 256 * mib };
+const deletePool: StorageStep = { action: 'deletePool' };
+const create = (name: string, from: VolumeOrigin = { kind: 'nothing' }): StorageStep => ({
+  action: 'createVolume',
+  volume: { name, from },
+});
+const remove = (name: string): StorageStep => ({ action: 'deleteVolume', name });
+
+function open(name: string, own: Partial<PoolRef> = {}, driver = zfsOf(guest.host)) {
+  const pool = {
+    name,
+    uid: `uid-${name}`,
+    source: driver.defaultSource(guest.host.places.pools, name),
+    ...own,
+  };
+  return {
+    driver,
+    pool,
+    async apply(...steps: readonly StorageStep[]) {
+      for (const step of steps) await driver.apply(pool, step, signal);
+    },
+    observe: () => driver.observe(pool, signal),
+    measure: () => driver.measure(pool, signal),
+    inside: (volume: string, script: string) => runInVolume({ driver, pool }, volume, script),
+  };
+}
+
+describe('a host without zfs', () => {
+  it('says what it lacks, and lets the pool go', async () => {
+    await assert.rejects(open('none').apply(createPool), /zfsutils-linux and zfs-dkms/);
+    await open('none').apply(deletePool);
+  });
+});
+
+describe('a host with zfs:', () => {
+  before(() => installZfs(guest));
+  describeStorageDriver('zfs', () => ({ ...open('contract'), image: guest.image }));
+  describe('transfers:', describeTransfers);
+  describe('volumes:', describeVolumes);
+  describe('pools:', describePools);
+});
+
+function describeTransfers(): void {
+  const [here, there] = [() => open('here'), () => open('there')];
+  const folder = () => open('folder', {}, guest.host.storage.dir);
+  before(async () => {
+    for (const end of [here, there, folder]) await end().apply(createPool);
+  });
+  describeTransfer('zfs to zfs', here, there);
+  describeTransfer('zfs to dir', here, folder);
+  describeTransfer('dir to zfs', folder, there);
+
+  it('sends once what snapshots share, also after a stream was cut off; and after a restore what is right', async () => {
+    await here().apply(create(sent));
+    await here().inside(sent, 'head -c 4M /dev/urandom >large');
+    for (const snapshot of ['a', 'b', 'c']) {
+      await here().inside(sent, `echo ${snapshot} >letter`);
+      await here().apply({ action: 'createSnapshot', volume: sent, snapshot });
+    }
+    await assert.rejects(
+      transferOnce(here(), there(), false, (chunk, bytes) => (bytes > mib ? assert.fail('cut') : chunk)),
+      /cut/,
+    );
+    assert.deepEqual((await there().observe()).snapshots, []);
+    const bytes = await transferOnce(here(), there(), false);
+    assert(bytes < 5 * mib, `${bytes} bytes`);
+    await here().apply({ action: 'restoreSnapshot', volume: sent, snapshot: 'a' });
+    await transferOnce(here(), there(), false);
+    assert.equal(await there().inside(received, 'cat letter'), 'a\n');
+    await here().apply(remove(sent), deletePool);
+    await there().apply(remove(received), deletePool);
+  });
+}
+
+function describeVolumes(): void {
+  const pool = () => open('volumes');
+  const limit = (size: number) => pool().apply({ action: 'limitVolume', name: web, sizeBytes: size * mib });
+  const fill = (size: number) =>
+    pool().inside(web, `dd if=/dev/urandom of=large bs=1M count=${size} conv=fsync status=none 2>&1 || :`);
+  beforeEach(() => pool().apply(createPool));
+  afterEach(() => pool().apply(remove(web), deletePool));
+
+  it('runs a container with its own ids, and deletes no disk under it', async () => {
+    const { instances } = guest.host;
+    await pool().apply(create(web, { kind: 'image', digest, image: guest.image }), {
+      action: 'attachVolume',
+      name: web,
+    });
+    const { rootfs = '' } = (await pool().observe()).volumes[0] ?? {};
+    const name = 'default_web';
+    const spec = {
+      name,
+      uid: 'i1',
+      epoch: 1,
+      hostname: 'web',
+      rootfs,
+      environment: {},
+      limits: {},
+      devices: [],
+    };
+    await instances.apply({ action: 'define', spec }, signal);
+    await instances.apply({ action: 'start', name, attachments: {} }, signal);
+    const { pid = 0 } = (await instances.observe(name, signal)) ?? {};
+    run(`nsenter -t ${pid} -p -U -m -r -w /bin/busybox touch /root/letter`);
+    assert(statSync(`/proc/${pid}/root/root/letter`).uid >= 65_536);
+    await pool().apply(
+      { action: 'createSnapshot', volume: web, snapshot: 'running' },
+      { action: 'deleteImage', digest },
+    );
+    await assert.rejects(pool().apply(remove(web)), withCode('Busy'));
+    await instances.apply({ action: 'kill', name }, signal);
+    await eventually(
+      () => instances.observe(name, signal),
+      (seen) => seen?.state === 'Stopped',
+    );
+    await pool().apply({ action: 'restoreSnapshot', volume: web, snapshot: 'running' });
+    assert.equal(await pool().inside(web, 'stat -c %u root/letter'), '0\n');
+  });
+
+  it('holds no more than its size, which is never less than it holds', async () => {
+    await pool().apply(create(web));
+    await limit(4);
+    assert.match(await fill(16), /quota exceeded/);
+    await limit(32);
+    assert.equal(await fill(16), '');
+    await assert.rejects(limit(4), withCode('NoSpace'));
+  });
+
+  it('restores any snapshot, keeps the later ones, and frees what only deleted ones held', async () => {
+    await pool().apply(create(web));
+    await fill(16);
+    for (const snapshot of ['a', 'b']) {
+      await pool().inside(web, `echo ${snapshot} >letter`);
+      await pool().apply({ action: 'createSnapshot', volume: web, snapshot });
+      await pool().inside(web, 'rm -f large');
+    }
+    for (const snapshot of ['a', 'b']) {
+      await pool().apply({ action: 'restoreSnapshot', volume: web, snapshot });
+      assert.equal(await pool().inside(web, 'cat letter'), `${snapshot}\n`);
+    }
+    assert((await pool().measure()).usedBytes > 16 * mib);
+    for (const snapshot of ['a', 'b'])
+      await pool().apply({ action: 'deleteSnapshot', volume: web, snapshot });
+    assert.equal(run('zfs list -H -r -t all -o muster:name muster-volumes'), `-\n${web}\n`);
+    assert((await pool().measure()).usedBytes < 8 * mib);
+  });
+
+  it('deletes in a pool that is full', async () => {
+    await pool().apply(create(web), { action: 'createSnapshot', volume: web, snapshot: 'empty' });
+    assert.match(await fill(256), /No space/);
+    await pool().apply(remove(web));
+    assert((await pool().measure()).usedBytes < 8 * mib);
+  });
+}
+
+function describePools(): void {
+  const [disk, foreign] = blankDisks;
+  // ZFS waits until udev, which the guest does not have, has noted the partition that it has made.
+  before(() =>
+    run(
+      'mkdir -p /run/udev/data; for n in $(cat /sys/block/vdb/dev /sys/block/nvme0n1/dev); do for i in 1 2 3 4; do echo S:disk/x >/run/udev/data/b${n%:*}:$((${n#*:} + i)); done; done',
+    ),
+  );
+
+  it('misses a pool whose file is away, and finds it again', async () => {
+    const { apply, inside, observe, pool } = open('away');
+    await apply(createPool, create(web));
+    await inside(web, 'echo kept >letter');
+    await apply({ action: 'detachVolume', name: web });
+    run(`zpool export muster-away; mv ${pool.source} /tmp/away`);
+    await apply({ action: 'openPool' });
+    assert.deepEqual([(await observe()).exists, existsSync(pool.source)], [false, false]);
+    run(`mv /tmp/away ${pool.source}`);
+    const namesake = open('away', { uid: 'another' });
+    await assert.rejects(namesake.apply(createPool), withCode('InUse'));
+    await namesake.apply(deletePool);
+    await apply({ action: 'openPool' });
+    assert.equal(await inside(web, 'cat letter'), 'kept\n');
+  });
+
+  it('takes a blank disk, finds it under another name, and leaves it blank', async () => {
+    const settings = { zfs: { poolName: 'named', recordSize: '16KiB' } } as const;
+    await open('disk', { source: disk, settings }).apply(createPool);
+    assert.equal(run('zfs get -H -o value recordsize named; zpool export named'), '16K\n');
+    const renamed = open('disk', { source: foreign, settings });
+    await renamed.apply({ action: 'openPool' });
+    assert((await renamed.observe()).exists);
+    await renamed.apply(deletePool);
+    await open('next', { source: disk }).apply(createPool);
+  });
+
+  it('formats no disk that holds something', async () => {
+    run(`mkswap -q ${foreign}`);
+    await assert.rejects(open('foreign', { source: foreign }).apply(createPool), /it holds swap/);
+    await open('foreign', { source: foreign }).apply(deletePool);
+    assert.match(run(`blkid -p ${foreign}`), /swap/);
+  });
+
+  it('takes over a zpool only when it is told to, and leaves all that is not its own', async () => {
+    run('truncate -s 128M /tmp/tank; zpool create -m none tank /tmp/tank; zfs create tank/theirs');
+    await assert.rejects(open('guest', { source: 'tank' }).apply(createPool), /spec.takeOver/);
+    const { apply } = open('guest', { source: 'tank', settings: { takeOver: true } });
+    await apply(createPool, create(web), remove(web));
+    run('zfs create tank/muster-guest/stray');
+    await assert.rejects(
+      apply({ action: 'removeLeftovers' }, deletePool),
+      /it holds tank\/muster-guest\/stray/,
+    );
+    run('zfs destroy tank/muster-guest/stray');
+    await apply(deletePool);
+    assert.equal(run('zfs list -H -r -o name tank'), 'tank\ntank/theirs\n');
+  });
+
+  it('tells of what a scrub has found, and of a mirror that lacks a disk', async () => {
+    run('cd /tmp; truncate -s 128M left right; zpool create -m none pair mirror /tmp/left /tmp/right');
+    const { apply, measure } = open('mirror', { source: 'pair', settings: { takeOver: true } });
+    await apply(createPool);
+    assert.deepEqual((await measure()).health, { faults: [], devices: [] });
+    run('dd if=/dev/zero of=/tmp/left bs=1M seek=4 count=120 conv=notrunc status=none; zpool scrub -w pair');
+    const { health } = await measure();
+    assert.match(health?.scrub ?? '', /^scrub repaired [1-9]/);
+    assert.match(String(health?.faults), /^\/tmp\/left has had errors/);
+    run('zpool offline pair /tmp/left');
+    assert.match(String((await measure()).health?.faults), /^zpool pair is DEGRADED/);
+  });
+
+  it('names its disk, of which SMART says that it fails', async () => {
+    const { apply, measure } = open('worn', { source: wornDisk });
+    await apply(createPool);
+    const { devices = [] } = (await measure()).health ?? {};
+    const check = createSmartCheck(guest.host.commands, systemClock);
+    assert.deepEqual(await check([...devices, foreign], signal), [`${wornDisk}p1`]);
+  });
+}
