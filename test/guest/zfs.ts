@@ -4,6 +4,7 @@ import { systemClock } from '../../src/base/clock.ts';
 import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-error.ts';
 import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/storage/driver.ts';
 import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check.ts';
+import { aboutSnapshot, readOffer, type VolumeSource } from '../../src/hostagent/transfer/volume-transfer.ts';
 import { blankDisks, useGuestHost, wornDisk } from '../support/guest/guest-host.ts';
 import { installZfs, zfsOf } from '../support/guest/zfs-host.ts';
 import { eventually } from '../support/host/test-host.ts';
@@ -36,7 +37,7 @@ function open(name: string, own: Partial<PoolRef> = {}, driver = zfsOf(guest.hos
   return {
     driver,
     pool,
-    async apply(...steps: readonly StorageStep[]) {
+    apply: async (...steps: readonly StorageStep[]) => {
       for (const step of steps) await driver.apply(pool, step, signal);
     },
     observe: () => driver.observe(pool, signal),
@@ -69,6 +70,42 @@ function describeTransfers(): void {
   describeTransfer('zfs to zfs', here, there);
   describeTransfer('zfs to dir', here, folder);
   describeTransfer('dir to zfs', folder, there);
+
+  it('renews a copy by what has changed since a snapshot that is gone', async () => {
+    await here().apply(create(sent));
+    await here().inside(sent, 'head -c 2M /dev/urandom >large');
+    const mebibytes = [];
+    for (const snapshot of ['a', 'b', 'c']) {
+      await here().inside(sent, `echo ${snapshot} >letter`);
+      await here().apply({ action: 'createSnapshot', volume: sent, snapshot });
+      let bytes = 0;
+      const source: VolumeSource = async function* (call, until) {
+        for await (const chunk of here().driver.send(
+          here().pool,
+          { volume: sent, call: aboutSnapshot(call, snapshot) },
+          until,
+        )) {
+          bytes += chunk.length;
+          yield chunk;
+        }
+      };
+      const offer = { ...(await readOffer(source, signal)), snapshots: [] };
+      const reception = {
+        volume: received,
+        source,
+        offer,
+        tag: snapshot,
+        isChanging: false,
+        isRepeated: true,
+      };
+      await there().driver.receive(there().pool, reception, signal, () => undefined);
+      await here().apply({ action: 'deleteSnapshot', volume: sent, snapshot });
+      mebibytes.push(Math.round(bytes / mib));
+    }
+    assert.deepEqual([mebibytes, await there().inside(received, 'cat letter')], [[2, 0, 0], 'c\n']);
+    await here().apply(remove(sent));
+    await there().apply(remove(received));
+  });
 
   it('sends once what snapshots share, also after a stream was cut off; and after a restore what is right', async () => {
     await here().apply(create(sent));

@@ -22,7 +22,7 @@ export async function receiveDisk(turn: Turn, reception: Reception): Promise<voi
     await receivePart(await look({ ...turn, tell }), { ...reception, isChanging: false }, snapshot);
   }
   if (reception.isLeftOut !== true) await receivePart(await look(turn), reception, undefined);
-  if (isChanging) return;
+  if (isChanging || reception.isRepeated === true) return;
   const now = await look(turn);
   for (const { name } of now.disks) {
     const found = parseSnapshot(name);
@@ -61,7 +61,7 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
   await place(turn, await markOwner(turn, disk, offer), name);
 }
 
-function receiveByStream(
+async function receiveByStream(
   turn: Turn,
   streams: DiskStreams,
   name: string,
@@ -71,12 +71,18 @@ function receiveByStream(
   const source = counted(turn, part.source, turn.tell);
   // What an earlier pass has brought is the base of this stream, and gone by the time that gets its name.
   const disks = turn.disks.filter((disk) => disk.name !== arriving);
-  return withDraft({ ...turn, disks }, part.isChanging ? arriving : name, async (draft) => {
+  const isKept = part.isChanging || part.isRepeated === true;
+  await withDraft({ ...turn, disks }, isKept ? arriving : name, async (draft) => {
     const disk = await streams.receive(turn.pool, draft, { ...part, source }, turn.signal);
     await discard(turn, arriving);
     // A snapshot stays as it came, so that it can be sent on as a difference.
-    return part.isChanging || part.snapshot !== undefined ? disk : markOwner(turn, disk, part.offer);
+    return isKept || part.snapshot !== undefined ? disk : markOwner(turn, disk, part.offer);
   });
+  if (!isKept || part.isChanging) return;
+  const now = await look(turn);
+  await withDraft(now, name, async (draft) =>
+    markOwner(now, await clone(now, requireDisk(now, arriving), draft), part.offer),
+  );
 }
 
 /** Of a volume that is here, most is still right. */
