@@ -7,7 +7,14 @@ import { instances, members, storagePools, storageVolumes } from '../../src/api/
 import { startCeph, type TestCeph } from '../support/ceph.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { healingWaitMs, runningOn, runsOf, turnHealingOn, untilHealing, untilHeld } from '../support/healing.ts';
+import {
+  healingWaitMs,
+  runningOn,
+  runsOf,
+  turnHealingOn,
+  untilHealing,
+  untilHeld,
+} from '../support/healing.ts';
 import { buildInstance } from '../support/instances.ts';
 import { findTraces, runInside } from '../support/moves.ts';
 import { runMuster } from '../support/run-muster.ts';
@@ -22,7 +29,11 @@ describe('long: three members on a Ceph of three OSDs', function () {
     async prepare(cluster) {
       ceph = await startCeph({ name: 'cephcl', address: `${describeNetwork(cluster.lab.spec)}.1`, osds: 3 });
       const { apiVersion, kind } = storagePools;
-      const spec = { driver: 'ceph', volumeSize: '128MiB', ceph: { configFile: ceph.configFile, client: 'Userspace' } };
+      const spec = {
+        driver: 'ceph',
+        volumeSize: '128MiB',
+        ceph: { configFile: ceph.configFile, client: 'Userspace' },
+      };
       await cluster.apply({ apiVersion, kind, metadata: { name: 'common' }, spec });
       await turnHealingOn(cluster);
       await cluster.kubectl(['wait', '--for=condition=Ready', 'storagepool/common', '--timeout=60s']);
@@ -30,27 +41,52 @@ describe('long: three members on a Ceph of three OSDs', function () {
   });
   after(() => ceph.remove());
 
-  const patch = (change: object, ...more: string[]) => open().kubectl(['patch', 'instance', 'web', '--type=merge', '-p', JSON.stringify(change), ...more]);
-  const write = (word: string) => runInside(open(), 'web', `for f in /note /srv/note; do echo ${word} | dd of=$f conv=fsync; done`);
-  const assertHolds = async (word: string) => assert.equal(await runInside(open(), 'web', 'cat /note /srv/note'), `${word}\n${word}\n`);
+  const patch = (change: object, ...more: string[]) =>
+    open().kubectl(['patch', 'instance', 'web', '--type=merge', '-p', JSON.stringify(change), ...more]);
+  const write = (word: string) =>
+    runInside(open(), 'web', `for f in /note /srv/note; do echo ${word} | dd of=$f conv=fsync; done`);
+  const assertHolds = async (word: string) =>
+    assert.equal(await runInside(open(), 'web', 'cat /note /srv/note'), `${word}\n${word}\n`);
   /** Each image has an id, which a copy would not have. */
   const listImages = async () => {
- const { uid = '' } = (await open().get(storagePools, 'common')).metadata;
- return ceph.run('rados', '--pool', 'common', '--namespace', `muster-${uid}`, 'listomapkeys', 'rbd_directory');
-};
-  const untilThreeVote = () => eventually('three voters', healingWaitMs, async () => {
-      assert((await open().list(members)).every(({ status }) => status?.databaseRole === 'voter' && status.state === 'Online'));
+    const { uid = '' } = (await open().get(storagePools, 'common')).metadata;
+    return ceph.run(
+      'rados',
+      '--pool',
+      'common',
+      '--namespace',
+      `muster-${uid}`,
+      'listomapkeys',
+      'rbd_directory',
+    );
+  };
+  const untilThreeVote = () =>
+    eventually('three voters', healingWaitMs, async () => {
+      assert(
+        (await open().list(members)).every(
+          ({ status }) => status?.databaseRole === 'voter' && status.state === 'Online',
+        ),
+      );
     });
   const untilOnlyOn = (member: string) =>
     eventually(`everything on ${member} alone`, healingWaitMs, async () => {
       const traces = [...(await findTraces(open(), 'web')), ...(await findTraces(open(), 'data'))];
-      assert.deepEqual(traces.filter((trace) => !trace.startsWith(`${member}/`)), []);
-      assert.deepEqual((await open().list(members)).flatMap(({ status }) => status?.strays ?? []), []);
+      assert.deepEqual(
+        traces.filter((trace) => !trace.startsWith(`${member}/`)),
+        [],
+      );
+      assert.deepEqual(
+        (await open().list(members)).flatMap(({ status }) => status?.strays ?? []),
+        [],
+      );
     });
 
   it('moves an instance with its snapshot and its volume, without copying', async () => {
     await runMuster(open(), ['volume', 'create', 'common', 'data', '--target', 'n2']);
-    const devices = { root: { type: 'disk', disk: { path: '/', pool: 'common' } }, data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } as const;
+    const devices = {
+      root: { type: 'disk', disk: { path: '/', pool: 'common' } },
+      data: { type: 'disk', disk: { path: '/srv', volume: 'data' } },
+    } as const;
     await open().apply(buildInstance('web', { devices, placement: { member: 'n2' } }));
     await untilHeld(open(), 'web', (on) => on === 'n2');
     await runMuster(open(), ['snapshot', 'web', 'early']);
@@ -76,8 +112,10 @@ describe('long: three members on a Ceph of three OSDs', function () {
     await open().kubectl(['cordon', 'n1']);
     await write('last');
     // As a power failure: its clients of Ceph end too, and flush nothing.
-    const init = (await identifyProcess((await open().get(instances, 'web')).status?.pid ?? 0)) ?? assert.fail();
-    for (const one of [...(await findProcessesIn(open().lab.member(3).namespace)), init]) await sendSignal(one, 'SIGKILL');
+    const init =
+      (await identifyProcess((await open().get(instances, 'web')).status?.pid ?? 0)) ?? assert.fail();
+    for (const one of [...(await findProcessesIn(open().lab.member(3).namespace)), init])
+      await sendSignal(one, 'SIGKILL');
     const killedMs = readUptimeMs();
     await untilHeld(open(), 'web', (on) => on === 'n2');
     await assertHolds('last');
@@ -118,7 +156,11 @@ describe('long: three members on a Ceph of three OSDs', function () {
     await patch({ spec: { healing: 'never', placement: null } });
     const epoch = await eventually('end of the lease', healingWaitMs, async () => {
       const { status } = await open().get(instances, 'web');
-      const guard = await open().onHost(open().lab.member(2), ['pgrep', '-f', `muster-guard.*${open().lab.member(2).dataDirectory}`]);
+      const guard = await open().onHost(open().lab.member(2), [
+        'pgrep',
+        '-f',
+        `muster-guard.*${open().lab.member(2).dataDirectory}`,
+      ]);
       assert.deepEqual([status?.runLease, guard.stdout], [undefined, '']);
       return status?.epoch ?? 0;
     });
@@ -127,11 +169,17 @@ describe('long: three members on a Ceph of three OSDs', function () {
     await eventually('leader', healingWaitMs, () => patch({ spec: { devices: { data: null } } }));
     await patch({ status: { member: 'n3', epoch: epoch + 1 } }, '--subresource=status');
     await eventually('refusal', healingWaitMs, async () => {
-      assert.match(findCondition((await open().get(instances, 'web')).status, 'Ready')?.message ?? '', /member n2 has it/);
+      assert.match(
+        findCondition((await open().get(instances, 'web')).status, 'Ready')?.message ?? '',
+        /member n2 has it/,
+      );
     });
     assert.deepEqual(runningOn(open(), 'web'), ['n2']);
     await open().lab.start(open().lab.member(2));
-    assert.equal(await eventually('shell on n3', healingWaitMs, () => runInside(open(), 'web', 'cat /note')), 'home\n');
+    assert.equal(
+      await eventually('shell on n3', healingWaitMs, () => runInside(open(), 'web', 'cat /note')),
+      'home\n',
+    );
     assert.deepEqual(runningOn(open(), 'web'), ['n3']);
   });
 

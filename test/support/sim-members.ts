@@ -43,7 +43,12 @@ export class SimMembers {
 
   /** Without a word to the others. Its instances stay as they are. */
   async crash(member: string): Promise<void> {
-    for (const name of names) await this.until(members, name, ({ status }) => status?.databaseRole === 'voter' && isTrue(status, 'Online'));
+    for (const name of names)
+      await this.until(
+        members,
+        name,
+        ({ status }) => status?.databaseRole === 'voter' && isTrue(status, 'Online'),
+      );
     await this.daemons.stop(member);
   }
 
@@ -51,9 +56,18 @@ export class SimMembers {
     return this.daemons.start(member, [], 'sim');
   }
 
-  create<T extends KubernetesObject & { spec: object }>(resource: Resource<T>, name: string, spec: T['spec']): Promise<T> {
+  create<T extends KubernetesObject & { spec: object }>(
+    resource: Resource<T>,
+    name: string,
+    spec: T['spec'],
+  ): Promise<T> {
     const { apiVersion, kind } = resource;
-    const object = { apiVersion, kind, metadata: resource.namespaced ? { name, namespace: 'default' } : { name }, spec } as T; // all that a new one needs
+    const object = {
+      apiVersion,
+      kind,
+      metadata: resource.namespaced ? { name, namespace: 'default' } : { name },
+      spec,
+    } as T; // all that a new one needs
     return this.api.create(resource, object, neverAborted);
   }
 
@@ -66,7 +80,11 @@ export class SimMembers {
     await this.api.delete(resource, { name, namespace: 'default' }, {}, neverAborted);
   }
 
-  until<T extends KubernetesObject>(resource: Resource<T>, name: string, isSo: (object: T) => boolean): Promise<T> {
+  until<T extends KubernetesObject>(
+    resource: Resource<T>,
+    name: string,
+    isSo: (object: T) => boolean,
+  ): Promise<T> {
     return eventually(`${name} with ${isSo.toString()}`, waitMs, async () => {
       const found = await this.api.get(resource, { name, namespace: 'default' }, neverAborted);
       assert(found !== undefined && isSo(found), JSON.stringify({ ...found, metadata: undefined }));
@@ -76,7 +94,10 @@ export class SimMembers {
 
   untilGone(resource: Resource<KubernetesObject>, name: string): Promise<void> {
     return eventually(`end of ${name}`, waitMs, async () => {
-      assert.equal(JSON.stringify(await this.api.get(resource, { name, namespace: 'default' }, neverAborted)), undefined);
+      assert.equal(
+        JSON.stringify(await this.api.get(resource, { name, namespace: 'default' }, neverAborted)),
+        undefined,
+      );
     });
   }
 
@@ -84,7 +105,9 @@ export class SimMembers {
   untilKnownTo(name: string, wanted: readonly string[]): Promise<void> {
     return eventually(`${name} on ${wanted.join()} alone`, waitMs, async () => {
       const traces = await Promise.all(names.map((member) => this.#listTraces(member)));
-      const knowing = names.filter((_member, index) => traces[index]?.some((trace) => trace.includes(`default_${name}`)));
+      const knowing = names.filter((_member, index) =>
+        traces[index]?.some((trace) => trace.includes(`default_${name}`)),
+      );
       assert.deepEqual(knowing, wanted, JSON.stringify(traces));
     });
   }
@@ -92,7 +115,13 @@ export class SimMembers {
   async #listTraces(member: string): Promise<readonly string[]> {
     const directory = this.daemons.dataDir(member);
     const { instances, pools } = openSimStore(path.join(directory, 'sim.json')).host;
-    const records = ['instances', 'standbys', 'volumes'].map((kind) => listDirectory(path.join(directory, 'records', kind)));
-    return [...instances.keys(), ...pools.values().flatMap(({ volumes }) => Object.keys(volumes)), ...(await Promise.all(records)).flat()];
+    const records = ['instances', 'standbys', 'volumes'].map((kind) =>
+      listDirectory(path.join(directory, 'records', kind)),
+    );
+    return [
+      ...instances.keys(),
+      ...pools.values().flatMap(({ volumes }) => Object.keys(volumes)),
+      ...(await Promise.all(records)).flat(),
+    ];
   }
 }

@@ -13,7 +13,7 @@ import type {
 } from '../storage/driver.ts';
 import type { IdBook } from '../storage/id-book.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../storage/locate-pool.ts';
-import { explainMissing, planVolume, planVolumeRemoval } from '../storage/plan.ts';
+import { explainMissing, listTraces, planVolume, planVolumeRemoval } from '../storage/plan.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
 import type { DiskRoom } from '../storage/room-for-disk.ts';
 import type { RemoteSource } from '../transfer/remote-source.ts';
@@ -202,9 +202,9 @@ export function createInstanceDisks({
   async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
     const { reached } = await lookAround(await records.list(), signal);
     return reached.flatMap(({ driver, pool, observed }) =>
-      [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])].filter(
-        (name) => !isSharedDriver(driver.name) || isOrphan?.(pool.name, name) === true,
-      ),
+      isSharedDriver(driver.name)
+        ? listTraces(observed).filter((name) => isOrphan?.(pool.name, name) === true)
+        : [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])],
     );
   }
 

@@ -29,6 +29,13 @@ export function planVolumeRemoval(name: string, observed: PoolObservation): read
   return isThere || observed.inTransfer?.includes(name) === true ? [{ action: 'deleteVolume', name }] : [];
 }
 
+/** The names of all volumes of which anything is in the pool, be it only a snapshot that a deletion has not reached. */
+export function listTraces({ volumes, snapshots, inTransfer = [] }: PoolObservation): readonly string[] {
+  return [
+    ...new Set([...volumes.map(({ name }) => name), ...snapshots.map(({ volume }) => volume), ...inTransfer]),
+  ];
+}
+
 function hasVolume({ volumes }: PoolObservation, name: string): boolean {
   return volumes.some((volume) => volume.name === name);
 }

@@ -10,7 +10,7 @@ import type { RecordStore } from '../record-store.ts';
 import type { PoolObservation, PoolRef, PoolSettings, PoolUsage, StorageDriver } from './driver.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from './locate-pool.ts';
 import { reportHealth, type HealthDeps } from './health/report-health.ts';
-import { explainMissing, planPool } from './plan.ts';
+import { explainMissing, listTraces, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
 import { judgeDuty, waitsForGuests } from './shared/pool-duty.ts';
 
@@ -55,9 +55,8 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
 
 /** Closing does not refuse by itself, and would take their disks from instances that the cluster has lost. */
 async function requireEmpty({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<void> {
-  const [volume] = (await driver.observe(pool, signal)).volumes;
-  if (volume !== undefined)
-    throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${volume.name}`);
+  const [volume] = listTraces(await driver.observe(pool, signal));
+  if (volume !== undefined) throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${volume}`);
 }
 
 /** Of a pool whose disk is not there, nothing is left on this host but our record of it. A shared one is only closed, unless it goes for all. */
@@ -98,9 +97,9 @@ async function keepPool(
     // Before the first step: a crash after it must not leave a directory that nobody remembers.
     await records.put(name, { ...record, isBeingMade: true });
   }
-  const { images, volumes, usage } = await converge(driver, { pool, isMade, ...sizeOf(stored) }, signal);
+  const { usage, ...observed } = await converge(driver, { pool, isMade, ...sizeOf(stored) }, signal);
   if (JSON.stringify(known) !== JSON.stringify(record)) await records.put(name, record);
-  await tidy(deps, stored, { driver, pool, images, volumes }, signal);
+  await tidy(deps, stored, { driver, pool, ...observed }, signal);
   const told = stored.status?.members?.find((part) => part.name === memberName);
   return {
     name: memberName,
@@ -115,14 +114,17 @@ async function keepPool(
 async function tidy(
   deps: PoolAgentDeps,
   stored: StoragePool,
-  { driver, pool, images, volumes }: LocatedPool & Pick<PoolObservation, 'images' | 'volumes'>,
+  { driver, pool, ...observed }: LocatedPool & PoolObservation,
   signal: AbortSignal,
 ): Promise<void> {
   const duty = judgeDuty(stored, deps.memberName);
-  const names = duty === 'guest' ? [] : volumes.map(({ name }) => name);
-  deps.onVolumes(pool.name, duty === 'keeper' ? await findOrphans(deps, names, signal) : names);
+  const names = duty === 'guest' ? [] : observed.volumes.map(({ name }) => name);
+  deps.onVolumes(
+    pool.name,
+    duty === 'keeper' ? await findOrphans(deps, listTraces(observed), signal) : names,
+  );
   if (duty === 'guest') return;
-  for (const digest of images) {
+  for (const digest of observed.images) {
     const isWanted = duty === 'keeper' ? deps.isImageKnown(digest) : await deps.hasImage(digest);
     if (!isWanted) await driver.apply(pool, { action: 'deleteImage', digest }, signal);
   }
@@ -154,7 +156,7 @@ async function converge(
   driver: StorageDriver,
   { pool, isMade, ...wish }: WantedPool,
   signal: AbortSignal,
-): Promise<Pick<PoolObservation, 'images' | 'volumes'> & { readonly usage: PoolUsage }> {
+): Promise<PoolObservation & { readonly usage: PoolUsage }> {
   try {
     const observed = await (isMade ? findMade(driver, pool, signal) : driver.observe(pool, signal));
     for (const step of planPool(observed, wish)) await driver.apply(pool, step, signal);

@@ -3,7 +3,14 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
-import { clusters, instances, members, snapshots, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
+import {
+  clusters,
+  instances,
+  members,
+  snapshots,
+  storagePools,
+  storageVolumes,
+} from '../../../src/api/generated/resources.ts';
 import { isReady } from '../../../src/api/is-ready.ts';
 import { discardAnnotation } from '../../../src/api/names.ts';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -24,9 +31,12 @@ describe('daemon: a pool that all members share', function () {
   const readPool = (): readonly string[] =>
     readdirSync(inPool())
       .filter((name) => !name.startsWith('.'))
-      .map((name) => `${name.replaceAll(/(volume_)?default_|_[0-9a-f]{12}/g, '')} ${readFileSync(inPool(name), 'utf8')}`.trim());
+      .map((name) =>
+        `${name.replaceAll(/(volume_)?default_|_[0-9a-f]{12}/g, '')} ${readFileSync(inPool(name), 'utf8')}`.trim(),
+      );
   const allOn = (member: string) => [`web ${member}`, 'web@early', `data ${member}`];
-  const untilOn = (name: string, member: string) => sim.until(instances, name, (one) => isReady(one) && one.status?.member === member);
+  const untilOn = (name: string, member: string) =>
+    sim.until(instances, name, (one) => isReady(one) && one.status?.member === member);
   const launch = async (name: string, member: string, spec: InstanceSpec = {}) => {
     await sim.create(instances, name, { image: 'busybox', placement: { member }, ...spec });
     return untilOn(name, member);
@@ -40,7 +50,11 @@ describe('daemon: a pool that all members share', function () {
   before(async () => {
     sim = await SimMembers.start();
     await sim.create(storagePools, 'common', { driver: 'ceph' });
-    await sim.until(storagePools, 'common', ({ status }) => isTrue(status, 'Ready') && status?.members?.length === 3);
+    await sim.until(
+      storagePools,
+      'common',
+      ({ status }) => isTrue(status, 'Ready') && status?.members?.length === 3,
+    );
   });
   after(() => sim.daemons[Symbol.asyncDispose]());
 
@@ -68,9 +82,14 @@ describe('daemon: a pool that all members share', function () {
   });
 
   it('refuses a move out of the pool', async () => {
-    const send = (member: string, pool: string) => sim.patch(instances, 'web', { spec: { placement: { member }, devices: { root: { disk: { pool } } } } });
+    const send = (member: string, pool: string) =>
+      sim.patch(instances, 'web', { spec: { placement: { member }, devices: { root: { disk: { pool } } } } });
     await send('n1', 'local');
-    await sim.until(instances, 'web', ({ status }) => findCondition(status, 'Placed')?.message.includes('muster copy') === true);
+    await sim.until(
+      instances,
+      'web',
+      ({ status }) => findCondition(status, 'Placed')?.message.includes('muster copy') === true,
+    );
     await send('n3', 'common');
     await assertAllOn('n3');
   });
@@ -91,7 +110,11 @@ describe('daemon: a pool that all members share', function () {
     const { status: { epoch = 0 } = {} } = await sim.patch(instances, 'twin', { spec: { placement: null } });
     await sim.crash('n2');
     await sim.patch(instances, 'twin', { status: { member: 'n1', epoch: epoch + 1 } });
-    await sim.until(instances, 'twin', ({ status }) => findCondition(status, 'Ready')?.message.includes('member n2 has it') === true);
+    await sim.until(
+      instances,
+      'twin',
+      ({ status }) => findCondition(status, 'Ready')?.message.includes('member n2 has it') === true,
+    );
     await sim.revive('n2');
     await untilOn('twin', 'n1');
     await sim.untilKnownTo('twin', ['n1']);
@@ -104,7 +127,9 @@ describe('daemon: a pool that all members share', function () {
     const { status: { epoch = 0 } = {} } = await sim.patch(instances, 'twin', { spec: { placement: null } });
     await sim.crash('n2');
     const healed = { from: 'n2', epoch: epoch + 1, at: '2026-01-01T00:00:00Z', disk: 'Shared' };
-    await sim.patch(instances, 'twin', { status: { member: 'n1', epoch: healed.epoch, healed, state: 'Pending' } });
+    await sim.patch(instances, 'twin', {
+      status: { member: 'n1', epoch: healed.epoch, healed, state: 'Pending' },
+    });
     await sim.until(instances, 'twin', ({ status }) => status?.state === 'Running');
     await sim.revive('n2');
     await sim.untilKnownTo('twin', ['n1']);
@@ -118,7 +143,9 @@ describe('daemon: a pool that all members share', function () {
       await launch('brief', 'n2', { devices: { root: { ...root, disk: { path: '/', pool } } } });
       // It is never ready there, so the move stays in its last phase.
       const lost = { type: 'unix-char', unixDevice: { source: '/dev/nonexistent' } };
-      await sim.patch(clusters, 'cluster', { spec: { hostAccess: [{ instances: ['*'], nodes: ['/dev/nonexistent'] }] } });
+      await sim.patch(clusters, 'cluster', {
+        spec: { hostAccess: [{ instances: ['*'], nodes: ['/dev/nonexistent'] }] },
+      });
       await sim.patch(instances, 'brief', { spec: { placement: { member: 'n1' }, devices: { lost } } });
       await sim.until(instances, 'brief', ({ status }) => status?.move?.phase === 'Starting');
       await sim.crash('n2');
@@ -133,11 +160,17 @@ describe('daemon: a pool that all members share', function () {
 
   it('has its keeper alone report a disk that nobody accounts for, and delete it when told to', async () => {
     const id = 'default_lost_0123456789ab';
-    writeFileSync(inPool(id), '');
-    const { status: { keeper = '' } = {} } = await sim.patch(storagePools, 'common', { spec: { description: 'look again' } });
+    // All that is left of it, as after a deletion that was cut off.
+    writeFileSync(inPool(`${id}@early`), '');
+    const { status: { keeper = '' } = {} } = await sim.patch(storagePools, 'common', {
+      spec: { description: 'look again' },
+    });
     await sim.until(members, keeper, ({ status }) => status?.strays !== undefined);
     const { items } = await sim.api.list(members, {}, AbortSignal.timeout(10_000));
-    assert.deepEqual(items.flatMap(({ status }) => status?.strays ?? []).map((stray) => stray.id), [id]);
+    assert.deepEqual(
+      items.flatMap(({ status }) => status?.strays ?? []).map((stray) => stray.id),
+      [id],
+    );
     await sim.patch(members, keeper, { metadata: { annotations: { [discardAnnotation]: id } } });
     await sim.until(members, keeper, ({ status }) => status?.strays === undefined);
     assert.deepEqual(readPool(), allOn('n3'));
@@ -146,15 +179,30 @@ describe('daemon: a pool that all members share', function () {
   it('loses nothing when a host is reset', async () => {
     await sim.crash('n3');
     const commands = { run: () => assert.fail('a simulated host runs no command') };
-    const host = await createSimHost({ commands, clock: systemClock, dataDir: sim.daemons.dataDir('n3'), parseYaml: () => undefined });
-    await resetHost({ host, mayRemoveInstances: true, clock: systemClock, logger: silentLogger }, AbortSignal.timeout(30_000));
-    assert.deepEqual(readPool().map((line) => line.split(' ')[0]), ['web', 'web@early', 'data']);
+    const host = await createSimHost({
+      commands,
+      clock: systemClock,
+      dataDir: sim.daemons.dataDir('n3'),
+      parseYaml: () => undefined,
+    });
+    await resetHost(
+      { host, mayRemoveInstances: true, clock: systemClock, logger: silentLogger },
+      AbortSignal.timeout(30_000),
+    );
+    assert.deepEqual(
+      readPool().map((line) => line.split(' ')[0]),
+      ['web', 'web@early', 'data'],
+    );
     await sim.revive('n3');
     await sim.untilKnownTo('web', ['n3']);
   });
 
   it('deletes disks with their objects, and then the pool', async () => {
-    for (const [resource, name] of [[instances, 'web'], [storageVolumes, 'data'], [storagePools, 'common']] as const) {
+    for (const [resource, name] of [
+      [instances, 'web'],
+      [storageVolumes, 'data'],
+      [storagePools, 'common'],
+    ] as const) {
       await sim.remove(resource, name);
       await sim.untilGone(resource, name);
     }
