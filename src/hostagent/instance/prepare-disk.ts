@@ -1,7 +1,9 @@
 import { findCondition } from '../../api/conditions.ts';
+import { wantsRunning } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { formatKey } from '../../api/resource.ts';
+import { describeError } from '../../base/describe-error.ts';
 import { uidOf } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
 import type { InstanceInformers } from './instance-agent-deps.ts';
@@ -80,8 +82,8 @@ export async function prepareDisk(
     const isCopy = known?.isMade === false && stored.spec.from !== undefined; // with the limit of what it is one of
     const isDue = isCopy || known?.sizeBytes !== rootBytes;
     const isSized =
-      !isDue || (await unlessBusy(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
-    await unlessBusy(deps, stored, disks.makeRoom(poolName, volume, roomOf(parts), signal));
+      !isDue || (await trySizing(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
+    await trySizing(deps, stored, disks.makeRoom(poolName, volume, roomOf(parts), signal));
     const disk = {
       pool: poolName,
       imageDigest: madeFrom,
@@ -108,8 +110,8 @@ export async function prepareDisk(
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
 }
 
-/** A disk that can be resized only at rest must not keep its instance from being stopped. */
-async function unlessBusy(
+/** A disk that cannot be resized now must not keep its instance from being stopped. */
+async function trySizing(
   { events }: PrepareDiskDeps,
   stored: Instance,
   sizing: Promise<void>,
@@ -118,6 +120,10 @@ async function unlessBusy(
     await sizing;
     return true;
   } catch (error) {
+    if (isHostError(error, 'NoSpace') && !wantsRunning(stored.spec)) {
+      events.record(stored, 'Warning', 'ResizeFailed', describeError(error));
+      return false;
+    }
     if (!isHostError(error, 'Busy')) throw error;
     events.record(
       stored,

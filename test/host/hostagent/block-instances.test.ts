@@ -72,6 +72,14 @@ describe('host: a container whose volumes are disks', function () {
     assert((await measureMib()) < 48);
   });
 
+  it('comes to rest with a size that it cannot have', async () => {
+    await run('yes | head -c 20000000 >/large');
+    await resize('16MiB');
+    await change({ running: false });
+    await until('Stopped');
+    await resize('48MiB');
+  });
+
   it('finds both again after the host was started', async () => {
     await change({ running: false });
     await until('Stopped');

@@ -22,8 +22,13 @@ const reportMs = 30_000; // it waits for every change that was before it
 const changeMs = 5 * 60_000;
 // Otherwise each change leaves a copy of all metadata in /etc for a month. The newest is kept all the same.
 const noArchive = ['--config', 'backup/archive=0'];
-// The shell stays, and holds the lock: LVM closes what it inherits.
-const lvmScript = 'trap "" PIPE; LVM_SUPPRESS_FD_WARNINGS=1 lvm "$@"; exit';
+// Without udev, LVM has to make device nodes itself. The shell stays, and holds the lock: LVM closes what it inherits.
+const lvmScript = `
+trap '' PIPE
+[ -S /run/udev/control ] || export DM_DISABLE_UDEV=1
+LVM_SUPPRESS_FD_WARNINGS=1 lvm "$@"
+exit
+`;
 
 /** Members may share a kernel, so a group is named by its place, too. */
 export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Group {
@@ -58,9 +63,12 @@ export async function report(
     '-S',
     selection,
   ];
-  return parseReport(
-    await files.run('flock', [lockOf(uuid), 'sh', '-c', lvmScript, 'lvm', ...args], signal, reportMs),
-  );
+  try {
+    return parseReport(await files.run('flock', [lockOf(uuid), 'sh', '-c', lvmScript, 'lvm', ...args], signal, reportMs));
+  } catch (error) {
+    if (!isHostError(error) || error.failed?.exitCode !== 127) throw error;
+    throw new HostError('NotSupported', 'using LVM: this member needs the packages lvm2 and thin-provisioning-tools');
+  }
 }
 
 /** Never killed, not by the end of musterd either: halfway, it may have the disk of a running instance suspended. */

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isHostError } from '../../exec/host-error.ts';
 import type { BlockDevices, DiskListing, PoolStep } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
 import type { PoolRef, PoolUsage, StorageDriver } from '../driver.ts';
@@ -26,7 +27,7 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
   const scratchInUse = new Set<string>();
   const devices: BlockDevices = {
     areClonedAtOnce: isThin,
-    list: (pool, signal) => list(at(pool, signal), scratchInUse),
+    list: (pool, signal) => list(at(pool, signal), scratchInUse).catch(withoutLvm({ disks: [] })),
     measure: (pool, signal) => measure(at(pool, signal)),
     apply: (pool, step, signal) => apply(at(pool, signal), step, scratchInUse),
     create: (pool, name, sizeBytes, signal) => createVolume(at(pool, signal), name, sizeBytes),
@@ -46,6 +47,14 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
     name: 'lvm',
     defaultSource: (own, name) => join(own, `${name}.img`),
   });
+}
+
+/** A member that lacks the tools says so when it is to make a pool, and must not keep that from being deleted. */
+function withoutLvm<T>(answer: T): (error: unknown) => T {
+  return (error) => {
+    if (isHostError(error, 'NotSupported')) return answer;
+    throw error;
+  };
 }
 
 async function list(group: Group, scratchInUse: ReadonlySet<string>): Promise<DiskListing> {
@@ -83,7 +92,7 @@ async function apply(group: Group, step: PoolStep, scratchInUse: ReadonlySet<str
     case 'closePool':
       return;
     case 'deletePool':
-      return deletePool(group);
+      return deletePool(group).catch(withoutLvm(undefined));
     case 'removeLeftovers': {
       const { suspended, scratch } = findLeftovers(group, await report(group, 'lvs', listed), scratchInUse);
       for (const { id } of suspended) await change(group, 'lvchange', '--refresh', `${group.name}/${id}`);

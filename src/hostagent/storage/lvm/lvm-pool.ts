@@ -33,7 +33,9 @@ export async function createPool(group: Group, sizeBytes: number | undefined): P
     throw new HostError('NotFound', `${doing}: this member has none of that name`);
   else if (pool.settings?.takeOver !== true)
     throw new HostError('InUse', `${doing}: it was not made for it; "takeOver: true" allows that`);
-  if (group.thinPool !== undefined) await createThinPool(group, group.thinPool);
+  // When it is full, a write fails at once; by itself it would hang for a minute first.
+  if (group.thinPool !== undefined && (await ensureThinPool(group, group.thinPool)))
+    await change(group, 'lvchange', '--errorwhenfull=y', `${name}/${group.thinPool}`);
   await change(group, 'vgchange', '--addtag', poolTag + pool.uid, name);
 }
 
@@ -62,10 +64,11 @@ async function prepareGround(group: Group, sizeBytes: number | undefined): Promi
     throw occupied(pool, 'there is a file already');
 }
 
-async function createThinPool(group: Group, thinPool: string): Promise<void> {
+/** Answers whether it is ours, and still queues writes when it is full. */
+async function ensureThinPool(group: Group, thinPool: string): Promise<boolean> {
   const { name, pool } = group;
-  const [found] = await report(group, 'lvs', 'segtype', thinPool);
-  if (found?.['segtype'] === 'thin-pool') return;
+  const [found] = await report(group, 'lvs', 'segtype,lv_tags,lv_when_full', thinPool);
+  if (found?.['segtype'] === 'thin-pool') return readTag(found['lv_tags'], madeTag) === pool.uid && found['lv_when_full'] !== 'error';
   if (found !== undefined)
     throw new HostError(
       'InUse',
@@ -75,12 +78,12 @@ async function createThinPool(group: Group, thinPool: string): Promise<void> {
   await change(
     group,
     ...['lvcreate', '--yes', '--type=thin-pool', '--extents=100%FREE', '--name', thinPool, name],
-    // When it is full, a write fails at once; by itself it would hang for a minute first.
-    ...['--errorwhenfull=y', '--addtag', madeTag + pool.uid],
+    ...['--addtag', madeTag + pool.uid],
     ...(metadataSize === undefined
       ? []
       : [`--poolmetadatasize=${Math.ceil(parseBytes(metadataSize) / 1024)}k`]),
   );
+  return true;
 }
 
 /** LVM finds disks by itself. */
