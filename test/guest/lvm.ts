@@ -36,7 +36,6 @@ function open(name: string, settings: PoolSettings = {}, source = `/tmp/${name}.
 }
 
 before(() => run('modprobe -a loop dm-mod'));
-afterEach(function () { if (this.currentTest?.err) console.log(this.currentTest.err); }); // DEBUG
 
 for (const [name, settings, source] of [['thin', {}, undefined], ['thick', thick, disk]] as const) {
   describe(`${name}:`, () => {

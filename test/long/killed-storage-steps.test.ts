@@ -4,6 +4,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../src/hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../src/hostagent/exec/command.ts';
 import { createHost, type Host } from '../../src/hostagent/host.ts';
+import { createLoopDriver } from '../support/host/loop-driver.ts';
 import { createTestHost, type TestHost } from '../support/host/test-host.ts';
 import { describeKilledSteps } from '../support/killed-steps-contract.ts';
 
@@ -40,4 +41,13 @@ describe('long: storage drivers that are cut off', () => {
       { hasSizes: name !== 'dir' },
     );
   }
+
+  describeKilledSteps('the driver of disks', () => ({
+    commands: broker,
+    openDriver: (commands) => createLoopDriver({ commands, places: host.places }),
+    pool: { name: 'disks', uid: 'p1', source: `${host.places.pools}/files`, settings: { volumeSize: '48MiB' } },
+    image: { path: test.image, compression: 'xz' },
+    takeStock: () =>
+      test.run('sh', '-c', 'find "$0" -maxdepth 3 -type f -printf "%p %s\\n" -o -print | sort; losetup | grep -cF "$0" || :', host.places.pools),
+  }));
 });

@@ -1,5 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
+import { lstatSync, readdirSync, readlinkSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../../src/base/clock.ts';
 import { HostError } from '../../../src/hostagent/exec/host-error.ts';
@@ -37,7 +36,7 @@ function createLoopDevices(files: PoolFiles): BlockDevices {
   const run = async ({ source }: PoolRef, signal: AbortSignal, script: string, ...args: readonly string[]) =>
     (await files.run('sh', ['-ec', `cd "$0"; ${script}`, source, ...args], signal, 60_000)).trim();
   const readMark = ({ source }: PoolRef) =>
-    existsSync(`${source}.mark`) ? readFileSync(`${source}.mark`, 'utf8') : undefined;
+    lstatSync(`${source}.mark`, { throwIfNoEntry: false }) && readlinkSync(`${source}.mark`);
   return {
     areClonedAtOnce: () => true,
     list(pool) {
@@ -52,15 +51,12 @@ function createLoopDevices(files: PoolFiles): BlockDevices {
       const { blocks, bfree, bsize } = statfsSync(source);
       return Promise.resolve({ totalBytes: blocks * bsize, usedBytes: (blocks - bfree) * bsize });
     },
-    async apply(pool, { action }) {
+    async apply(pool, { action }, signal) {
       const { source, uid } = pool;
       if ((readMark(pool) ?? uid) !== uid) throw new HostError('InUse', `${source} is another pool`);
-      if (action === 'createPool') {
-        mkdirSync(source, { recursive: true });
-        await writeFile(`${source}.mark`, uid);
-      }
-      if (action === 'deletePool')
-        for (const path of [`${source}.mark`, source]) await rm(path, { recursive: true, force: true });
+      if (action === 'createPool')
+        await files.run('sh', ['-ec', 'mkdir -p "$0"; ln -sf "$1" "$0.mark"', source, uid], signal);
+      if (action === 'deletePool') await files.run('rm', ['-df', `${source}.mark`, source], signal);
     },
     async create(pool, name, sizeBytes, signal) {
       await run(pool, signal, `truncate --size=${sizeBytes} "$1"`, name);
