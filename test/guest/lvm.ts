@@ -37,7 +37,10 @@ function open(name: string, settings: PoolSettings = {}, source = `/tmp/${name}.
 
 before(() => run('modprobe -a loop dm-mod'));
 
-for (const [name, settings, source] of [['thin', {}, undefined], ['thick', thick, disk]] as const) {
+for (const [name, settings, source] of [
+  ['thin', {}, undefined],
+  ['thick', thick, disk],
+] as const) {
   describe(`${name}:`, () => {
     const world = () => open(name, settings, source);
     describeStorageDriver('lvm', world);
@@ -80,12 +83,20 @@ describe('pools:', () => {
     await assert.rejects(open('guest', {}, 'their-group').apply(createPool()), /takeOver/);
     const taken = open('guest', { takeOver: true, lvm: { metadataSize: '32MiB' } }, 'their-group');
     await taken.apply(createPool(), create, { action: 'limitVolume', name: web, sizeBytes: 60 * mib });
-    await assert.rejects(open('second', { takeOver: true }, 'their-group').apply(createPool()), /another pool/);
+    await assert.rejects(
+      open('second', { takeOver: true }, 'their-group').apply(createPool()),
+      /another pool/,
+    );
     await taken.apply(remove, deletePool);
     assert.equal(takeStock(), before);
     run('lvcreate -L 256M -T their-group/data');
     const withThinPool = takeStock();
-    await open('guest', { takeOver: true, lvm: { thinPool: 'data' } }, 'their-group').apply(createPool(), create, remove, deletePool);
+    await open('guest', { takeOver: true, lvm: { thinPool: 'data' } }, 'their-group').apply(
+      createPool(),
+      create,
+      remove,
+      deletePool,
+    );
     assert.equal(takeStock(), withThinPool);
   });
 
@@ -129,13 +140,18 @@ describe('pools:', () => {
   it('shows nothing in a thick copy of what was on the disk before, and says when there is no room', async () => {
     const used = open('used', { ...thick, volumeSize: '16MiB' });
     await used.apply(createPool(64));
-    run('yes secret | dd of=$(losetup -nO NAME -j /tmp/used.img) bs=1M seek=1 count=63 iflag=fullblock conv=fsync status=none');
+    run(
+      'yes secret | dd of=$(losetup -nO NAME -j /tmp/used.img) bs=1M seek=1 count=63 iflag=fullblock conv=fsync status=none',
+    );
     await used.apply(create);
     const sum = await used.inside('head -c 1M /dev/zero >zeros; cksum zeros');
     const first = { volume: web, snapshot: 'first' };
     await used.apply({ action: 'createSnapshot', ...first }, { action: 'restoreSnapshot', ...first });
     assert.equal(await used.inside('cksum zeros'), sum);
-    await assert.rejects(used.apply({ action: 'limitVolume', name: web, sizeBytes: 64 * mib }), withCode('NoSpace'));
+    await assert.rejects(
+      used.apply({ action: 'limitVolume', name: web, sizeBytes: 64 * mib }),
+      withCode('NoSpace'),
+    );
   });
 
   it('wakes a disk that a killed command has left suspended', async () => {

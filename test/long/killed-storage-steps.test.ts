@@ -45,9 +45,19 @@ describe('long: storage drivers that are cut off', () => {
   describeKilledSteps('the driver of disks', () => ({
     commands: broker,
     openDriver: (commands) => createLoopDriver({ commands, places: host.places }),
-    pool: { name: 'disks', uid: 'p1', source: `${host.places.pools}/files`, settings: { volumeSize: '48MiB' } },
+    pool: {
+      name: 'disks',
+      uid: 'p1',
+      source: `${host.places.pools}/files`,
+      settings: { volumeSize: '48MiB' },
+    },
     image: { path: test.image, compression: 'xz' },
     takeStock: () =>
-      test.run('sh', '-c', 'find "$0" -maxdepth 3 -type f -printf "%p %s\\n" -o -print | sort; losetup | grep -cF "$0" || :', host.places.pools),
+      test.run(
+        'sh',
+        '-c',
+        'find "$0" -maxdepth 3 -type f -printf "%p %s\\n" -o -print | sort; losetup | grep -cF "$0" || :',
+        host.places.pools,
+      ),
   }));
 });

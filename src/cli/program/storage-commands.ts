@@ -30,7 +30,7 @@ export function addStorageCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).printPool));
   storage
     .command('create <pool> <driver> [settings...]')
-    .description('make a pool on every member; the driver is dir or btrfs')
+    .description('make a pool on every member, with a driver such as dir, btrfs or lvm')
     .option('--target <member>', 'whose source=... it is')
     .action(doesInCluster(async () => (await load()).createPool, instanceCommandMs));
   storage

@@ -204,6 +204,16 @@ const cases: Record<string, readonly Case[]> = {
       refused: ['spec.config.size', 'spec.config.volume.size'],
     },
     { spec: { driver: 'btrfs', size: '10GiB', members: [{ name: 'n1', source: '/dev/sdb' }] } },
+    {
+      spec: {
+        driver: 'lvm',
+        takeOver: true,
+        lvm: { thinPool: 'data' },
+        members: [{ name: 'n1', source: 'vg0' }],
+      },
+    },
+    { spec: { driver: 'dir', volumeSize: '1GiB' }, refused: ['spec.volumeSize'] },
+    { spec: { driver: 'btrfs', lvm: {} }, refused: ['spec.lvm'] },
     { spec: { driver: 'btrfs', size: 'large' }, refused: ['spec.size'] },
     { spec: { driver: 'dir', size: '10GiB' }, refused: ['spec.size'] },
     { spec: { driver: 'zfs' }, refused: ['spec.driver'] },
@@ -276,7 +286,8 @@ describe('crds: values', () => {
     assert.deepEqual(causes, [
       {
         reason: 'FieldValueNotSupported',
-        message: 'Unsupported value: "zfs": not served by this release; served: "dir", "btrfs"',
+        message:
+          'Unsupported value: "zfs": not served by this release; served: "dir", "btrfs", "lvm", "ceph"',
         field: 'spec.driver',
       },
       {

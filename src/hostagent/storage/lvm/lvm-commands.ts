@@ -64,10 +64,15 @@ export async function report(
     selection,
   ];
   try {
-    return parseReport(await files.run('flock', [lockOf(uuid), 'sh', '-c', lvmScript, 'lvm', ...args], signal, reportMs));
+    return parseReport(
+      await files.run('flock', [lockOf(uuid), 'sh', '-c', lvmScript, 'lvm', ...args], signal, reportMs),
+    );
   } catch (error) {
     if (!isHostError(error) || error.failed?.exitCode !== 127) throw error;
-    throw new HostError('NotSupported', 'using LVM: this member needs the packages lvm2 and thin-provisioning-tools');
+    throw new HostError(
+      'NotSupported',
+      'using LVM: this member needs the packages lvm2 and thin-provisioning-tools',
+    );
   }
 }
 

@@ -68,7 +68,8 @@ async function prepareGround(group: Group, sizeBytes: number | undefined): Promi
 async function ensureThinPool(group: Group, thinPool: string): Promise<boolean> {
   const { name, pool } = group;
   const [found] = await report(group, 'lvs', 'segtype,lv_tags,lv_when_full', thinPool);
-  if (found?.['segtype'] === 'thin-pool') return readTag(found['lv_tags'], madeTag) === pool.uid && found['lv_when_full'] !== 'error';
+  if (found?.['segtype'] === 'thin-pool')
+    return readTag(found['lv_tags'], madeTag) === pool.uid && found['lv_when_full'] !== 'error';
   if (found !== undefined)
     throw new HostError(
       'InUse',
