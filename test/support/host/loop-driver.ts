@@ -55,7 +55,7 @@ function createLoopDevices(files: PoolFiles): BlockDevices {
       const { source, uid } = pool;
       if ((readMark(pool) ?? uid) !== uid) throw new HostError('InUse', `${source} is another pool`);
       if (action === 'createPool')
-        await files.run('sh', ['-ec', 'mkdir -p "$0"; ln -sf "$1" "$0.mark"', source, uid], signal);
+        await files.run('sh', ['-ec', 'mkdir -p "$0"; ln -sfn "$1" "$0.mark"', source, uid], signal);
       if (action === 'deletePool') await files.run('rm', ['-df', `${source}.mark`, source], signal);
     },
     async create(pool, name, sizeBytes, signal) {
