@@ -212,10 +212,10 @@ function describeVolumes(): void {
 
 function describePools(): void {
   const [disk, foreign] = blankDisks;
-  // ZFS waits until udev, which the guest does not have, has noted the partition that it has made.
+  // ZFS waits until udev, which the guest does not have, has noted a name in /dev for the new partition.
   before(() =>
     run(
-      'mkdir -p /run/udev/data; for n in $(cat /sys/block/vdb/dev /sys/block/nvme0n1/dev); do for i in 1 2 3 4; do echo S:disk/x >/run/udev/data/b${n%:*}:$((${n#*:} + i)); done; done',
+      'mkdir -p /run/udev/data; for n in $(cat /sys/block/vdb/dev /sys/block/nvme0n1/dev); do for i in 1 2 3 4; do echo S:null >/run/udev/data/b${n%:*}:$((${n#*:} + i)); done; done',
     ),
   );
 
