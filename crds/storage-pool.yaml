@@ -141,7 +141,7 @@ spec:
                       alletra,
                       truenas,
                     ]
-                  x-muster-served: [dir, btrfs, lvm, ceph]
+                  x-muster-served: [dir, btrfs, lvm, zfs, ceph]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: the driver of a pool cannot be changed; make a new pool and move the volumes
@@ -192,7 +192,6 @@ spec:
                   description: >-
                     For the driver zfs. Cannot be changed.
                   type: object
-                  x-muster-served: []
                   properties:
                     poolName:
                       description: >-

@@ -37,8 +37,8 @@ describe('cluster: refusals', function () {
     },
     {
       name: 'a driver that is not served',
-      document: buildObject('StoragePool', 'other', { driver: 'zfs' }),
-      want: /spec.driver: Unsupported value: "zfs": not served by this release; served: "dir"/,
+      document: buildObject('StoragePool', 'other', { driver: 'linstor' }),
+      want: /spec.driver: Unsupported value: "linstor": not served by this release; served: "dir"/,
     },
     {
       name: 'a driver that does not exist',

@@ -124,8 +124,10 @@ function describeTransfers(): void {
     await here().apply({ action: 'restoreSnapshot', volume: sent, snapshot: 'a' });
     await transferOnce(here(), there(), false);
     assert.equal(await there().inside(received, 'cat letter'), 'a\n');
-    await here().apply(remove(sent), deletePool);
-    await there().apply(remove(received), deletePool);
+    await here().apply(remove(sent));
+    await there().apply({ action: 'restoreSnapshot', volume: received, snapshot: 'b' });
+    assert.equal(await there().inside(received, 'cat letter'), 'b\n');
+    await there().apply(remove(received));
   });
 }
 

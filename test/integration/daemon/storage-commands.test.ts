@@ -48,7 +48,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
 
   it('makes a pool and shows what members have of it', async () => {
     assert.match(await succeed('storage create fast btrfs size=5GiB'), /pool fast is there on every member/);
-    assert.match(await succeed('storage list'), /^fast +btrfs +True +False/m);
+    assert.match(await succeed('storage list'), /^fast +btrfs +True +\w+ +False/m);
     assert.match(await succeed('storage info fast'), /^n1 +Created .*GiB/m);
     const [code, , complaint] = await muster('storage create other btrfs speed=high');
     assert.deepEqual([code === 0, /no setting "speed"/.test(complaint)], [false, true]);

@@ -76,7 +76,7 @@ describe('runtime cluster API over HTTPS', () => {
   });
 
   it('tells a refusal as the server meant it', async () => {
-    const unserved = buildPool('fast', { spec: { driver: 'zfs' } });
+    const unserved = buildPool('fast', { spec: { driver: 'linstor' } });
     const invalid = await refusal(clusterApi.create<StoragePool>(storagePools, unserved, signal));
     assert.deepEqual(
       [invalid.reason, invalid.code, invalid.status.details?.causes?.map(({ field }) => field)],

@@ -216,7 +216,7 @@ const cases: Record<string, readonly Case[]> = {
     { spec: { driver: 'btrfs', lvm: {} }, refused: ['spec.lvm'] },
     { spec: { driver: 'btrfs', size: 'large' }, refused: ['spec.size'] },
     { spec: { driver: 'dir', size: '10GiB' }, refused: ['spec.size'] },
-    { spec: { driver: 'zfs' }, refused: ['spec.driver'] },
+    { spec: { driver: 'linstor' }, refused: ['spec.driver'] },
     { spec: { driver: 'ext4' }, refused: ['spec.driver'] },
     {
       spec: { driver: 'dir', members: [{ name: 'n1' }, { name: 'n1' }] },
@@ -281,13 +281,13 @@ describe('crds: values', () => {
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'StoragePool',
       metadata: { name: 'tank' },
-      spec: { driver: 'zfs', config: { 'volume.size': '1GiB' } },
+      spec: { driver: 'linstor', config: { 'volume.size': '1GiB' } },
     });
     assert.deepEqual(causes, [
       {
         reason: 'FieldValueNotSupported',
         message:
-          'Unsupported value: "zfs": not served by this release; served: "dir", "btrfs", "lvm", "ceph"',
+          'Unsupported value: "linstor": not served by this release; served: "dir", "btrfs", "lvm", "zfs", "ceph"',
         field: 'spec.driver',
       },
       {

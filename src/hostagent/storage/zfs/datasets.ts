@@ -10,8 +10,6 @@ export interface Dataset {
   readonly origin?: string | undefined;
   /** A snapshot keeps it when it is sent. */
   readonly guid: string;
-  /** Since its last snapshot, or else its origin. */
-  readonly isWritten: boolean;
 }
 
 export interface DatasetListing {
@@ -29,7 +27,7 @@ export const doomedName = '.old';
 /** What our own snapshots begin with: the origin of a clone, and what has arrived. */
 export const snapshotKinds = { origin: '@muster-for-', received: '@muster-in-' } as const;
 
-const columns = ['name', 'guid', 'written', 'origin', nameProperty, markProperty].join(',');
+const columns = ['name', 'guid', 'origin', nameProperty, markProperty].join(',');
 const listMs = 30_000;
 
 export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
@@ -55,11 +53,11 @@ export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
     .split('\n')
     .map((line) => line.split('\t').map((cell) => (cell === '-' ? undefined : cell)));
   const mark = rows.find(([path]) => path === top)?.at(-1);
-  const datasets = rows.flatMap(([path = '', guid = '', written, origin, name]) => {
+  const datasets = rows.flatMap(([path = '', guid = '', origin, name]) => {
     if (!path.startsWith(`${top}/`)) return [];
     // What somebody makes below a disk inherits its name.
     const disk = path.includes('/', top.length + 1) ? undefined : name;
-    return [{ path, guid, origin, disk, isWritten: written !== '0' }];
+    return [{ path, guid, origin, disk }];
   });
   return mark === undefined ? { datasets } : { mark, datasets };
 }

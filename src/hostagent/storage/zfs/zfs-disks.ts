@@ -3,6 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Turns } from '../../../base/turns.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Disk, DiskListing } from '../block/block-devices.ts';
+import { subjectOf } from '../mounted/disk-names.ts';
 import { doomedName, drawId, isSnapshot, listDatasets, nameProperty, snapshotKinds } from './datasets.ts';
 import { planSweep } from './plan-sweep.ts';
 import { change, hasSaid, runScript, topOf, zpoolOf, type ZfsWork } from './zfs-tools.ts';
@@ -38,21 +39,29 @@ export async function createDisk(work: ZfsWork, name: string): Promise<Disk> {
   return { name, id };
 }
 
+/** The origin of a volume's snapshot ends with the id of that snapshot, which says that the two hold the same. */
 export function cloneDisk(work: DiskWork, from: Disk, name: string): Promise<Disk> {
+  const own = drawId();
+  const ofOrigin = from.name === subjectOf(name) ? own : drawId();
   return work.turns.take(work.pool.uid, work.signal, async () =>
-    cloneSnapshot(work, await takeSnapshot(work, from), name),
+    cloneSnapshot(work, await takeSnapshot(work, from, ofOrigin), name, own),
   );
 }
 
 /** Answers its path. Only in the pool's turn, in which it has to get a clone. */
-export async function takeSnapshot(work: ZfsWork, { id }: Disk): Promise<string> {
-  const path = id + snapshotKinds.origin + drawId();
+export async function takeSnapshot(work: ZfsWork, { id }: Disk, own = drawId()): Promise<string> {
+  const path = id + snapshotKinds.origin + own;
   await change(work, 'snapshot', path);
   return path;
 }
 
-export async function cloneSnapshot(work: ZfsWork, origin: string, name: string): Promise<Disk> {
-  const id = `${topOf(work.pool)}/${drawId()}`;
+export async function cloneSnapshot(
+  work: ZfsWork,
+  origin: string,
+  name: string,
+  own = drawId(),
+): Promise<Disk> {
+  const id = `${topOf(work.pool)}/${own}`;
   await change(work, 'clone', '-o', `${nameProperty}=${name}`, origin, id);
   return { name, id };
 }

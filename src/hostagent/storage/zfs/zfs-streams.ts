@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { SessionRunner } from '../../exec/session.ts';
 import { feedCommand, type StreamedCommand } from '../../exec/stream-command.ts';
 import { nameSent, tagStream } from '../../transfer/transfer-entries.ts';
@@ -18,9 +19,9 @@ export async function describeSending(
   const ancestors = listAncestors(datasets, disk.id);
   const base = ancestors.find(({ guid }) => guid === parent);
   // A snapshot is sent as the moment of its volume that it is a clone of, so that the next one can build on it.
-  const isAsTaken =
-    snapshot !== undefined && datasets.some(({ path, isWritten }) => path === disk.id && !isWritten);
-  const taken = isAsTaken && ancestors[0] !== base ? ancestors[0]?.path : undefined;
+  const moment =
+    snapshot === undefined ? -1 : ancestors.findIndex(({ path }) => path.endsWith(basename(disk.id)));
+  const taken = base === undefined || moment < ancestors.indexOf(base) ? ancestors[moment]?.path : undefined;
   const sent = taken ?? (await takeSnapshot(work, disk));
   await cloneSnapshot(work, sent, nameSent(subjectOf(disk.name), tag));
   return {

@@ -58,7 +58,6 @@ describe('hostagent/storage/zfs/plan-sweep', () => {
           disk: disk === '' ? undefined : disk,
           origin,
           guid: path,
-          isWritten: false,
         }));
       assert.deepEqual(
         planSweep(datasets, nowMs).map((args) => args.join(' ')),
