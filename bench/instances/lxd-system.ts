@@ -3,6 +3,7 @@ import { randomUUID, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:http';
+import { machine } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { urlToHttpOptions } from 'node:url';
@@ -12,7 +13,7 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { PromptAgent, type ApiEndpoint } from '../../src/runtime/api-connection.ts';
 import { lxdPrograms } from './lxd-daemons.ts';
 import { sendRequest } from './send-request.ts';
-import { patienceMs, pools, type System } from './system.ts';
+import { patienceMs, pools, type DiskSystem, type Launch } from './system.ts';
 
 /** As far as it is read here. */
 interface Answer {
@@ -58,7 +59,7 @@ function operationOf({ operation }: Answer): string {
 export async function formLxdCluster(
   members: readonly LabMember[],
   { certPem: cert = '', keyPem: key }: ApiEndpoint,
-): Promise<System> {
+): Promise<DiskSystem> {
   const [first] = members;
   assert(first !== undefined);
   const ca = await joinAll(first, members);
@@ -75,24 +76,21 @@ export async function formLxdCluster(
     ...urlToHttpOptions(new URL(`https://${first.address}`)),
     agent,
   });
+  const disks = askForDisks(call);
   const setState = async (name: string, action: string): Promise<void> => {
     await call('PUT', `/1.0/instances/${name}/state`, { action, timeout: 60 });
   };
   return {
     name: `LXD ${(await call('GET', '/1.0')).environment?.server_version ?? ''}`,
     members,
+    ...disks,
     client: [path.join(lxdPrograms, 'lxc'), '--help'],
     async addImage(name, file) {
       const { metadata } = await call('POST', '/1.0/images', await readFile(file));
       await call('POST', '/1.0/images/aliases', { name, target: metadata?.fingerprint });
     },
     async launch(name, { image, pool, member = '' }) {
-      const devices = { root: { type: 'disk', path: '/', pool } };
-      await call('POST', `/1.0/instances?target=${member}`, {
-        name,
-        source: { type: 'image', alias: image },
-        devices,
-      });
+      await disks.create(name, { image, pool, member });
       await setState(name, 'start');
     },
     async waitForAddress(name) {
@@ -133,6 +131,25 @@ export async function formLxdCluster(
     },
     async push(name, content) {
       await call('POST', `/1.0/instances/${name}/files?path=/root/pushed`, content);
+    },
+  };
+}
+
+function askForDisks(
+  call: ReturnType<typeof callAt>,
+): Pick<DiskSystem, 'copy' | 'create' | 'restore' | 'snapshot'> {
+  const make = async (name: string, { member, pool }: Required<Launch>, source: object): Promise<void> => {
+    const devices = { root: { type: 'disk', path: '/', pool } };
+    await call('POST', `/1.0/instances?target=${member}`, { name, source, devices, architecture: machine() });
+  };
+  return {
+    create: (name, launch) => make(name, launch, { type: 'image', alias: launch.image }),
+    copy: (from, name, launch) => make(name, launch, { type: 'copy', source: `${from}/kept` }),
+    async snapshot(name) {
+      await call('POST', `/1.0/instances/${name}/snapshots`, { name: 'kept' });
+    },
+    async restore(name) {
+      await call('PUT', `/1.0/instances/${name}`, { restore: 'kept' });
     },
   };
 }

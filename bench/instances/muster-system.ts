@@ -11,6 +11,7 @@ import {
   images,
   instances,
   members as memberResource,
+  snapshots,
   storagePools,
 } from '../../src/api/generated/resources.ts';
 import { systemClock } from '../../src/base/clock.ts';
@@ -21,7 +22,7 @@ import { createInformer } from '../../src/runtime/create-informer.ts';
 import { runRemote } from '../../src/runtime/run-remote.ts';
 import { startBenchCluster, type BenchCluster } from '../kit/bench-cluster.ts';
 import { sendRequest } from './send-request.ts';
-import { patienceMs, pools, type Launch, type System } from './system.ts';
+import { patienceMs, pools, type DiskSystem, type Launch } from './system.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 const namespace = 'default';
@@ -34,7 +35,7 @@ export async function startMuster(members: number): Promise<MusterSystem> {
 }
 
 /** Writes a wish, and watches the instance until its status says that it has come true. */
-export class MusterSystem implements System {
+export class MusterSystem implements DiskSystem {
   readonly name = 'Muster';
   readonly client = [...musterProgram(), '--help'] as const;
   readonly members;
@@ -115,7 +116,48 @@ export class MusterSystem implements System {
       { apiVersion, kind: 'Instance', metadata: { name, namespace }, spec },
       this.#over.signal,
     );
-    await this.#until(name, (found) => found?.status?.state === 'Running');
+    await this.#until(name, (found) =>
+      more.running === false ? isTrue(found?.status, 'Ready') : found?.status?.state === 'Running',
+    );
+  }
+
+  create(name: string, launch: Launch): Promise<void> {
+    return this.launch(name, launch, { running: false });
+  }
+
+  copy(from: string, name: string, launch: Launch): Promise<void> {
+    return this.launch(name, launch, { running: false, from: { kind: 'Snapshot', name: from } });
+  }
+
+  async snapshot(name: string): Promise<void> {
+    const signal = AbortSignal.timeout(patienceMs);
+    const spec = { of: { kind: 'Instance', name } } as const;
+    const {
+      metadata: { resourceVersion = '' },
+    } = await this.#api.create(
+      snapshots,
+      { apiVersion, kind: 'Snapshot', metadata: { name, namespace }, spec },
+      signal,
+    );
+    for await (const event of this.#api.watch(
+      snapshots,
+      { resourceVersion, fieldSelector: `metadata.name=${name}` },
+      signal,
+    )) {
+      if (event.type === 'MODIFIED' && isTrue(event.object.status, 'Ready')) return;
+    }
+    throw new Error(`the watch of snapshot ${name} has ended`);
+  }
+
+  async restore(name: string): Promise<void> {
+    await this.#api.mergePatch(
+      instances,
+      { name, namespace },
+      { spec: { restore: { snapshot: name } } },
+      {},
+      this.#over.signal,
+    );
+    await this.#until(name, (found) => found?.status?.restored !== undefined);
   }
 
   waitForAddress(name: string): Promise<void> {

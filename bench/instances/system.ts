@@ -31,6 +31,15 @@ export interface System {
   push(name: string, content: Buffer): Promise<void>;
 }
 
+/** What a system does with the disk of an instance that is stopped. Each has one snapshot at most. */
+export interface DiskSystem extends System {
+  create(name: string, launch: Required<Launch>): Promise<void>;
+  snapshot(name: string): Promise<void>;
+  restore(name: string): Promise<void>;
+  /** A new instance from the snapshot of another. */
+  copy(from: string, name: string, launch: Required<Launch>): Promise<void>;
+}
+
 /** For whatever one call waits for, also on a busy machine. */
 export const patienceMs = 300_000;
 
