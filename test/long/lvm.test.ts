@@ -1,3 +1,4 @@
 import { describeInGuest } from '../support/guest/describe-in-guest.ts';
 
 describeInGuest('lvm');
+describeInGuest('lvm-member');
