@@ -12,6 +12,9 @@ describeKilledSteps('lvm', () => {
     openDriver: async (cut) => (await guest.reopen(cut)).storage.lvm ?? assert.fail(),
     pool: { name: 'cut', uid: 'p1', source: `${places.pools}/cut.img`, settings: { volumeSize: '48MiB' } },
     image: guest.image,
-    takeStock: () => guest.run(`lvs -o lv_tags,lv_size,lv_attr -O lv_tags; losetup -O BACK-FILE; find ${places.pools} -maxdepth 3 | sort`),
+    takeStock: () =>
+      guest.run(
+        `lvs -o lv_tags,lv_size,lv_attr -O lv_tags; losetup -O BACK-FILE; find ${places.pools} -maxdepth 3 | sort`,
+      ),
   };
 });
