@@ -95,10 +95,22 @@ export function describeKilledSteps(name: string, open: () => KilledWorld, { has
       });
       after(() => member.bury());
 
-      for (const [title, describeOperation] of Object.entries(operations)) {
-        if (!hasSizes && ['shrinking', 'growing'].includes(title)) continue;
-        it(`ends ${title} in the same place`, () =>
-          cutEverywhere(member, describeOperation({ kind: 'image', digest, image: open().image }), victim));
+      const toCome = Object.entries(operations).filter(
+        ([title]) => hasSizes || !['shrinking', 'growing'].includes(title),
+      );
+      for (const entry of toCome) {
+        const [title, describeOperation] = entry;
+        it(`ends ${title} in the same place`, async () => {
+          const from = { kind: 'image', digest, image: open().image } as const;
+          // Those that a pattern has left out are done plainly.
+          for (const [, earlier] of toCome.splice(0, toCome.indexOf(entry))) {
+            const { letter, step } = earlier(from);
+            await writeLetter(member, letter);
+            await member.apply(step);
+          }
+          toCome.shift();
+          await cutEverywhere(member, describeOperation(from), victim);
+        });
       }
     });
   }
@@ -111,7 +123,7 @@ async function cutEverywhere(
 ): Promise<void> {
   const prepare = async (): Promise<void> => {
     for (const one of undo) await member.apply(one);
-    if (letter !== undefined) writeFileSync(join(await member.attach(web), 'letter'), letter);
+    await writeLetter(member, letter);
   };
   await member.apply(step);
   await prepare();
@@ -134,6 +146,10 @@ async function cutEverywhere(
       throw new Error(`killed at command ${index + 1} of ${tookMs.length}`, { cause });
     }
   }
+}
+
+async function writeLetter(member: Member, letter: string | undefined): Promise<void> {
+  if (letter !== undefined) writeFileSync(join(await member.attach(web), 'letter'), letter);
 }
 
 type Member = Awaited<ReturnType<typeof startMember>>;
