@@ -141,7 +141,7 @@ spec:
                       alletra,
                       truenas,
                     ]
-                  x-muster-served: [dir, btrfs, lvm, zfs, ceph]
+                  x-muster-served: [dir, btrfs, lvm, zfs, ceph, cephfs]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: the driver of a pool cannot be changed; make a new pool and move the volumes

@@ -20,6 +20,7 @@ spec:
         status: {}
       selectableFields:
         - jsonPath: .status.member
+        - jsonPath: .status.scope
       additionalPrinterColumns:
         - name: Pool
           type: string
@@ -205,6 +206,12 @@ spec:
                 member:
                   description: The member that has it. Set by the controller.
                   type: string
+                scope:
+                  description: >-
+                    Cluster: it is on CephFS, and containers on all members can use it at once. Its member only looks after it.
+                    Absent for other volumes.
+                  type: string
+                  enum: [Cluster]
                 epoch:
                   description: How often it has moved. Members tell by it which of two copies is the older one.
                   type: integer

@@ -16,6 +16,10 @@ export interface GuestRun {
   readonly file: string;
   /** Only those whose titles match. */
   readonly pattern?: string | undefined;
+  /** An interface of this machine, whose other end is the guest's `eth0`. Without it there is no network. */
+  readonly tap?: string;
+  /** Texts by the names that they have in the guest's current folder. */
+  readonly files?: Readonly<Record<string, string>>;
   readonly onOutput: (text: string) => void;
 }
 
@@ -35,13 +39,14 @@ export async function runInGuest(run: GuestRun, signal: AbortSignal): Promise<bo
   const work = await makeFolder(path.join(root, 'build', 'guest-'));
   const socket = path.join(await makeFolder(path.join(tmpdir(), 'guest-')), 'files');
   await prepare(work, run);
+  for (const [name, text] of Object.entries(run.files ?? {})) await writeFile(path.join(work, name), text);
   const server = spawn('unshare', ['--mount', 'sh', '-ec', describeSharing(), 'share', socket], {
     cwd: work,
     stdio: 'ignore',
   });
   stack.defer(() => void server.kill());
   await runCommand('sh', ['-c', 'until [ -S "$0" ]; do sleep 0.1; done', socket]);
-  const qemu = spawn('qemu-system-x86_64', describeMachine(socket), { cwd: work, signal });
+  const qemu = spawn('qemu-system-x86_64', describeMachine(socket, run), { cwd: work, signal });
   let said = '';
   for (const stream of [qemu.stdout, qemu.stderr]) {
     stream.setEncoding('utf8').on('data', (text: string) => {
@@ -106,7 +111,7 @@ exec switch_root . /bin/sh -c 'cd /mnt/${path.relative(root, work)}
 `;
 }
 
-function describeMachine(socket: string): readonly string[] {
+function describeMachine(socket: string, { tap }: GuestRun): readonly string[] {
   const drive = (file: string, how: string) => [
     '-drive',
     `file=${file},format=raw,cache=unsafe,discard=on,${how}`,
@@ -117,6 +122,14 @@ function describeMachine(socket: string): readonly string[] {
     ...['-kernel', 'vmlinuz', '-initrd', 'initrd', '-append', kernelFlags],
     ...['-chardev', `socket,id=files,path=${socket}`, '-device', 'vhost-user-fs-pci,chardev=files,tag=host'],
     ...['scratch', 'first', 'second'].flatMap((file) => drive(file, 'if=virtio')),
+    ...(tap === undefined
+      ? []
+      : [
+          '-netdev',
+          `tap,id=wire,ifname=${tap},script=no,downscript=no`,
+          '-device',
+          'virtio-net-pci,netdev=wire,romfile=',
+        ]),
     ...drive('nvme', 'if=none,id=worn'),
     ...['-device', 'nvme,drive=worn,serial=worn,smart_critical_warning=4'],
   ];

@@ -8,6 +8,7 @@ import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { following, type FollowingDeps } from '../reconcilers/storagevolume/following.ts';
 import { held, placement, type VolumeDeps } from '../reconcilers/storagevolume/placement.ts';
 import { rescued } from '../reconcilers/storagevolume/rescued.ts';
+import { scope } from '../reconcilers/storagevolume/scope.ts';
 import { sharing, type SharingDeps } from '../reconcilers/storagevolume/sharing.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
@@ -44,7 +45,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
       resource,
       informer: storageVolumes,
       metadataSteps: [protection, held],
-      statusSteps: [following, rescued, sharing, inUse, placement],
+      statusSteps: [scope, following, rescued, sharing, inUse, placement],
       deletionSteps: [following, rescued, sharing, inUse],
       depsFor,
       isReadyOfMember: ({ status }) => status.member !== undefined,

@@ -88,6 +88,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     remotes: _remotes,
     snapshots: _snapshots,
     volumes: _volumes,
+    clusterVolumes: _clusterVolumes,
     arriving: _arriving,
     leaving: _leaving,
     standbys: _standbys,

@@ -46,6 +46,7 @@ export function createInformers(createInformer: InformerFactory, memberName: str
     pools: createInformer(storagePools),
     snapshots: createInformer(snapshots, { fieldSelector: `status.member=${memberName}` }),
     volumes: createInformer(storageVolumes, { fieldSelector: `status.member=${memberName}` }),
+    clusterVolumes: createInformer(storageVolumes, { fieldSelector: 'status.scope=Cluster' }),
     networks: createInformer(networks),
     clusters: createInformer(clusters),
     members: createInformer(members, { fieldSelector: `metadata.name=${memberName}` }),
@@ -58,6 +59,7 @@ export function followRelations(
     arriving,
     leaving,
     clusters,
+    clusterVolumes,
     instances,
     images,
     profiles,
@@ -98,6 +100,7 @@ export function followRelations(
       ownKeys(arriving, ({ after }) => after?.status?.member !== memberName),
       ownKeys(leaving, ({ after }) => after?.status?.member !== memberName),
       onChangeOf(volumes, instances, isNewsToUsers),
+      onChangeOf(clusterVolumes, instances, isNewsToUsers),
       onChangeOf(clusters, instances, isOtherSpec),
       // Somebody may have said what becomes of them.
       relatedKeys(members, ({ before, after }) =>

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { useCephHosts } from '../support/ceph-hosts.ts';
+import { CutCommands } from '../support/cut-commands.ts';
+import { eventually } from '../support/eventually.ts';
 
 const { signal } = new AbortController();
 const mib = 1024 ** 2;
@@ -66,6 +68,28 @@ describe('long: sharing a Ceph', () => {
       await driver.apply({ ...pool, member: 'renamed' }, attach, signal);
       assert.equal(await read('m1'), 'synced');
       await write('m1', 'again');
+    });
+
+    it('is locked after an attaching, and free after a detaching, wherever musterd was killed in them', async () => {
+      const cutOff = async (step: typeof attach | typeof detach, index: number): Promise<boolean> => {
+        const commands = new CutCommands(open().commands);
+        const driver = await on().openDriver(commands);
+        commands.begin({ victim: 'musterd', index, afterMs: 0 });
+        await Promise.race([driver.apply(on().pool, step, signal), commands.died]);
+        await on().apply(step);
+        return commands.tookMs.length > index;
+      };
+      const header = /rbd_data(\.\w+)/.exec(await rbd(`info ${name}`))?.[1] ?? '';
+      const readLock = () =>
+        run('rados', `--pool both --namespace muster-${on().pool.uid} lock info rbd_header${header} muster`);
+      for (let index = 1, wasCut = true; wasCut; index += 1) {
+        await cutOff(detach, index);
+        assert.match(await readLock(), /"lockers":\s*\[\]/);
+        assert.deepEqual(on().test.findLeftovers(), []);
+        wasCut = await cutOff(attach, index);
+        assert.match(await readLock(), /"m1"/);
+        assert.equal(await read('m1'), 'again');
+      }
     });
 
     it('gets a name that a killed rename has left half taken', async () => {
@@ -145,6 +169,17 @@ describe('long: sharing a Ceph', () => {
       await run('ceph', 'config set mon mon_allow_pool_delete false');
       await own.apply({ action: 'createPool' }, { action: 'deletePool' }, { action: 'deletePool' });
       assert.equal(await run('rbd', 'namespace ls kept'), '');
+    });
+
+    it('tells what is wrong with Ceph', async () => {
+      const { driver, pool } = describePool('old')();
+      const readFaults = async () => (await driver.measure(pool, signal)).health?.faults;
+      assert.deepEqual(await readFaults(), []);
+      await open().ceph.killOsd(0);
+      await run('ceph', 'osd down 0');
+      await eventually('fault', 30_000, async () => {
+        assert.match(String(await readFaults()), /an OSD is down/);
+      });
     });
 
     it('is not taken for absent by a member that cannot log in', async () => {

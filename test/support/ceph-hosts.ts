@@ -4,18 +4,28 @@ import { load } from 'js-yaml';
 import { systemClock as clock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createCommandBroker } from '../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../src/hostagent/host.ts';
 import type { PoolSettings, StorageStep } from '../../src/hostagent/storage/driver.ts';
 import { startCeph } from './ceph.ts';
 import { createTestHost, eventually } from './host/test-host.ts';
+import type { CommandRunner } from '../../src/hostagent/exec/command.ts';
 
 const { signal } = new AbortController();
+
+// Nothing runs from it, and each file takes its time on CephFS.
+const imageScript =
+  'cd "$0"; mkdir -p rootfs/bin rootfs/etc; echo program >rootfs/bin/busybox; ln -s busybox rootfs/bin/sh; tar -cJf "$1" rootfs';
+
+const openHost = (commands: CommandRunner, dataDir: string) =>
+  createHost({ commands, clock, dataDir, parseYaml: (text) => load(text) });
 
 /** A Ceph, and the drivers of two members that use it, for the tests of one `describe`. */
 export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = driverName) {
   const stack = new AsyncDisposableStack();
   let started: Awaited<ReturnType<typeof start>> | undefined;
   const open = () => started ?? assert.fail('Ceph has not started');
+  const driverOf = (host: Host) =>
+    host.storage[driverName] ?? assert.fail(`there is no driver ${driverName}`);
 
   async function start() {
     const ceph = stack.adopt(
@@ -25,9 +35,10 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
     const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
     const startHost = async (member: string) => {
       const test = stack.adopt(await createTestHost(`${name}-${member}`), (one) => one.dispose());
+      test.run('sh', '-ec', imageScript, test.dataDir, test.image);
       return {
         test,
-        host: await createHost({ commands, clock, dataDir: test.dataDir, parseYaml: (text) => load(text) }),
+        host: await openHost(commands, test.dataDir),
       };
     };
     return { ceph, commands, m1: await startHost('m1'), m2: await startHost('m2') };
@@ -61,11 +72,12 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
         member,
         settings: { volumeSize: '64MiB', ...more, ceph, cephfs: { configFile, ...more.cephfs } },
       };
-      const driver = host.storage[driverName] ?? assert.fail(`there is no driver ${driverName}`);
+      const driver = driverOf(host);
       const observe = () => driver.observe(pool, signal);
       return {
         ...{ driver, pool, host, test, observe },
         image: { path: test.image, compression: 'xz' } as const,
+        openDriver: async (commands: CommandRunner) => driverOf(await openHost(commands, test.dataDir)),
         async apply(...steps: readonly StorageStep[]) {
           for (const step of steps) await driver.apply(pool, step, signal);
         },

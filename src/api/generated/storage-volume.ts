@@ -99,6 +99,10 @@ export interface StorageVolumeStatus {
    */
   member?: string | undefined;
   /**
+   * Cluster: it is on CephFS, and containers on all members can use it at once. Its member only looks after it. Absent for other volumes.
+   */
+  scope?: 'Cluster' | undefined;
+  /**
    * How often it has moved. Members tell by it which of two copies is the older one.
    */
   epoch?: number | undefined;

@@ -111,6 +111,7 @@ function locateVolume(
 ): Need['volumes'] {
   const volume = informers.storageVolumes.get(keyBeside(instance, name));
   if (volume === undefined) return [{ name, member: undefined }];
+  if (findSharedPool(informers, volume.spec.pool)?.spec.driver === 'cephfs') return [];
   const others = references
     .instancesOf(volumeResource, volume.metadata)
     .filter((other) => keyOf(other) !== keyOf(instance));

@@ -36,6 +36,8 @@ export interface InstanceInformers {
   readonly snapshots: Informer<Snapshot>;
   /** Those on this member. */
   readonly volumes: Informer<StorageVolume>;
+  /** Those that every member can use. */
+  readonly clusterVolumes: Informer<StorageVolume>;
   readonly networks: Informer<Network>;
   readonly clusters: Informer<Cluster>;
   /** This member alone. */

@@ -17,6 +17,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../api/quantity.ts';
 import type { DeviceTrouble, ResolvedDevice } from '../device/driver.ts';
 import { resolveDisk } from '../device/disk.ts';
+import { resolveCephfsVolume } from '../device/cephfs-volume.ts';
 import { findVolumeMisuse, resolveVolume } from '../device/volume.ts';
 import { resolveNic } from '../device/nic.ts';
 import { resolveNode } from '../device/node.ts';
@@ -103,6 +104,11 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   if (pool === undefined || !isCreatedOn(pool, world.memberName)) {
     return blocked('PoolNotReady', sayNotReady(`pool ${root.pool}`, pool, world.memberName));
   }
+  if (pool.spec.driver === 'cephfs')
+    return blocked(
+      'NotServed',
+      `pool ${root.pool} is on CephFS and holds no root disks; take a pool with the driver ceph`,
+    );
   const unserved = sayUnserved(expanded);
   if (unserved !== undefined) return blocked('NotServed', unserved);
   const denied = findDenied(expanded, world.hostAccess);
@@ -211,13 +217,8 @@ function resolveDevice(
 ): DeviceTrouble | ResolvedDevice | undefined {
   const id = deviceId(instance.metadata.uid ?? '', name);
   if (type === 'tpm') return resolveTpm(id, name, tpm);
-  if (disk?.volume !== undefined) {
-    const volume = world.getVolume(disk.volume);
-    return (
-      findVolumeMisuse(disk, volume, instance.spec.type === 'virtual-machine') ??
-      resolveVolume(id, disk, volume, name)
-    );
-  }
+  if (disk?.volume !== undefined)
+    return resolveVolumeDisk({ id, name, isMachine: instance.spec.type === 'virtual-machine' }, disk, world);
   if (pci !== undefined) return { type: 'machine', spec: { type: 'pci', id, address: pci.address } };
   if (disk?.source !== undefined) return resolveDisk(id, disk, world.hostAccess);
   if (unixDevice !== undefined) return resolveNode(id, type, unixDevice);
@@ -227,6 +228,21 @@ function resolveDevice(
     return blocked('NetworkNotReady', sayNotReady(`network ${nic.network}`, network, world.memberName));
   }
   return resolveNic(instance, name, nic, network);
+}
+
+function resolveVolumeDisk(
+  { id, name, isMachine }: { readonly id: string; readonly name: string; readonly isMachine: boolean },
+  disk: NonNullable<InstanceDevice['disk']>,
+  world: InstanceWorld,
+): DeviceTrouble | ResolvedDevice {
+  const volume = world.getVolume(disk.volume ?? '');
+  const pool = volume && world.getPool(volume.spec.pool);
+  const misuse = findVolumeMisuse(disk, volume, isMachine);
+  if (misuse !== undefined) return misuse;
+  if (volume !== undefined && pool?.spec.driver === 'cephfs')
+    return resolveCephfsVolume(id, disk, { volume, pool, isMachine });
+  // Its path is that of another host.
+  return resolveVolume(id, disk, volume?.status?.scope === 'Cluster' ? undefined : volume, name);
 }
 
 /** With what the member itself says about its part. */

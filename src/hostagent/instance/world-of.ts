@@ -19,7 +19,8 @@ export function worldOf(
     getPool: (pool) => informers.pools.get(pool),
     getNetwork: (network) => informers.networks.get(network),
     getVolume: (volume) => {
-      const found = informers.volumes.get(inNamespace(volume));
+      const found =
+        informers.volumes.get(inNamespace(volume)) ?? informers.clusterVolumes.get(inNamespace(volume));
       // One that leaves with another instance is as good as gone: what this one wrote would stay behind.
       return (found?.status?.move?.instance ?? name) === name ? found : undefined;
     },

@@ -13,7 +13,7 @@ import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from './is-volume-held.ts';
 import { isVolumeStillOwn } from './take-up-volume.ts';
 import type { VolumeRecord } from './volume-record.ts';
-import { listVolumeUsers } from './volume-users.ts';
+import { listUsersEverywhere, listVolumeUsers } from './volume-users.ts';
 
 export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clusterApi' | 'events'> {
   /** Those on this member. */
@@ -69,7 +69,9 @@ export async function restoreVolume(
     return { status: 'False', reason: 'SnapshotNotFound', message, isStalled: true };
   }
   const doing = `going back to snapshot ${restore.snapshot}`;
-  const users = await listVolumeUsers(deps.instances, path, signal);
+  const users = await (stored.status?.scope === 'Cluster'
+    ? listUsersEverywhere(deps, stored, signal)
+    : listVolumeUsers(deps.instances, path, signal));
   if (users.length > 0) {
     const names = users.map((user) => parseInstanceHostName(user)?.name ?? user).join(', ');
     return { status: 'False', reason: 'InUse', message: `${doing}: waits until ${names} is stopped` };

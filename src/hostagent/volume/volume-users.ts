@@ -1,3 +1,7 @@
+import { expandInstance } from '../../api/expand-instance.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 
 /** Instances that run with a volume, by their names on this host. `path` is where its files are. */
@@ -15,4 +19,29 @@ export async function listVolumeUsers(
       return devices.some((device) => 'base' in device && device.base === path);
     })
     .map(({ name }) => name);
+}
+
+/** The names of those that may be running with it on any member, as the cluster knows them. */
+export async function listUsersEverywhere(
+  { clusterApi }: Pick<AgentTools, 'clusterApi'>,
+  { metadata: { name, namespace = 'default' } }: StorageVolume,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const known = await clusterApi.list(profiles, { namespace }, signal);
+  const { items } = await clusterApi.list(instances, { namespace }, signal);
+  return items
+    .filter(
+      ({ status }) =>
+        status?.state !== undefined && !['Pending', 'Preparing', 'Stopped'].includes(status.state),
+    )
+    .filter((instance) => {
+      const expansion = expandInstance(instance, (profile) =>
+        known.items.find(({ metadata }) => metadata.name === profile),
+      );
+      return (
+        expansion.kind === 'missing' ||
+        expansion.instance.devices.values().some(({ disk }) => disk?.volume === name)
+      );
+    })
+    .map(({ metadata }) => metadata.name);
 }

@@ -31,6 +31,10 @@ export const placement: Step<Draft<StorageVolume>, VolumeDeps> = {
     const { hasMember, findNamesake } = deps;
     const { status } = draft;
     if (status.member !== undefined) return placed(status.member);
+    if (status.scope === 'Cluster' && (draft.spec.contentType ?? 'filesystem') !== 'filesystem') {
+      const message = `pool ${draft.spec.pool} is on CephFS and holds only files; take a pool with the driver ceph`;
+      return { kind: 'blocked', reason: 'WrongContentType', message, isStalled: true };
+    }
     const member = draft.spec.member ?? chooseMember(draft, deps);
     if (typeof member !== 'string') return member;
     if (!hasMember(member)) {

@@ -95,6 +95,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
         pools: cacheOf<never>(() => undefined),
         snapshots: cacheOf<never>(() => undefined),
         volumes: cacheOf<never>(() => undefined),
+        clusterVolumes: cacheOf<never>(() => undefined),
         networks: cacheOf<never>(() => undefined),
         clusters: cacheOf<never>(() => undefined),
       },

@@ -287,7 +287,7 @@ describe('crds: values', () => {
       {
         reason: 'FieldValueNotSupported',
         message:
-          'Unsupported value: "linstor": not served by this release; served: "dir", "btrfs", "lvm", "zfs", "ceph"',
+          'Unsupported value: "linstor": not served by this release; served: "dir", "btrfs", "lvm", "zfs", "ceph", "cephfs"',
         field: 'spec.driver',
       },
       {

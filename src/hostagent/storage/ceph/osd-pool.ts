@@ -1,5 +1,4 @@
 import { HostError } from '../../exec/host-error.ts';
-import type { PoolUsage } from '../driver.ts';
 import { listLoginArgs } from './ceph-login.ts';
 import { answerMs, askJson, createCephTools, unlessSaid, type CephTools } from './ceph-tools.ts';
 
@@ -78,21 +77,4 @@ async function isAllOurs({ files, namespace, osdPool, pool, rados, signal }: Cep
 async function deleteOsdPool({ ceph }: CephTools, name: string): Promise<boolean> {
   const deletion = ceph(['osd', 'pool', 'delete', name, name, '--yes-i-really-really-mean-it']);
   return (await unlessSaid(/^Error (EPERM|EACCES)/m, deletion)) !== undefined;
-}
-
-interface Usage {
-  readonly stats: { readonly total_avail_bytes: number };
-  readonly pools: readonly {
-    readonly name: string;
-    readonly stats: Readonly<Record<'max_avail' | 'stored', number>>;
-  }[];
-}
-
-/** Counted as users see it, without the copies that Ceph keeps. */
-export async function measurePool({ ceph, osdPool, pool }: CephTools): Promise<PoolUsage> {
-  const { pools, stats } = await askJson<Usage>(ceph, ['df']);
-  const own = pools.find(({ name }) => name === (pool.settings?.ceph?.dataPool ?? osdPool))?.stats;
-  // Ceph counts a new pool some seconds later.
-  if (own === undefined) return { totalBytes: stats.total_avail_bytes, usedBytes: 0 };
-  return { totalBytes: own.stored + own.max_avail, usedBytes: own.stored };
 }

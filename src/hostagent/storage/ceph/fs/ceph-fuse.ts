@@ -11,7 +11,11 @@ export function locateInCephfs(name: string, settings: Settings): string {
 /** The program that serves this folder of the file system, with all arguments but the place where it is mounted. */
 export function describeCephFuse(settings: Settings, root: string): readonly string[] {
   return [
-    ...['ceph-fuse', ...listLoginArgs(settings), `--client_mountpoint=${root}`],
+    ...[
+      'ceph-fuse',
+      ...listLoginArgs({ configFile: settings?.configFile, user: settings?.user }),
+      `--client_mountpoint=${root}`,
+    ],
     ...(settings?.fileSystem === undefined ? [] : [`--client_fs=${settings.fileSystem}`]),
     ...['--client_mount_timeout=20', '--admin_socket=', '--pid_file='],
     // The kernel knows the groups and capabilities of who asks.

@@ -1,0 +1,33 @@
+import { join } from 'node:path';
+import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { describeContainerFuse, locateInCephfs } from '../storage/ceph/fs/ceph-fuse.ts';
+import { volumesFolder } from '../storage/pool-files.ts';
+import { volumeIdOf } from '../volume/volume-id.ts';
+import type { DeviceTrouble, ResolvedDisk } from './driver.ts';
+import { resolveVolume } from './volume.ts';
+
+interface CephfsVolume {
+  readonly volume: StorageVolume;
+  readonly pool: StoragePool;
+  readonly isMachine: boolean;
+}
+
+/** The same on every member, whichever of them looks after the volume. */
+export function resolveCephfsVolume(
+  id: string,
+  disk: InstanceDeviceDisk,
+  { volume, pool, isMachine }: CephfsVolume,
+): DeviceTrouble | ResolvedDisk {
+  const found = resolveVolume(id, disk, volume);
+  if ('reason' in found) return found;
+  if (isMachine || found.spec.type !== 'directory')
+    return {
+      reason: 'NotServed',
+      message: `volume ${volume.metadata.name} is on CephFS: only containers can have it`,
+    };
+  const { cephfs } = pool.spec;
+  const base = join(locateInCephfs(pool.metadata.name, cephfs), volumesFolder, volumeIdOf(volume), 'rootfs');
+  return { type: 'disk', spec: { ...found.spec, base, server: describeContainerFuse(cephfs, base) } };
+}

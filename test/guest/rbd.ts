@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { load } from 'js-yaml';
+import { systemClock as clock } from '../../src/base/clock.ts';
+import { createHost, type Host } from '../../src/hostagent/host.ts';
+import type { PoolRef, StorageStep } from '../../src/hostagent/storage/driver.ts';
+import { useGuestHost } from '../support/guest/guest-host.ts';
+
+// Run by test/long/ceph-kernel.test.ts, which brings the Ceph.
+const guest = useGuestHost();
+const { signal } = new AbortController();
+const pool: PoolRef = {
+  name: 'disks',
+  uid: 'p1',
+  source: 'disks',
+  member: 'm1',
+  settings: { volumeSize: '32MiB' },
+};
+const [name, twin] = ['default_web_1', 'default_twin_1'];
+const driverOf = (host: Host) => host.storage.ceph ?? assert.fail('there is no driver ceph');
+const apply = (step: StorageStep) => driverOf(guest.host).apply(pool, step, signal);
+const runIn = (volume: string, script: string, host = guest.host) =>
+  guest.run(`cd ${host.places.pools}/disks/instances/${volume}/rootfs; ${script}`);
+
+describe('ceph with the module rbd', function () {
+  this.bail(true);
+  before(() => {
+    guest.run('mkdir -p /etc/ceph; cp ceph.conf keyring /etc/ceph; modprobe -a virtio_net loop');
+    guest.run('ip address add $(cat address) dev eth0; ip link set eth0 up');
+  });
+
+  it('takes the kernel without being told, and grows a disk that is mounted', async () => {
+    await apply({ action: 'createVolume', volume: { name, from: { kind: 'nothing' } } });
+    await apply({ action: 'limitVolume', name, sizeBytes: 96 * 1024 ** 2 });
+    assert.match(runIn(name, 'echo before >letter; df -m .'), /^\/dev\/rbd\d+ +[89]\d /m);
+  });
+
+  it('maps a clone of a disk that is mounted', async () => {
+    await apply({ action: 'createVolume', volume: { name: twin, from: { kind: 'volume', volume: name } } });
+    await apply({ action: 'attachVolume', name: twin });
+    assert.equal(runIn(twin, 'cat letter'), 'before\n');
+  });
+
+  it('is fenced from a disk that is taken over, and from no other', async () => {
+    const other = await createHost({
+      commands: guest.host.commands,
+      clock,
+      dataDir: '/tmp/other',
+      parseYaml: (text) => load(text),
+    });
+    runIn(name, 'echo synced | dd of=letter conv=fsync status=none');
+    const there: PoolRef = { ...pool, member: 'm2', settings: { ceph: { client: 'Userspace' } } };
+    await driverOf(other).apply(there, { action: 'attachVolume', name, isTakeover: true }, signal);
+    const write = 'echo late | dd of=letter conv=fsync status=none';
+    assert.throws(() => runIn(name, write), /Input\/output error|Read-only/);
+    runIn(twin, write);
+    assert.equal(runIn(name, 'cat letter', other), 'synced\n');
+  });
+
+  it('lets go of both', async () => {
+    await apply({ action: 'closePool' });
+    assert.equal(guest.run('ls /sys/bus/rbd/devices'), '');
+  });
+});
