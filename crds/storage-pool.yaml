@@ -29,6 +29,10 @@ spec:
           type: string
           description: Whether every member has its part.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Healthy
+          type: string
+          description: Whether no member warns of it.
+          jsonPath: .status.conditions[?(@.type=="Healthy")].status
         - name: In-Use
           type: string
           description: Whether something refers to it.
@@ -72,9 +76,48 @@ spec:
               type: object
               required: [driver]
               x-kubernetes-validations:
-                - rule: self.driver == 'btrfs' || !has(self.size)
+                - rule: self.driver in ['btrfs', 'lvm', 'zfs'] || !has(self.size)
                   fieldPath: .size
-                  message: only a pool with the driver btrfs can be made in a file of a given size
+                  message: only a pool with the driver btrfs, lvm or zfs can be made in a file of a given size
+                - rule: self.driver in ['lvm', 'ceph'] || !has(self.volumeSize)
+                  fieldPath: .volumeSize
+                  message: only with the drivers lvm and ceph does every volume have a size
+                - rule: has(self.volumeSize) == has(oldSelf.volumeSize) && (!has(self.volumeSize) || self.volumeSize == oldSelf.volumeSize)
+                  fieldPath: .volumeSize
+                  message: cannot be changed; give the root disk of a profile a size
+                - rule: self.driver in ['lvm', 'zfs', 'ceph'] || !has(self.takeOver)
+                  fieldPath: .takeOver
+                  message: only the drivers lvm, zfs and ceph can take over what is there
+                - rule: self.driver in ['lvm', 'zfs'] || !has(self.members) || self.members.all(m, !has(m.source) || m.source.startsWith('/'))
+                  fieldPath: .members
+                  message: with this driver a source is an absolute path
+                - rule: self.driver == 'lvm' || !has(self.lvm)
+                  fieldPath: .lvm
+                  message: only for a pool with the driver lvm
+                - rule: has(self.lvm) == has(oldSelf.lvm) && (!has(self.lvm) || self.lvm == oldSelf.lvm)
+                  fieldPath: .lvm
+                  message: cannot be changed; make a new pool and move the volumes
+                - rule: self.driver == 'zfs' || !has(self.zfs)
+                  fieldPath: .zfs
+                  message: only for a pool with the driver zfs
+                - rule: has(self.zfs) == has(oldSelf.zfs) && (!has(self.zfs) || self.zfs == oldSelf.zfs)
+                  fieldPath: .zfs
+                  message: cannot be changed; make a new pool and move the volumes
+                - rule: "!(self.driver in ['ceph', 'cephfs']) || !has(self.members) || self.members.all(m, !has(m.source))"
+                  fieldPath: .members
+                  message: a shared pool is in one place for all members; name it in ceph.osdPool or cephfs.path
+                - rule: self.driver == 'ceph' || !has(self.ceph)
+                  fieldPath: .ceph
+                  message: only for a pool with the driver ceph
+                - rule: has(self.ceph) == has(oldSelf.ceph) && (!has(self.ceph) || self.ceph == oldSelf.ceph)
+                  fieldPath: .ceph
+                  message: cannot be changed; make a new pool and move the volumes
+                - rule: self.driver == 'cephfs' || !has(self.cephfs)
+                  fieldPath: .cephfs
+                  message: only for a pool with the driver cephfs
+                - rule: has(self.cephfs) == has(oldSelf.cephfs) && (!has(self.cephfs) || self.cephfs == oldSelf.cephfs)
+                  fieldPath: .cephfs
+                  message: cannot be changed; make a new pool and move the volumes
               properties:
                 driver:
                   description: >-
@@ -98,18 +141,148 @@ spec:
                       alletra,
                       truenas,
                     ]
-                  x-muster-served: [dir, btrfs]
+                  x-muster-served: [dir, btrfs, lvm, zfs, ceph, cephfs]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: the driver of a pool cannot be changed; make a new pool and move the volumes
                 size:
                   description: >-
-                    For btrfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a
+                    For btrfs, lvm and zfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a
                     fifth of what is free there, at least 5 and at most 30 GiB. A change does not reach files that are
                     made. LXD: size.
                   type: string
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                volumeSize:
+                  description: >-
+                    For lvm and ceph, where each volume is a disk: the size of one that names none. Default: 10GiB. Cannot be
+                    changed. LXD: volume.size.
+                  type: string
+                  maxLength: 32
+                  pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                takeOver:
+                  description: >-
+                    Allows the use of a volume group, zpool or Ceph pool that is there already. What it holds is never
+                    touched, and it stays when this object goes. LXD: lvm.vg.force_reuse.
+                  type: boolean
+                lvm:
+                  description: >-
+                    For the driver lvm. Cannot be changed.
+                  type: object
+                  properties:
+                    provisioning:
+                      description: >-
+                        Thin, the default: volumes take what they hold, and copies are there at once. Thick: each volume
+                        and each snapshot takes its whole size. LXD: lvm.use_thinpool.
+                      type: string
+                      enum: [Thin, Thick]
+                    thinPool:
+                      description: >-
+                        The name of the thin pool in the volume group. Default: muster. LXD: lvm.thinpool_name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    metadataSize:
+                      description: >-
+                        Of a thin pool that is made. Default: LVM decides. LXD: lvm.thinpool_metadata_size.
+                      type: string
+                      maxLength: 32
+                      pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                zfs:
+                  description: >-
+                    For the driver zfs. Cannot be changed.
+                  type: object
+                  properties:
+                    poolName:
+                      description: >-
+                        The name of a zpool that is made. Default: muster- and the name of this object. LXD: zfs.pool_name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z][A-Za-z0-9_.-]*$
+                    recordSize:
+                      description: >-
+                        The largest block of a file. Small ones suit databases and virtual machines. Default: that of
+                        ZFS, 128KiB. LXD: volume.zfs.blocksize.
+                      type: string
+                      enum: [4KiB, 8KiB, 16KiB, 32KiB, 64KiB, 128KiB, 256KiB, 512KiB, 1MiB]
+                ceph:
+                  description: For the driver ceph. Cannot be changed.
+                  type: object
+                  properties:
+                    configFile:
+                      description: >-
+                        The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD:
+                        ceph.cluster_name.
+                      type: string
+                      maxLength: 1024
+                      pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
+                    user:
+                      description: >-
+                        Whose keyring each member has. Default: admin. LXD: ceph.user.name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    osdPool:
+                      description: >-
+                        It is made, or with takeOver used. Default: the name of this object. LXD: ceph.osd.pool_name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    placementGroups:
+                      description: >-
+                        Of an OSD pool that is made. Default: Ceph decides. LXD: ceph.osd.pg_num.
+                      type: integer
+                      minimum: 1
+                      maximum: 65536
+                    replicas:
+                      description: >-
+                        How many copies an OSD pool keeps that is made. Default: Ceph decides. LXD: ceph.osd.pool_size.
+                      type: integer
+                      minimum: 1
+                      maximum: 10
+                    dataPool:
+                      description: >-
+                        Another OSD pool, which is there already, for the data; it may be erasure-coded. LXD:
+                        ceph.osd.data_pool_name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    client:
+                      description: >-
+                        What makes devices of the disks. Kernel: the module rbd. Userspace: qemu-storage-daemon, which
+                        is slower. Default: the kernel on members that have the module.
+                      type: string
+                      enum: [Kernel, Userspace]
+                cephfs:
+                  description: For the driver cephfs. Cannot be changed.
+                  type: object
+                  properties:
+                    configFile:
+                      description: >-
+                        The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD:
+                        cephfs.cluster_name.
+                      type: string
+                      maxLength: 1024
+                      pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
+                    user:
+                      description: >-
+                        Whose keyring each member has. Default: admin. LXD: cephfs.user.name.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    fileSystem:
+                      description: >-
+                        One that is there. Default: Ceph's default one. LXD: the first part of cephfs.path.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                    path:
+                      description: >-
+                        An empty or absent folder in it, in a folder that is there. Default: / and the name of this
+                        object. LXD: the rest of cephfs.path.
+                      type: string
+                      maxLength: 1024
+                      pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
                 description:
                   description: A note for people.
                   type: string
@@ -145,11 +318,12 @@ spec:
                           What the member's part lies on. dir: the absolute path of an empty or absent folder; default
                           a folder of the member's data directory. btrfs: such a folder on btrfs, a disk (/dev/...) that
                           holds nothing, which is formatted, or a file (....img) that is made; default such a file in the
-                          member's data directory. It cannot be changed once the member has its part. LXD: source.
+                          member's data directory. lvm and zfs: such a disk or file, or with takeOver the name of a volume
+                          group or dataset. It cannot be changed once the member has its part. LXD: source.
                         type: string
                         minLength: 1
                         maxLength: 4096
-                        pattern: ^/
+                        pattern: ^(/|[A-Za-z0-9][A-Za-z0-9_./-]*$)
             status:
               description: What the members and the controllers report.
               type: object
@@ -162,6 +336,13 @@ spec:
                   type: integer
                   format: int64
                   default: -1
+                keeper:
+                  description: >-
+                    Of a pool that all members share: the one that makes it, tidies it and deletes it. Set by the controller.
+                  type: string
+                made:
+                  description: Whether a shared pool has been made. From then on no member makes it anew.
+                  type: boolean
                 members:
                   description: The pool on each member. Each entry is written by that member.
                   type: array
@@ -200,6 +381,32 @@ spec:
                         description: How much of that is taken, in bytes.
                         type: integer
                         format: int64
+                      metadataPercent:
+                        description: How much of the metadata of a thin pool is taken.
+                        type: integer
+                      scrub:
+                        description: The last check of all its data, in the words of its tools.
+                        type: string
+                      warnings:
+                        description: >-
+                          What needs a person, the gravest first. The pool is used all the same, and its condition
+                          Healthy is False.
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: One warning.
+                          type: object
+                          required: [reason, message]
+                          properties:
+                            reason:
+                              description: >-
+                                Faulty: its tools tell of errors or of a missing disk. DiskFailing: SMART says so.
+                                MetadataNearlyFull and NearlyFull: 85 % are taken.
+                              type: string
+                              enum: [Faulty, DiskFailing, MetadataNearlyFull, NearlyFull]
+                            message:
+                              description: What is wrong and what helps, in one sentence.
+                              type: string
                 conditions:
                   description: >-
                     Ready is True when every member that is online has Created its part; InUse while an instance or a

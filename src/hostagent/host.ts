@@ -15,10 +15,14 @@ import type { NetworkDrivers } from './network/network-agent.ts';
 import { createRecordStore } from './record-store.ts';
 import { createIdBook, type IdBook } from './storage/id-book.ts';
 import { createBtrfsDriver } from './storage/btrfs/btrfs-driver.ts';
+import { createCephDriver } from './storage/ceph/ceph-driver.ts';
+import { createCephfsDriver } from './storage/ceph/fs/cephfs-driver.ts';
 import { createDirDriver } from './storage/dir/dir-driver.ts';
+import { createLvmDriver } from './storage/lvm/lvm-driver.ts';
 import { createPoolFiles } from './storage/pool-files.ts';
 import { guardStorageDriver } from './storage/guard-driver.ts';
-import type { StorageDrivers } from './storage/pool-agent.ts';
+import type { StorageDrivers } from './storage/locate-pool.ts';
+import { createZfsDriver } from './storage/zfs/zfs-driver.ts';
 import type { VirtualAddressDriver } from './virtual-address/driver.ts';
 import { createKeepalivedDriver } from './virtual-address/keepalived-driver.ts';
 import { readOnce } from '../base/read-once.ts';
@@ -78,7 +82,18 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     virtualAddress: createKeepalivedDriver({ commands, clock, directory: places.virtualAddress }),
     storage: {
       btrfs: guardStorageDriver(createBtrfsDriver({ ...trees, directory: places.pools }), clock),
+      ceph: guardStorageDriver(
+        createCephDriver({
+          ...trees,
+          directory: places.pools,
+          mappingsDirectory: join(places.records, 'rbd'),
+        }),
+        clock,
+      ),
+      cephfs: guardStorageDriver(createCephfsDriver({ ...trees, directory: places.pools }), clock),
       dir: guardStorageDriver(createDirDriver(trees), clock),
+      lvm: guardStorageDriver(createLvmDriver({ ...trees, directory: places.pools }), clock),
+      zfs: guardStorageDriver(createZfsDriver({ ...trees, directory: places.pools }), clock),
     },
     networks: {
       bridge: createBridgeDriver({

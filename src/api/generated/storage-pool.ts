@@ -33,9 +33,21 @@ export interface StoragePoolSpec {
     | 'alletra'
     | 'truenas';
   /**
-   * For btrfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a fifth of what is free there, at least 5 and at most 30 GiB. A change does not reach files that are made. LXD: size.
+   * For btrfs, lvm and zfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a fifth of what is free there, at least 5 and at most 30 GiB. A change does not reach files that are made. LXD: size.
    */
   size?: string | undefined;
+  /**
+   * For lvm and ceph, where each volume is a disk: the size of one that names none. Default: 10GiB. Cannot be changed. LXD: volume.size.
+   */
+  volumeSize?: string | undefined;
+  /**
+   * Allows the use of a volume group, zpool or Ceph pool that is there already. What it holds is never touched, and it stays when this object goes. LXD: lvm.vg.force_reuse.
+   */
+  takeOver?: boolean | undefined;
+  lvm?: StoragePoolLvm | undefined;
+  zfs?: StoragePoolZfs | undefined;
+  ceph?: StoragePoolCeph | undefined;
+  cephfs?: StoragePoolCephfs | undefined;
   /**
    * A note for people.
    */
@@ -56,6 +68,91 @@ export interface StoragePoolSpec {
   members?: StoragePoolMember[] | undefined;
 }
 /**
+ * For the driver lvm. Cannot be changed.
+ */
+export interface StoragePoolLvm {
+  /**
+   * Thin, the default: volumes take what they hold, and copies are there at once. Thick: each volume and each snapshot takes its whole size. LXD: lvm.use_thinpool.
+   */
+  provisioning?: ('Thin' | 'Thick') | undefined;
+  /**
+   * The name of the thin pool in the volume group. Default: muster. LXD: lvm.thinpool_name.
+   */
+  thinPool?: string | undefined;
+  /**
+   * Of a thin pool that is made. Default: LVM decides. LXD: lvm.thinpool_metadata_size.
+   */
+  metadataSize?: string | undefined;
+}
+/**
+ * For the driver zfs. Cannot be changed.
+ */
+export interface StoragePoolZfs {
+  /**
+   * The name of a zpool that is made. Default: muster- and the name of this object. LXD: zfs.pool_name.
+   */
+  poolName?: string | undefined;
+  /**
+   * The largest block of a file. Small ones suit databases and virtual machines. Default: that of ZFS, 128KiB. LXD: volume.zfs.blocksize.
+   */
+  recordSize?:
+    ('4KiB' | '8KiB' | '16KiB' | '32KiB' | '64KiB' | '128KiB' | '256KiB' | '512KiB' | '1MiB') | undefined;
+}
+/**
+ * For the driver ceph. Cannot be changed.
+ */
+export interface StoragePoolCeph {
+  /**
+   * The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD: ceph.cluster_name.
+   */
+  configFile?: string | undefined;
+  /**
+   * Whose keyring each member has. Default: admin. LXD: ceph.user.name.
+   */
+  user?: string | undefined;
+  /**
+   * It is made, or with takeOver used. Default: the name of this object. LXD: ceph.osd.pool_name.
+   */
+  osdPool?: string | undefined;
+  /**
+   * Of an OSD pool that is made. Default: Ceph decides. LXD: ceph.osd.pg_num.
+   */
+  placementGroups?: number | undefined;
+  /**
+   * How many copies an OSD pool keeps that is made. Default: Ceph decides. LXD: ceph.osd.pool_size.
+   */
+  replicas?: number | undefined;
+  /**
+   * Another OSD pool, which is there already, for the data; it may be erasure-coded. LXD: ceph.osd.data_pool_name.
+   */
+  dataPool?: string | undefined;
+  /**
+   * What makes devices of the disks. Kernel: the module rbd. Userspace: qemu-storage-daemon, which is slower. Default: the kernel on members that have the module.
+   */
+  client?: ('Kernel' | 'Userspace') | undefined;
+}
+/**
+ * For the driver cephfs. Cannot be changed.
+ */
+export interface StoragePoolCephfs {
+  /**
+   * The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD: cephfs.cluster_name.
+   */
+  configFile?: string | undefined;
+  /**
+   * Whose keyring each member has. Default: admin. LXD: cephfs.user.name.
+   */
+  user?: string | undefined;
+  /**
+   * One that is there. Default: Ceph's default one. LXD: the first part of cephfs.path.
+   */
+  fileSystem?: string | undefined;
+  /**
+   * An empty or absent folder in it, in a folder that is there. Default: / and the name of this object. LXD: the rest of cephfs.path.
+   */
+  path?: string | undefined;
+}
+/**
  * One member's part.
  */
 export interface StoragePoolMember {
@@ -64,7 +161,7 @@ export interface StoragePoolMember {
    */
   name: string;
   /**
-   * What the member's part lies on. dir: the absolute path of an empty or absent folder; default a folder of the member's data directory. btrfs: such a folder on btrfs, a disk (/dev/...) that holds nothing, which is formatted, or a file (....img) that is made; default such a file in the member's data directory. It cannot be changed once the member has its part. LXD: source.
+   * What the member's part lies on. dir: the absolute path of an empty or absent folder; default a folder of the member's data directory. btrfs: such a folder on btrfs, a disk (/dev/...) that holds nothing, which is formatted, or a file (....img) that is made; default such a file in the member's data directory. lvm and zfs: such a disk or file, or with takeOver the name of a volume group or dataset. It cannot be changed once the member has its part. LXD: source.
    */
   source?: string | undefined;
 }
@@ -76,6 +173,14 @@ export interface StoragePoolStatus {
    * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
    */
   observedGeneration?: number | undefined;
+  /**
+   * Of a pool that all members share: the one that makes it, tidies it and deletes it. Set by the controller.
+   */
+  keeper?: string | undefined;
+  /**
+   * Whether a shared pool has been made. From then on no member makes it anew.
+   */
+  made?: boolean | undefined;
   /**
    * The pool on each member. Each entry is written by that member.
    */
@@ -117,4 +222,29 @@ export interface StoragePoolStatusMember {
    * How much of that is taken, in bytes.
    */
   usedBytes?: number | undefined;
+  /**
+   * How much of the metadata of a thin pool is taken.
+   */
+  metadataPercent?: number | undefined;
+  /**
+   * The last check of all its data, in the words of its tools.
+   */
+  scrub?: string | undefined;
+  /**
+   * What needs a person, the gravest first. The pool is used all the same, and its condition Healthy is False.
+   */
+  warnings?: StoragePoolStatusMemberWarning[] | undefined;
+}
+/**
+ * One warning.
+ */
+export interface StoragePoolStatusMemberWarning {
+  /**
+   * Faulty: its tools tell of errors or of a missing disk. DiskFailing: SMART says so. MetadataNearlyFull and NearlyFull: 85 % are taken.
+   */
+  reason: 'Faulty' | 'DiskFailing' | 'MetadataNearlyFull' | 'NearlyFull';
+  /**
+   * What is wrong and what helps, in one sentence.
+   */
+  message: string;
 }

@@ -8,11 +8,13 @@ import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntilReady } from '../wait-until-ready.ts';
+import { readPoolSettings } from './pool-settings.ts';
 
 const columns: readonly Column<StoragePool>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
   { title: 'DRIVER', cell: ({ spec }) => spec.driver },
   { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+  { title: 'HEALTHY', cell: ({ status }) => findCondition(status, 'Healthy')?.status },
   { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
@@ -35,13 +37,16 @@ export async function printPool({ clusterApi, signal }: ClusterConnection, name:
     bytes === undefined ? '' : `${(bytes / gibibyte).toFixed(2)}GiB`;
   const rows = (pool.status?.members ?? []).map((part) => [
     ...[part.name, part.state, inGibibytes(part.usedBytes), inGibibytes(part.totalBytes)],
-    ...[part.source ?? '', part.message ?? ''],
+    ...[
+      part.source ?? '',
+      [part, ...(part.warnings ?? [])].flatMap(({ message }) => message ?? []).join('. '),
+    ],
   ]);
   console.log(`${name}: ${pool.spec.driver}\n`);
   console.log(formatTable(['MEMBER', 'STATE', 'USED', 'TOTAL', 'SOURCE', 'MESSAGE'], rows));
 }
 
-/** In LXD's words: `size` and `source`; with `--target`, the source is that member's alone. */
+/** In LXD's words; with `--target`, the source is that member's alone. */
 export async function createPool(
   connection: ClusterConnection,
   name: string,
@@ -49,17 +54,15 @@ export async function createPool(
   words: readonly string[],
   { target }: { readonly target?: string },
 ): Promise<void> {
-  const { source, size, ...others } = Object.fromEntries(readKeyValues(words));
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined)
-    throw new UsageError(`a storage pool has no setting "${unknown}"; there are size, source`);
+  const { source, ...others } = Object.fromEntries(readKeyValues(words));
+  const settings = readPoolSettings(others);
   if ((source === undefined) !== (target === undefined))
     throw new UsageError('source=... is what one member has: name it with --target MEMBER');
   const { apiVersion, kind } = storagePools;
   const members = target === undefined ? {} : { members: [{ name: target, source }] };
   const spec = {
     driver: driver as StoragePool['spec']['driver'],
-    ...(size === undefined ? {} : { size }),
+    ...settings,
     ...members,
   }; // the API refuses others
   const pool = { apiVersion, kind, metadata: { name }, spec };

@@ -1,19 +1,21 @@
 import type { Readable } from 'node:stream';
-import { HostError } from '../exec/host-error.ts';
+import { isSharedDriver } from '../../api/is-shared-driver.ts';
+import { HostError, isHostError } from '../exec/host-error.ts';
 import type { ImageStore, StoredImage } from '../image/image-store.ts';
 import type { JobRequest, Jobs, Tell } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';
 import type {
   PoolObservation,
-  PoolRef,
   SnapshotRef,
-  StorageDriver,
   StorageStep,
   VolumeOrigin,
+  VolumeSpec,
 } from '../storage/driver.ts';
 import type { IdBook } from '../storage/id-book.ts';
-import { explainMissing, planVolume, planVolumeRemoval } from '../storage/plan.ts';
-import type { PoolRecord, StorageDrivers } from '../storage/pool-agent.ts';
+import { locatePool, type LocatedPool, type StorageDrivers } from '../storage/locate-pool.ts';
+import { explainMissing, listTraces, planVolume, planVolumeRemoval } from '../storage/plan.ts';
+import type { PoolRecord } from '../storage/pool-agent.ts';
+import type { DiskRoom } from '../storage/room-for-disk.ts';
 import type { RemoteSource } from '../transfer/remote-source.ts';
 import {
   aboutSnapshot,
@@ -27,20 +29,37 @@ import { ownerOfVolume } from './names.ts';
 
 /** Root disks of instances, in the pools of this host. A volume's name is the instance's id on it: see `volumeName`. */
 export interface InstanceDisks {
-  /** The path of the root file system; undefined when there is none. */
+  /** The path of the root file system, which is attached for that; undefined when there is none. */
   find(pool: string, volume: string, signal: AbortSignal): Promise<string | undefined>;
+  /** Attaches it although another member has it, which must have been fenced. */
+  takeOver(pool: string, volume: string, signal: AbortSignal): Promise<void>;
+  /** Until the next `find`. */
+  detach(pool: string, volume: string, signal: AbortSignal): Promise<void>;
   findImage(digest: string): Promise<StoredImage | undefined>;
   /** Makes it, which takes its time; answers how far it is. */
-  create(pool: string, volume: string, from: DiskOrigin, isShared?: true): string;
+  create(
+    pool: string,
+    volume: string,
+    from: DiskOrigin,
+    shape?: Pick<VolumeSpec, 'isShared' | 'sizeBytes'>,
+  ): string;
   /** One pass of a transfer, which takes its time: for a job of the caller's. */
   receive(pool: string, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
   /** Whether any job works on it. */
   isBusy(volume: string): boolean;
   limit(pool: string, volume: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
+  /** For the root disk of a virtual machine; a container needs none. */
+  makeRoom(pool: string, volume: string, room: DiskRoom | undefined, signal: AbortSignal): Promise<void>;
   /** Of a block volume. */
   grow(pool: string, volume: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
   /** Also gives up its making. `pool` says in which one it is, where that is known. */
-  remove(volume: string, pool: string | undefined, signal: AbortSignal): Promise<DiskRemoval>;
+  remove(
+    volume: string,
+    pool: string | undefined,
+    signal: AbortSignal,
+    scope?: RemovalScope,
+  ): Promise<DiskRemoval>;
+  isShared(pool: string): Promise<boolean>;
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
   /** Takes, restores or deletes one, or rebuilds or renames the volume, which takes its time; answers how far it is. */
   changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;
@@ -74,6 +93,13 @@ export interface SnapshotRequest extends Omit<JobRequest, 'on'> {
 
 export type SnapshotStep = Extract<StorageStep, { volume: string }>;
 
+export interface RemovalScope {
+  /** The whole cluster is done with it. Otherwise a volume in a shared pool, which may be another member's by now, is only detached. */
+  readonly isForAll: boolean;
+  /** Whoever still holds it is no member any more. */
+  readonly isForsaken?: boolean;
+}
+
 /** `Unreachable`: a pool in which it may be cannot be looked at now. */
 export type DiskRemoval = 'Done' | 'UnderWay' | 'Unreachable';
 
@@ -83,6 +109,8 @@ export interface InstanceDisksDeps {
   readonly store: Pick<ImageStore, 'find'>;
   readonly jobs: Jobs;
   readonly ids?: Pick<IdBook, 'release'> | undefined;
+  /** Whether nobody accounts for a volume of a shared pool. The others there are not listed: most are other members'. */
+  readonly isOrphan?: (pool: string, volume: string) => boolean;
   /** Called when something that was begun for this volume has ended. */
   readonly onEnd?: (volume: string) => void;
   /** Told the name of a pool that could not be used, so that somebody looks at it and says why. */
@@ -91,27 +119,22 @@ export interface InstanceDisksDeps {
 
 const removing = 'removing its disk';
 
-interface Place {
-  readonly pool: PoolRef;
-  readonly driver: StorageDriver;
-}
-
 export function createInstanceDisks({
   drivers,
   records,
   store,
   jobs,
   ids,
+  isOrphan,
   onEnd,
   onTrouble,
 }: InstanceDisksDeps): InstanceDisks {
-  async function placeOf(name: string): Promise<Place | undefined> {
+  async function placeOf(name: string): Promise<LocatedPool | undefined> {
     const record = await records.get(name);
-    if (record === undefined) return undefined;
-    return { pool: { name, uid: record.uid, source: record.source }, driver: drivers[record.driver] };
+    return record && locatePool(drivers, name, record);
   }
 
-  async function requirePlace(pool: string): Promise<Place> {
+  async function requirePlace(pool: string): Promise<LocatedPool> {
     const place = await placeOf(pool);
     if (place === undefined)
       throw new HostError('NotFound', `looking for a volume: this host has no pool ${pool}`);
@@ -130,7 +153,7 @@ export function createInstanceDisks({
     return { kind: 'remote', open: () => ({ source, [Symbol.dispose]: () => undefined }) };
   }
 
-  async function look({ driver, pool }: Place, signal: AbortSignal): Promise<PoolObservation> {
+  async function look({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<PoolObservation> {
     try {
       const observed = await driver.observe(pool, signal);
       const missing = explainMissing(pool, observed);
@@ -166,32 +189,47 @@ export function createInstanceDisks({
     const place = await placeOf(pool);
     if (place === undefined) return undefined;
     const { volumes } = await look(place, signal);
-    return volumes.find(({ name }) => name === volume)?.rootfs;
+    const found = volumes.find(({ name }) => name === volume);
+    if (found?.isDetached === true) await apply(pool, { action: 'attachVolume', name: volume }, signal);
+    return found?.rootfs;
+  }
+
+  async function apply(name: string, step: StorageStep, signal: AbortSignal): Promise<void> {
+    const { driver, pool } = await requirePlace(name);
+    await driver.apply(pool, step, signal);
   }
 
   async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
     const { reached } = await lookAround(await records.list(), signal);
-    return reached.flatMap(({ observed }) => [
-      ...observed.volumes.map(({ name }) => name),
-      ...(observed.inTransfer ?? []),
-    ]);
+    return reached.flatMap(({ driver, pool, observed }) =>
+      isSharedDriver(driver.name)
+        ? listTraces(observed).filter((name) => isOrphan?.(pool.name, name) === true)
+        : [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])],
+    );
   }
 
   return {
     find,
+    takeOver: (pool, name, signal) => apply(pool, { action: 'attachVolume', name, isTakeover: true }, signal),
+    detach: (pool, name, signal) => apply(pool, { action: 'detachVolume', name }, signal),
     findImage: (digest) => store.find(digest),
 
-    create(pool, volume, from, isShared) {
+    create(pool, volume, from, shape) {
       const request = { on: volume, doing: 'making its disk', wake: () => onEnd?.(volume) };
       return jobs.ensure(request, async (tell, signal) => {
         const place = await requirePlace(pool);
         const origin = await findOrigin(pool, from);
         if (origin.kind === 'remote') {
           if ((await find(pool, volume, signal)) === undefined)
-            await copyRemote(place, { volume, open: origin.open, isShared: isShared === true }, signal, tell);
+            await copyRemote(
+              place,
+              { volume, open: origin.open, isShared: shape?.isShared === true, sizeBytes: shape?.sizeBytes },
+              signal,
+              tell,
+            );
           return;
         }
-        const wanted = { name: volume, from: origin, ...(isShared === undefined ? {} : { isShared }) };
+        const wanted = { name: volume, from: origin, ...shape };
         for (const step of planVolume(wanted, await look(place, signal))) {
           await place.driver.apply(place.pool, step, signal, tell);
         }
@@ -206,15 +244,17 @@ export function createInstanceDisks({
     isBusy: (volume) => jobs.isBusy(volume),
 
     async limit(pool, volume, sizeBytes, signal) {
-      const place = await requirePlace(pool);
       const size = sizeBytes === undefined ? {} : { sizeBytes };
-      await place.driver.apply(place.pool, { action: 'limitVolume', name: volume, ...size }, signal);
+      await apply(pool, { action: 'limitVolume', name: volume, ...size }, signal);
     },
 
-    async grow(pool, name, sizeBytes, signal) {
-      const place = await requirePlace(pool);
-      await place.driver.apply(place.pool, { action: 'growDisk', name, sizeBytes }, signal);
+    async makeRoom(name, volume, room, signal) {
+      if (room === undefined) return;
+      const { driver, pool } = await requirePlace(name);
+      await driver.makeRoom?.(pool, volume, room, signal);
     },
+
+    grow: (pool, name, sizeBytes, signal) => apply(pool, { action: 'growDisk', name, sizeBytes }, signal),
 
     async hasSnapshot(pool, { volume, snapshot }, signal) {
       const place = await requirePlace(pool);
@@ -237,21 +277,33 @@ export function createInstanceDisks({
       throw new HostError('NotSupported', `packing a snapshot: pool ${name} has no files to pack`);
     },
 
-    async remove(volume, poolName, signal) {
+    isShared: async (pool) => isSharedDriver((await records.get(pool))?.driver ?? 'dir'),
+
+    async remove(volume, poolName, signal, { isForAll, isForsaken } = { isForAll: false }) {
       const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };
       // Its name may be gone already, and not what it holds.
       if (jobs.find(removal) !== undefined) return 'UnderWay';
       await jobs.cancel(volume);
       const names = poolName === undefined ? await records.list() : [poolName];
       const { reached, isComplete } = await lookAround(names, signal);
-      const work = reached.flatMap(({ driver, pool, observed }) =>
-        planVolumeRemoval(volume, observed).map((step) => ({ driver, pool, step })),
-      );
+      const shared = reached.filter(({ driver }) => isSharedDriver(driver.name));
+      for (const { pool } of shared) await apply(pool.name, { action: 'detachVolume', name: volume }, signal);
+      const work = reached
+        .filter((place) => isForAll || !shared.includes(place))
+        .flatMap(({ driver, pool, observed }) =>
+          planVolumeRemoval(volume, observed).map((step) => ({ driver, pool, step })),
+        );
       // It has ids before it has a name and until after: whoever made or removed it may have been killed in between.
       if (work.length === 0 && isComplete) await ids?.release(volume);
       if (work.length === 0) return isComplete ? 'Done' : 'Unreachable';
       jobs.ensure(removal, async (_tell, until) => {
-        for (const { driver, pool, step } of work) await driver.apply(pool, step, until);
+        for (const { driver, pool, step } of work) {
+          await driver.apply(pool, step, until).catch(async (error: unknown) => {
+            if (isForsaken !== true || !isHostError(error, 'InUse')) throw error;
+            await driver.apply(pool, { action: 'attachVolume', name: volume, isTakeover: true }, until);
+            await driver.apply(pool, step, until);
+          });
+        }
       });
       return 'UnderWay';
     },
@@ -268,15 +320,17 @@ export function createInstanceDisks({
 
 /** Makes a volume of one snapshot of another member or pool. */
 async function copyRemote(
-  { driver, pool }: Place,
+  { driver, pool }: LocatedPool,
   {
     volume,
     open,
     isShared,
+    sizeBytes,
   }: {
     readonly volume: string;
     readonly open: () => Omit<RemoteSource, 'machine'>;
     readonly isShared: boolean;
+    readonly sizeBytes: number | undefined;
   },
   signal: AbortSignal,
   tell: Tell,
@@ -286,7 +340,7 @@ async function copyRemote(
   const tag = tagReceiver(volume);
   const offer = { ...(await readOffer(source, signal)), snapshots: [], isShared };
   try {
-    await driver.receive(pool, { volume, source, tag, offer, isChanging: false }, signal, tell);
+    await driver.receive(pool, { volume, source, tag, offer, sizeBytes, isChanging: false }, signal, tell);
   } finally {
     await endTransfer(source, tag);
   }

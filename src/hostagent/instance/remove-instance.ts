@@ -1,12 +1,14 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
+import { isHandedOver } from '../../api/move.ts';
 import { instanceFinalizer } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, say, uidOf } from '../agent-tools.ts';
 import { isDiskFull } from '../exec/host-error.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
+import type { RemovalScope } from './instance-disks.ts';
 import { rememberObject, type InstanceRecord, type InstanceRecords } from './instance-records.ts';
 import { instanceHostName, volumeName } from './names.ts';
 import { ownsContainer } from './owns-container.ts';
@@ -26,20 +28,21 @@ export async function removeDeleted(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { name, namespace = 'default', finalizers = [] } = stored.metadata;
-  if (!finalizers.includes(instanceFinalizer)) return undefined;
   const hostName = instanceHostName(namespace, name);
   const uid = uidOf(stored);
   try {
     const record = await deps.records.get(volumeName(hostName, uid));
     const known =
       record === undefined || record === 'unreadable' ? { uid, object: rememberObject(stored) } : record;
-    const waitMs = await removeForGood(deps, hostName, known, signal);
+    const waitMs = await removeForGood(deps, hostName, { ...known, isDeletedForAll: true }, signal);
     if (waitMs !== undefined) return { recheckMs: waitMs };
   } catch (error) {
     signal.throwIfAborted();
     await tellFailure(deps, stored, describeError(error), signal);
     throw error;
   }
+  // Its source still has a copy, and ends the move when it has heard of the deletion.
+  if (isHandedOver(stored.status?.move)) return undefined;
   const draft = structuredClone(stored);
   draft.metadata.finalizers = finalizers.filter((finalizer) => finalizer !== instanceFinalizer);
   if (!deps.strays.has(hostName) && (await deps.records.listOf(hostName)).length === 0)
@@ -80,7 +83,11 @@ export async function removeForGood(
   const id = volumeName(hostName, known.uid);
   const deleted = { ...known, isDeleted: true } as const;
   const isWritten = await putUnlessFull(records, deleted, hostName);
-  const waitMs = await removeFromHost(deps, hostName, id, signal);
+  const waitMs = await removeFromHost(
+    deps,
+    { hostName, id, isForAll: known.isDeletedForAll === true },
+    signal,
+  );
   if (waitMs !== undefined) return waitMs;
   // Its disk is in a pool that cannot be reached: nobody but the record will say later that it may go.
   if (!isWritten && (await records.get(id)) !== undefined) await records.put(deleted, hostName);
@@ -108,8 +115,7 @@ async function putUnlessFull(
  */
 export async function removeFromHost(
   deps: RemoveDeps,
-  hostName: string,
-  id: string,
+  { hostName, id, ...scope }: RemovalScope & { readonly hostName: string; readonly id: string },
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const { clock, disks, driver, records } = deps;
@@ -123,7 +129,7 @@ export async function removeFromHost(
   }
   const record = await records.get(id);
   const pool = record === 'unreadable' ? undefined : record?.disk?.pool;
-  const removal = await disks.remove(id, pool, signal);
+  const removal = await disks.remove(id, pool, signal, scope);
   if (removal === 'UnderWay') return diskRecheckMs;
   if (removal === 'Done') await records.remove(id);
   return undefined;

@@ -1,35 +1,38 @@
 import { storagePools as resource } from '../../api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
+import { isSharedDriver } from '../../api/is-shared-driver.ts';
 import { parseBytes } from '../../api/quantity.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { createMemberPartAgent } from '../member-part-agent.ts';
 import type { RecordStore } from '../record-store.ts';
-import type { PoolObservation, PoolRef, PoolUsage, StorageDriver } from './driver.ts';
-import { explainMissing, planPool } from './plan.ts';
-
-export type StorageDrivers = Readonly<Record<StorageDriver['name'], StorageDriver>>;
+import type { PoolObservation, PoolRef, PoolSettings, PoolUsage, StorageDriver } from './driver.ts';
+import { locatePool, type LocatedPool, type StorageDrivers } from './locate-pool.ts';
+import { reportHealth, type HealthDeps } from './health/report-health.ts';
+import { explainMissing, listTraces, planPool } from './plan.ts';
+import { findOrphans } from './shared/find-orphans.ts';
+import { judgeDuty, waitsForGuests } from './shared/pool-duty.ts';
 
 /** What this host made of a pool. Its source stays, whatever the object says later. */
-export interface PoolRecord {
-  readonly uid: string;
+export interface PoolRecord extends Omit<PoolRef, 'name'> {
   readonly driver: StorageDriver['name'];
-  readonly source: string;
   /** Until it is made. Without it, a pool that is not there is missing: it must not be made anew over its own data. */
   readonly isBeingMade?: true;
 }
 
-export interface PoolAgentDeps extends AgentTools {
+export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly drivers: StorageDrivers;
   readonly records: RecordStore<PoolRecord>;
   readonly pools: Informer<StoragePool>;
   /** Where pools live that name no place. */
   readonly defaultDirectory: string;
-  /** Told at each look: what belongs to nobody any more may have come back with its disk. */
-  readonly onVolumes: (names: readonly string[]) => void;
+  /** Told at each look: what belongs to nobody any more may have come back with its disk. Of a shared pool only the orphans. */
+  readonly onVolumes: (pool: string, names: readonly string[]) => void;
   /** Whether this host still has it: otherwise no volume will be made from it any more. */
   readonly hasImage: (digest: string) => Promise<boolean>;
+  /** The same of the whole cluster, for shared pools. */
+  readonly isImageKnown: (digest: string) => boolean;
 }
 
 /** Makes this member's part of each pool. A pool with volumes refuses to go, so nobody has to be asked. */
@@ -38,20 +41,37 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
     resource,
     informer: deps.pools,
     records: deps.records,
-    isUsedHere: () => false,
+    isUsedHere: (stored) => waitsForGuests(stored, deps.memberName),
     create: (stored, record, signal) => keepPool(deps, stored, record, signal),
-    tearDown: (name, record, signal) => tearDownPool(deps.drivers, name, record, signal),
+    async tearDown(name, record, signal) {
+      if (isSharedDriver(record.driver) && record.isBeingMade !== true)
+        await requireEmpty(locatePool(deps.drivers, name, record), signal);
+      const stored = deps.pools.get(name);
+      const isForAll = stored?.metadata.uid === record.uid && judgeDuty(stored, deps.memberName) === 'keeper';
+      await tearDownPool(deps.drivers, name, { ...record, isForAll }, signal);
+    },
   });
 }
 
-/** Of a pool whose disk is not there, nothing is left on this host but our record of it. */
+/** Closing does not refuse by itself, and would take their disks from instances that the cluster has lost. */
+async function requireEmpty({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<void> {
+  const [volume] = listTraces(await driver.observe(pool, signal));
+  if (volume !== undefined) throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${volume}`);
+}
+
+/** Of a pool whose disk is not there, nothing is left on this host but our record of it. A shared one is only closed, unless it goes for all. */
 export async function tearDownPool(
   drivers: StorageDrivers,
   name: string,
-  { uid, source, driver }: PoolRecord,
+  { isForAll = false, ...record }: PoolRecord & { readonly isForAll?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  await drivers[driver].apply({ name, uid, source }, { action: 'deletePool' }, signal);
+  const { driver, pool } = locatePool(drivers, name, record);
+  await driver.apply(
+    pool,
+    { action: isSharedDriver(driver.name) && !isForAll ? 'closePool' : 'deletePool' },
+    signal,
+  );
 }
 
 async function keepPool(
@@ -63,41 +83,51 @@ async function keepPool(
   const { drivers, memberName, records } = deps;
   const { name } = stored.metadata;
   const uid = uidOf(stored);
-  const { driver } = stored.spec;
-  if (!isServed(driver, drivers)) {
-    throw new HostError('NotSupported', `creating pool ${name}: this member has no driver ${driver}`);
-  }
+  const driver = findDriver(drivers, stored);
   const wanted = stored.spec.members?.find((member) => member.name === memberName)?.source;
-  const isMade = known !== undefined && known.isBeingMade !== true;
-  const source = isMade
-    ? known.source
-    : (wanted ?? drivers[driver].defaultSource(deps.defaultDirectory, name));
-  const pool: PoolRef = { name, uid, source };
-  if (!isMade) {
+  const isKnown = known !== undefined && known.isBeingMade !== true;
+  const isMade = isKnown || stored.status?.made === true;
+  if (!isMade && judgeDuty(stored, memberName) === 'guest')
+    return { name: memberName, state: 'Pending', message: 'waits until another member has made it' };
+  const source = isKnown ? known.source : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
+  const record = { uid, driver: driver.name, source, settings: settingsOf(stored), member: memberName };
+  const { pool } = locatePool(drivers, name, record);
+  if (!isKnown) {
     if (known !== undefined && known.source !== source) await giveUpPlace(deps, name, known, signal);
     // Before the first step: a crash after it must not leave a directory that nobody remembers.
-    await records.put(name, { uid, driver, source, isBeingMade: true });
+    await records.put(name, { ...record, isBeingMade: true });
   }
-  const { images, volumes, usage } = await converge(
-    drivers[driver],
-    { pool, isMade, ...sizeOf(stored) },
-    signal,
-  );
-  if (!isMade) await records.put(name, { uid, driver, source });
-  deps.onVolumes(volumes.map((volume) => volume.name));
-  for (const digest of images) {
-    if (!(await deps.hasImage(digest))) {
-      await drivers[driver].apply(pool, { action: 'deleteImage', digest }, signal);
-    }
-  }
+  const { usage, ...observed } = await converge(driver, { pool, isMade, ...sizeOf(stored) }, signal);
+  if (JSON.stringify(known) !== JSON.stringify(record)) await records.put(name, record);
+  await tidy(deps, stored, { driver, pool, ...observed }, signal);
   const told = stored.status?.members?.find((part) => part.name === memberName);
   return {
     name: memberName,
     state: 'Created',
     source,
     ...roundUsage(usage, told),
+    ...(await reportHealth(deps, stored, usage, signal)),
     ...sayMoved(source, wanted),
   };
+}
+
+async function tidy(
+  deps: PoolAgentDeps,
+  stored: StoragePool,
+  { driver, pool, ...observed }: LocatedPool & PoolObservation,
+  signal: AbortSignal,
+): Promise<void> {
+  const duty = judgeDuty(stored, deps.memberName);
+  const names = duty === 'guest' ? [] : observed.volumes.map(({ name }) => name);
+  deps.onVolumes(
+    pool.name,
+    duty === 'keeper' ? await findOrphans(deps, listTraces(observed), signal) : names,
+  );
+  if (duty === 'guest') return;
+  for (const digest of observed.images) {
+    const isWanted = duty === 'keeper' ? deps.isImageKnown(digest) : await deps.hasImage(digest);
+    if (!isWanted) await driver.apply(pool, { action: 'deleteImage', digest }, signal);
+  }
 }
 
 /** Where it could not be made and is not wanted any more. At most an empty directory is left, so nothing waits for it. */
@@ -126,7 +156,7 @@ async function converge(
   driver: StorageDriver,
   { pool, isMade, ...wish }: WantedPool,
   signal: AbortSignal,
-): Promise<Pick<PoolObservation, 'images' | 'volumes'> & { readonly usage: PoolUsage }> {
+): Promise<PoolObservation & { readonly usage: PoolUsage }> {
   try {
     const observed = await (isMade ? findMade(driver, pool, signal) : driver.observe(pool, signal));
     for (const step of planPool(observed, wish)) await driver.apply(pool, step, signal);
@@ -166,6 +196,15 @@ function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined)
   return { totalBytes, usedBytes: isClose ? before : usedBytes };
 }
 
-function isServed(name: string, drivers: StorageDrivers): name is StorageDriver['name'] {
-  return name in drivers;
+function settingsOf({ spec: { ceph, cephfs, lvm, takeOver, volumeSize, zfs } }: StoragePool): PoolSettings {
+  return { ceph, cephfs, lvm, takeOver, volumeSize, zfs };
+}
+
+function findDriver(drivers: StorageDrivers, { metadata, spec }: StoragePool): StorageDriver {
+  const driver = Object.values(drivers).find(({ name }) => name === spec.driver);
+  if (driver !== undefined) return driver;
+  throw new HostError(
+    'NotSupported',
+    `creating pool ${metadata.name}: this member has no driver ${spec.driver}`,
+  );
 }

@@ -9,6 +9,7 @@ import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import { createBtrfsDriver } from '../../../src/hostagent/storage/btrfs/btrfs-driver.ts';
 import { createDirDriver } from '../../../src/hostagent/storage/dir/dir-driver.ts';
+import { createSmartCheck } from '../../../src/hostagent/storage/health/smart-check.ts';
 import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { createPoolAgent, type PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
@@ -61,6 +62,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
         random: () => 0,
         logger: silentLogger,
       },
+      checkSmart: createSmartCheck(broker, clock),
       events: { record: () => undefined },
       drivers: {
         dir: createDirDriver(trees),
@@ -75,6 +77,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
       },
       defaultDirectory: at('pools'),
       onVolumes: () => undefined,
+      isImageKnown: () => true,
       hasImage: () => Promise.resolve(true),
     });
     const read = () => clusterApi.get(storagePools, { name });
@@ -127,9 +130,9 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
   it('knows a pool of an earlier release, and does not make it anew when it is not there', async () => {
     const world = await open(at('pool'));
     assert.equal((await world.run())?.state, 'Created');
-    const record = await world.records.get(name);
+    const { uid, driver, source: place } = (await world.records.get(name)) ?? assert.fail();
     // As every release has written it.
-    assert.deepEqual(Object.keys(record ?? {}).toSorted(), ['driver', 'source', 'uid']);
+    await world.records.put(name, { uid, driver, source: place });
     rmSync(at('pool'), { recursive: true });
     assert.equal((await world.run())?.state, 'Unavailable');
     assert(!existsSync(at('pool')));

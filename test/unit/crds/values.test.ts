@@ -204,9 +204,19 @@ const cases: Record<string, readonly Case[]> = {
       refused: ['spec.config.size', 'spec.config.volume.size'],
     },
     { spec: { driver: 'btrfs', size: '10GiB', members: [{ name: 'n1', source: '/dev/sdb' }] } },
+    {
+      spec: {
+        driver: 'lvm',
+        takeOver: true,
+        lvm: { thinPool: 'data' },
+        members: [{ name: 'n1', source: 'vg0' }],
+      },
+    },
+    { spec: { driver: 'dir', volumeSize: '1GiB' }, refused: ['spec.volumeSize'] },
+    { spec: { driver: 'btrfs', lvm: {} }, refused: ['spec.lvm'] },
     { spec: { driver: 'btrfs', size: 'large' }, refused: ['spec.size'] },
     { spec: { driver: 'dir', size: '10GiB' }, refused: ['spec.size'] },
-    { spec: { driver: 'zfs' }, refused: ['spec.driver'] },
+    { spec: { driver: 'linstor' }, refused: ['spec.driver'] },
     { spec: { driver: 'ext4' }, refused: ['spec.driver'] },
     {
       spec: { driver: 'dir', members: [{ name: 'n1' }, { name: 'n1' }] },
@@ -214,7 +224,7 @@ const cases: Record<string, readonly Case[]> = {
     },
     {
       spec: { driver: 'dir', members: [{ name: 'n1', source: 'srv' }] },
-      refused: ['spec.members[0].source'],
+      refused: ['spec.members'],
     },
   ],
   Network: [
@@ -271,12 +281,13 @@ describe('crds: values', () => {
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'StoragePool',
       metadata: { name: 'tank' },
-      spec: { driver: 'zfs', config: { 'volume.size': '1GiB' } },
+      spec: { driver: 'linstor', config: { 'volume.size': '1GiB' } },
     });
     assert.deepEqual(causes, [
       {
         reason: 'FieldValueNotSupported',
-        message: 'Unsupported value: "zfs": not served by this release; served: "dir", "btrfs"',
+        message:
+          'Unsupported value: "linstor": not served by this release; served: "dir", "btrfs", "lvm", "zfs", "ceph", "cephfs"',
         field: 'spec.driver',
       },
       {

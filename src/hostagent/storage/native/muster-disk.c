@@ -15,6 +15,8 @@
  *       How much such a folder may hold; 0 for no limit. Prints "no-quotas" or "no-project" where it cannot have one.
  *   muster-disk grow FILE BYTES
  *       Makes a sparse file, or makes it larger; a link is refused. Prints the size that it had.
+ *   muster-disk idle DEVICE
+ *       Prints "busy" if the device stays mounted for a second, in whatever namespace.
  *   muster-disk map FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
  *       Runs the program. To it, and to nobody else, what belongs to the ids from FROM on in the directory belongs to
  *       those from TO on; what it makes there is stored the same way back.
@@ -91,14 +93,15 @@ static void become_root_of(char *base, char *count)
 static void map_ids(char **ids, const char *directory, unsigned flags)
 {
 	struct mount_attr attributes = { .attr_set = flags };
-	int tree;
+	int is_mapped = strcmp(ids[0], ids[1]) != 0, is_shifted = is_mapped && is_in_ceph_fuse(directory), tree;
 	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
 		fail("leaving", "the mounts of the host");
-	tree = syscall(SYS_open_tree, AT_FDCWD, directory, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	tree = is_shifted ? open_shifted(directory, atol(ids[1]) - atol(ids[0])) :
+			    syscall(SYS_open_tree, AT_FDCWD, directory, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
 	if (tree < 0)
 		fail("opening", directory);
 	/* Some file systems cannot map ids, and do well where none have to be. */
-	if (strcmp(ids[0], ids[1]) != 0) {
+	if (is_mapped && !is_shifted) {
 		attributes.attr_set |= MOUNT_ATTR_IDMAP;
 		attributes.userns_fd = open_user_namespace(ids);
 	}
@@ -115,6 +118,17 @@ static void grow(const char *path, off_t bytes)
 	if (had < 0 || (had < bytes && ftruncate(file, bytes) < 0) || fsync(file) < 0)
 		fail("sizing", path);
 	printf("%lld\n", (long long)had);
+}
+
+/* The mounts of a container go a moment after its last process. */
+static void await_idle(const char *device)
+{
+	for (int tries = 0; tries < 50; tries++) {
+		if (open(device, O_RDONLY | O_EXCL) >= 0 || errno != EBUSY)
+			return;
+		usleep(20000);
+	}
+	puts("busy");
 }
 
 int main(int argc, char **argv)
@@ -146,6 +160,10 @@ int main(int argc, char **argv)
 	}
 	if (argc == 4 && strcmp(argv[1], "grow") == 0) {
 		grow(argv[2], atoll(argv[3]));
+		return 0;
+	}
+	if (argc == 3 && strcmp(argv[1], "idle") == 0) {
+		await_idle(argv[2]);
 		return 0;
 	}
 	if (argc > 6 && (strcmp(argv[1], "map") == 0 || strcmp(argv[1], "confine") == 0)) {

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { readPoolSettings } from '../../../../src/cli/commands/pool-settings.ts';
+
+describe('cli/commands/pool-settings', () => {
+  it('makes fields of LXD’s keys', () => {
+    assert.deepEqual(
+      readPoolSettings({
+        'lvm.use_thinpool': 'true',
+        'lvm.thinpool_name': 'data',
+        'lvm.vg.force_reuse': 'false',
+      }),
+      { takeOver: false, lvm: { provisioning: 'Thin', thinPool: 'data' } },
+    );
+  });
+
+  it('finds the file of a Ceph cluster, and parts a file system from the path in it', () => {
+    assert.deepEqual(
+      readPoolSettings({ 'cephfs.cluster_name': 'east', 'cephfs.path': 'files/a/b', 'ceph.osd.pg_num': '8' }),
+      {
+        ceph: { placementGroups: 8 },
+        cephfs: { configFile: '/etc/ceph/east.conf', fileSystem: 'files', path: '/a/b' },
+      },
+    );
+  });
+
+  it('refuses by name what it does not know', () => {
+    assert.throws(() => readPoolSettings({ 'source.wipe': 'true' }), /no setting "source.wipe"/);
+    assert.throws(
+      () => readPoolSettings({ 'lvm.use_thinpool': 'maybe' }),
+      /lvm.use_thinpool is true or false/,
+    );
+  });
+});
