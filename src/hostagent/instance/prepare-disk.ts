@@ -67,7 +67,8 @@ export async function prepareDisk(
   if (restore !== undefined && known !== undefined) {
     const order = { stored, hostName, volume, pool: poolName, restore };
     const rememberRestored = async (): Promise<void> => {
-      // It has the limit that the snapshot had.
+      // It has the limit that the snapshot had. Where today's does not fit, the next pass tries that again, and not the restore.
+      await remember({ ...known, restored: restore, sizeBytes: undefined });
       await disks.limit(poolName, volume, rootBytes, signal);
       await remember({ ...known, restored: restore, sizeBytes: rootBytes });
     };

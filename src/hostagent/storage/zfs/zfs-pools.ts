@@ -29,12 +29,13 @@ exec ln -T -- "$2" "$1"
 const claimFileScript = '[ ! -e "$1" ] || [ "$1" -ef "$2" ] || exec ln -T -- "$1" "$2"';
 const removeFileScript = '[ ! "$1" -ef "$2" ] || rm -- "$1"; exec rm -f -- "$2"';
 
-// ZFS gives a whole disk partitions, and the first of them a name of its own.
+// ZFS gives a whole disk partitions, and the first of them a name of its own. A source, $3, that is a partition may have one from earlier.
 const destroyOnDiskScript = `
 zpool destroy "$1"
 zpool labelclear "$2"
 disk=$2
-if grep -q '^PARTNAME=zfs-[0-9a-f]\\{16\\}$' "/sys/class/block/\${2##*/}/uevent"; then
+if [ "$(lsblk --nodeps --noheadings --output TYPE -- "$3" 2>&-)" != part ] &&
+  grep -q '^PARTNAME=zfs-[0-9a-f]\\{16\\}$' "/sys/class/block/\${2##*/}/uevent"; then
   disk=$(lsblk --nodeps --noheadings --paths --output PKNAME -- "$2")
   wipefs --all --quiet -- "$disk"
 fi
@@ -130,7 +131,7 @@ async function destroyZpool(work: ZfsWork): Promise<void> {
   if (isInFile(pool)) await runScript(work, claimFileScript, pool.source, claimOf(pool));
   const [disk, other] = isInFile(pool) ? [] : ((await readHealth(work)).devices ?? []);
   if (disk !== undefined && other === undefined)
-    await runScript(work, destroyOnDiskScript, zpoolOf(pool), disk);
+    await runScript(work, destroyOnDiskScript, zpoolOf(pool), disk, pool.source);
   else await ask(work, 'zpool', ['destroy', zpoolOf(pool)], changeMs);
 }
 

@@ -34,8 +34,13 @@ exec rm -rf --one-file-system -- "$1"
 // The volume's own folder stays, with the snapshots in it. Nothing is renamed across the edge of a quota, which is set again later.
 const exchangeScript = `
 setfattr -n ceph.quota.max_bytes -v 0 -- "$2" || exit
-[ ! -e "$2/rootfs" ] || mv -T -- "$2/rootfs" "$1/former" || exit
-exec mv -T -- "$1/rootfs" "$2/rootfs"
+# A draft is deleted after a failure, so the former files go there last.
+if [ -e "$2/rootfs" ]; then
+  [ ! -e "$2/former" ] || mv -T -- "$2/former" "$1/older" || exit
+  mv -T -- "$2/rootfs" "$2/former" || exit
+fi
+mv -T -- "$1/rootfs" "$2/rootfs" || exit
+[ ! -e "$2/former" ] || exec mv -T -- "$2/former" "$1/former"
 `;
 
 const relinkScript = `
