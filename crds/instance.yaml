@@ -1430,6 +1430,12 @@ spec:
                     revocation:
                       description: While this is set, the lease cannot be renewed. Each revocation has a text of its own.
                       type: string
+                setBackEpoch:
+                  description: >-
+                    The last epoch that began from a standby copy. A disk that a member has from before it may hold newer
+                    writes, and stays until a person discards it.
+                  type: integer
+                  format: int64
                 healed:
                   description: The last time that it was given to another member because its member had failed.
                   type: object

@@ -31,7 +31,7 @@ export function isHealedSince({ status }: Pick<Instance, 'status'>, epoch: numbe
   return (disk === 'Image' || disk === 'Shared') && epoch !== undefined && epoch < healedEpoch;
 }
 
-/** Whether it went on from a standby copy right after this epoch. The disk of then has writes that no other has. */
+/** Whether it went on from a standby copy after this epoch. The disk of then may have writes that no other has. */
 export function isSetBackSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
-  return status?.healed?.disk === 'Standby' && status.healed.epoch - 1 === epoch;
+  return epoch !== undefined && epoch < (status?.setBackEpoch ?? 0);
 }

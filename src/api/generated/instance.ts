@@ -904,6 +904,10 @@ export interface InstanceStatus {
       )
     | undefined;
   runLease?: InstanceStatusRunLease | undefined;
+  /**
+   * The last epoch that began from a standby copy. A disk that a member has from before it may hold newer writes, and stays until a person discards it.
+   */
+  setBackEpoch?: number | undefined;
   healed?: InstanceStatusHealed | undefined;
   standby?: InstanceStatusStandby | undefined;
   /**

@@ -101,7 +101,7 @@ export class VolumeCopies {
     const { source } = remote;
     // First: what an earlier move has left here is given up only when the source has shown that it has the volume.
     const offer = await readOffer(source, signal);
-    await this.#makeRoom(id, epoch, signal);
+    await this.#makeRoom(volume, signal);
     const record = { pool, epoch: epoch + 1, arrivesWith: carrier.metadata.name, restored };
     await records.put(id, { ...record, isMade: false });
     const reception = { volume: id, source, offer, tag: tagReceiver(memberName), isChanging: !isLast };
@@ -114,12 +114,14 @@ export class VolumeCopies {
     await records.put(id, { ...record, isMade: true, sizeBytes });
   }
 
-  async #makeRoom(id: string, epoch: number, signal: AbortSignal): Promise<void> {
+  async #makeRoom(volume: StorageVolume, signal: AbortSignal): Promise<void> {
+    const id = volumeIdOf(volume);
+    const { epoch = 0 } = volume.status ?? {};
     const record = await this.#deps.records.get(id);
     if (record === undefined) return;
     if (record.isDiscarded !== true) {
       if (record.arrivesWith !== undefined) return;
-      if ((record.epoch ?? 0) >= epoch)
+      if ((record.epoch ?? 0) >= epoch || (await this.#belongsToStray(record, volume)))
         throw new HostError(
           'InUse',
           `its pool ${record.pool} has a copy ${id} that may be newer than the volume`,

@@ -46,6 +46,7 @@ export function healOn(
   status.epoch = epoch;
   status.runLease = { epoch, unclaimed: true };
   status.healed = { from, epoch, at: formatTimestamp(nowMs), disk, copiedAt };
+  if (disk === 'Standby') status.setBackEpoch = epoch;
   status.state = 'Pending';
   for (const field of ['pid', 'runsWith', 'startedAt', 'addresses'] as const) status[field] = undefined;
   // A member that finds no word of a disk makes one.

@@ -118,6 +118,8 @@ function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): v
           }
         : known,
     );
+  // A healing has used that copy up. Seen from the target it would look like one to fall back on.
+  if (status.standby?.member === status.member) delete status.standby;
   status.member = to;
   status.epoch = (status.epoch ?? 0) + 1;
   if (status.runLease !== undefined) status.runLease = { epoch: status.epoch, unclaimed: true };

@@ -29,7 +29,7 @@ describe('hostagent/move/judge-copy', () => {
     [
       'leaves to a person what is newer than the copy that it was healed from',
       'leaving',
-      build({ status: { arrivedEpoch: 5, healed: { from: 'here', epoch: 4, at: '', disk: 'Standby' } } }),
+      build({ status: { arrivedEpoch: 5, setBackEpoch: 4 } }),
       undefined,
     ],
     ['keeps the source during the move', 'leaving', moving('here', 'there'), 'keep'],

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
+import { isSetBackSince } from '../../../../src/api/run-lease.ts';
 import { findRescue, healOn } from '../../../../src/reconcilers/healing/rescue.ts';
 import type { FindPlace } from '../../../../src/reconcilers/placement/place.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
@@ -29,4 +30,14 @@ describe('reconcilers/healing/rescue', () => {
       assert.equal([web.status.member, web.status.healed?.disk, web.status.imageDigest].join(), want);
     });
   }
+
+  it('remembers of all earlier disks that they may be newer, also after another healing', () => {
+    const web = buildInstance('web', { status: { member: 'b', epoch: 2 } });
+    healOn(web, { member: 'c', disk: 'Standby' }, 0);
+    healOn(web, { member: 'd', disk: 'Source' }, 0);
+    assert.deepEqual(
+      [1, 2, 3].map((epoch) => isSetBackSince(web, epoch)),
+      [true, true, false],
+    );
+  });
 });

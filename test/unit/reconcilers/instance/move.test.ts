@@ -50,6 +50,17 @@ const failed = (endedAt: string, generation = 2): InstanceStatus => ({
 });
 
 describe('reconcilers/instance/move', () => {
+  it('forgets a standby copy that the source has made its disk of, and no other', async () => {
+    for (const [member, want] of [
+      ['a', undefined],
+      ['c', 'c'],
+    ] as const) {
+      const web = build('b', { ...at('Copied'), standby: { member, pool: 'local' } });
+      await move.run(web, deps, neverAborted);
+      assert.equal(web.status.standby?.member, want);
+    }
+  });
+
   // What the spec names, the status, and afterwards: member@epoch, the move, the last one's result.
   const cases: readonly (readonly [string, string | undefined, InstanceStatus, string])[] = [
     ['leaves alone what is where it should be', 'a', {}, 'a@1'],
