@@ -91,6 +91,9 @@ spec:
                 - rule: self.driver in ['lvm', 'zfs'] || !has(self.members) || self.members.all(m, !has(m.source) || m.source.startsWith('/'))
                   fieldPath: .members
                   message: with this driver a source is an absolute path
+                  messageExpression: >-
+                    'with the driver %s a source is an absolute path, and "%s" is none'.format([self.driver,
+                    self.members.filter(m, has(m.source) && !m.source.startsWith('/'))[0].source])
                 - rule: self.driver == 'lvm' || !has(self.lvm)
                   fieldPath: .lvm
                   message: only for a pool with the driver lvm

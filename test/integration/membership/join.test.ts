@@ -185,7 +185,7 @@ describe('daemon: init, token, join', function () {
       '--member-config',
       'storage-pool/own/source=srv',
     ]);
-    assert.match(relative.stderr, /spec.members\[1\].source: Invalid value: "srv"/);
+    assert.match(relative.stderr, /spec.members: .* a source is an absolute path, and "srv" is none/);
     // Nobody has used the token, so nobody was let in.
     assert.equal((await askWith(token)).length, 1);
 
