@@ -1,0 +1,25 @@
+import type { FeatureLevels } from '../api/feature-level.ts';
+import type { AgentTools } from './agent-tools.ts';
+import type { Host } from './host.ts';
+import type { FetchContent } from './image/image-agent.ts';
+import type { Uploads } from './image/uploads.ts';
+import type { AgentInformers, InformerFactory } from './informers.ts';
+import type { DatabaseDisk } from './member/database-disk.ts';
+import type { OpenRemoteSource } from './transfer/remote-source.ts';
+
+export interface HostAgentDeps extends AgentTools {
+  readonly host: Host;
+  /** Of musterd. */
+  readonly version: string;
+  readonly featureLevels: FeatureLevels;
+  readonly createInformer: InformerFactory;
+  readonly fetchContent: FetchContent;
+  readonly openRemoteSource: OpenRemoteSource;
+  readonly uploads: Uploads;
+  /** Whether the API of this member answers `/readyz` with 200. */
+  readonly isReady: (signal: AbortSignal) => Promise<boolean>;
+  /** Absent where there is no database to look after. */
+  readonly databaseDisk?: DatabaseDisk;
+  /** Gets the agent's view of the pools, which also answers while the cluster does not. */
+  readonly sharePools?: (pools: AgentInformers['pools']) => void;
+}

@@ -1,0 +1,116 @@
+import { join } from 'node:path';
+import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
+import { followRelations, type AgentInformers } from '../informers.ts';
+import { createInstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceRecords } from '../instance/instance-records.ts';
+import { ownerOfVolume } from '../instance/names.ts';
+import { createLeaseLoop } from '../lease/lease-agent.ts';
+import { readHostFacts } from '../member/host-facts.ts';
+import { createMemberAgent } from '../member/member-agent.ts';
+import type { Jobs } from '../jobs.ts';
+import { concernsPartOf } from '../member-part-agent.ts';
+import { createRecordStore } from '../record-store.ts';
+import { createSnapshotAgent } from '../snapshot/snapshot-agent.ts';
+import { createSmartCheck } from '../storage/health/smart-check.ts';
+import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
+import { createVirtualAddressAgent } from '../virtual-address/virtual-address-agent.ts';
+import { createImageLoop } from './image-loop.ts';
+import { addInstance, addUnknown, createInstanceLoop } from './instance-loop.ts';
+import { queueOf, type LoopDeps } from './loop.ts';
+import { createNetworkLoop } from './network-loop.ts';
+import { createStandbyLoop } from './standby-loop.ts';
+import { createVolumeLoop } from './volume-loop.ts';
+
+/** For each kind of thing on this host: a queue, and the keys that feed it. */
+export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, importJobs: Jobs) {
+  const { clock, host, memberName } = deps;
+  const { places } = host;
+  const poolRecords = createRecordStore<PoolRecord>(join(places.records, 'pools'));
+  const toldVolumes = new Map<string, readonly string[]>();
+  const disks = createInstanceDisks({
+    isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
+    drivers: host.storage,
+    ids: host.ids,
+    records: poolRecords,
+    store: host.imageStore,
+    jobs,
+    onEnd: (volume) => {
+      addInstance(instanceQueue, ownerOfVolume(volume));
+    },
+    onTrouble: (pool) => poolQueue.add(pool),
+  });
+  const ofVolumes = createVolumeLoop(deps, informers, disks, (): InstanceRecords => ofInstances.records);
+  const ofInstances = createInstanceLoop(deps, informers, disks, ofVolumes.copies);
+  const { queue: instanceQueue, strays } = ofInstances;
+  const reconcilePool = createPoolAgent({
+    ...deps,
+    drivers: host.storage,
+    records: poolRecords,
+    checkSmart: createSmartCheck(host.commands, clock),
+    pools: informers.pools,
+    defaultDirectory: places.pools,
+    hasImage: async (digest) => (await host.imageStore.find(digest)) !== undefined,
+    isImageKnown: (digest) => informers.images.list().some(({ status }) => status?.digest === digest),
+    onVolumes(pool, names) {
+      toldVolumes.set(pool, names);
+      const owners = new Set(names.map(ownerOfVolume));
+      addUnknown(instanceQueue, informers.instances, [...owners]);
+    },
+  });
+  const poolQueue = queueOf(deps, 'pools', 4, reconcilePool);
+  const reconcileMember = createMemberAgent({
+    ...deps,
+    members: informers.members,
+    limitInstances: () => host.instances.limitTogether(),
+    strays,
+    readFacts: async (signal) => ({
+      ...(await readHostFacts(host.commands, signal)),
+      virtualMachines: await host.findAccelerator?.(),
+    }),
+  });
+
+  const snapshotQueue = queueOf(
+    deps,
+    'snapshots',
+    2,
+    createSnapshotAgent({
+      ...{ ...deps, disks, records: ofInstances.records, snapshots: informers.snapshots },
+      ...{ instances: host.instances, images: informers.images, store: host.imageStore },
+      placed: informers.instances,
+      volumes: informers.volumes,
+      volumeRecords: ofVolumes.records,
+      wake: (key) => snapshotQueue.add(key),
+    }),
+  );
+
+  const reconcileVirtualAddress = createVirtualAddressAgent({
+    ...deps,
+    clusters: informers.clusters,
+    members: informers.members,
+    driver: host.virtualAddress,
+  });
+
+  const { instanceKeys, networkKeys, memberKeys, volumeKeys } = followRelations(informers, deps);
+  return {
+    instances: { ...ofInstances, keys: mergeKeys(ofInstances.keys, instanceKeys) },
+    leases: createLeaseLoop({
+      ...{ ...deps, informers, driver: host.instances, guard: host.guard, records: ofInstances.records },
+      wake: (hostName) => addInstance(instanceQueue, hostName),
+    }),
+    standbys: createStandbyLoop(deps, informers, disks, ofInstances.records),
+    images: createImageLoop(deps, informers, { disks, records: ofInstances.records }, importJobs),
+    snapshots: { queue: snapshotQueue, keys: ownKeys(informers.snapshots) },
+    volumes: { ...ofVolumes, keys: volumeKeys },
+    pools: {
+      queue: poolQueue,
+      keys: ownKeys(informers.pools, concernsPartOf(memberName)),
+      records: poolRecords,
+    },
+    networks: { ...createNetworkLoop(deps, informers, strays), keys: networkKeys },
+    virtualAddress: {
+      queue: queueOf(deps, 'virtual address', 1, reconcileVirtualAddress),
+      keys: ownKeys(informers.clusters),
+    },
+    members: { queue: queueOf(deps, 'members', 1, reconcileMember), keys: memberKeys },
+  };
+}

@@ -1,0 +1,43 @@
+import { machine } from 'node:os';
+import { clusterSettings } from '../../api/defaults.ts';
+import { clusterName } from '../../api/names.ts';
+import { ownKeys } from '../../runtime/key-stream.ts';
+import { createImageAgent } from '../image/image-agent.ts';
+import { createSourceOpener } from '../image/open-source.ts';
+import { publishSnapshot } from '../image/publish-snapshot.ts';
+import type { AgentInformers } from '../informers.ts';
+import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceRecords } from '../instance/instance-records.ts';
+import type { Jobs } from '../jobs.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
+import { queueOf } from './loop.ts';
+
+export function createImageLoop(
+  deps: HostAgentDeps,
+  informers: AgentInformers,
+  ofInstances: { readonly disks: InstanceDisks; readonly records: InstanceRecords },
+  importJobs: Jobs,
+) {
+  const { clock, host, uploads } = deps;
+  const reconcile = createImageAgent({
+    ...deps,
+    images: informers.images,
+    store: host.imageStore,
+    jobs: importJobs,
+    updateIntervalMs: () =>
+      clusterSettings(informers.clusters.get(clusterName)).imagesAutoUpdateHours * 3_600_000,
+    takeUpload: uploads.take,
+    openSource: createSourceOpener({
+      web: { clock, listRemotes: () => informers.remotes.list() },
+      importDirectory: host.places.imports,
+      publish: (namespace, snapshot) =>
+        publishSnapshot({ ...informers, ...ofInstances }, namespace, snapshot),
+      takeUpload: uploads.take,
+      architecture: machine(),
+    }),
+    wake: (key) => queue.add(key),
+  });
+  const queue = queueOf(deps, 'images', 2, reconcile);
+  uploads.subscribe((key) => queue.add(key));
+  return { queue, keys: ownKeys(informers.images) };
+}

@@ -1,0 +1,70 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { formatKey } from '../../api/resource.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { ownKeys } from '../../runtime/key-stream.ts';
+import type { WorkQueue } from '../../runtime/work-queue.ts';
+import { createDiskDriver } from '../device/disk.ts';
+import { createNicDriver } from '../device/nic-driver.ts';
+import { createNodeDriver } from '../device/node.ts';
+import { createProxyDriver } from '../device/proxy.ts';
+import type { AgentInformers } from '../informers.ts';
+import { createBootOrder, listBootEntries } from '../instance/boot-order.ts';
+import { createInstanceAgent } from '../instance/instance-agent.ts';
+import type { InstanceDisks } from '../instance/instance-disks.ts';
+import { createInstanceRecords } from '../instance/instance-records.ts';
+import { instanceHostName, parseInstanceHostName } from '../instance/names.ts';
+import { OwnReports } from '../instance/own-reports.ts';
+import { createReadyProbes } from '../instance/ready-probes.ts';
+import { createRestartPolicy } from '../instance/restart-policy.ts';
+import { createStrayList } from '../instance/stray-list.ts';
+import type { VolumeCopies } from '../volume/volume-copies.ts';
+import { queueOf, type LoopDeps } from './loop.ts';
+
+export function createInstanceLoop(
+  deps: LoopDeps,
+  informers: AgentInformers,
+  disks: InstanceDisks,
+  volumeCopies: VolumeCopies,
+) {
+  const { clock, host, logger, memberName } = deps;
+  const records = createInstanceRecords(host.places.records, logger);
+  const told = informers.members.get(memberName)?.status?.strays ?? [];
+  const strays = createStrayList(
+    told.map((stray) => [instanceHostName(stray.namespace, stray.name), stray] as const),
+  );
+  const nic = createNicDriver(host.networks, memberName);
+  const ownReports = new OwnReports();
+  const reconcile = createInstanceAgent({
+    ...{ ...deps, informers, disks, records, ownReports, strays, volumeCopies },
+    driver: host.instances,
+    guard: host.guard,
+    restarts: createRestartPolicy(),
+    devices: {
+      disk: createDiskDriver(),
+      nic,
+      node: createNodeDriver(),
+      proxy: createProxyDriver(nic),
+    },
+    bootOrder: createBootOrder(clock, listBootEntries(informers)),
+    readyProbes: createReadyProbes(clock, host.instances, (hostName) => addInstance(queue, hostName)),
+    wake: (hostName) => {
+      addInstance(queue, hostName);
+    },
+  });
+  // A guest decides how long some passes take, such as by holding on to a device.
+  const queue = queueOf(deps, 'instances', 4, reconcile, 4);
+  return { queue, records, strays, keys: ownKeys(informers.instances, ownReports.isNews) };
+}
+
+export function addInstance(queue: WorkQueue, hostName: string): void {
+  const name = parseInstanceHostName(hostName);
+  if (name !== undefined) queue.add(formatKey(name));
+}
+
+/** Those that the cache knows are looked at anyway. */
+export function addUnknown(queue: WorkQueue, known: Informer<Instance>, hostNames: readonly string[]): void {
+  for (const hostName of hostNames) {
+    const name = parseInstanceHostName(hostName);
+    if (name !== undefined && known.get(formatKey(name)) === undefined) queue.add(formatKey(name));
+  }
+}

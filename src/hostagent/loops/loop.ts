@@ -1,0 +1,31 @@
+import { createWorkQueue, type WorkQueue } from '../../runtime/work-queue.ts';
+import type { Reconcile } from '../agent-tools.ts';
+import type { Arrivals } from '../move/arrivals.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
+
+export type LoopDeps = HostAgentDeps & {
+  readonly arrivals: Arrivals;
+  /** Of standby copies: no move waits behind them. */
+  readonly fetches: Arrivals;
+};
+
+const longestPassMs = 20 * 60_000; // fetching a large image
+
+export function queueOf(
+  { clock, logger, random }: HostAgentDeps,
+  name: string,
+  workers: number,
+  handle: Reconcile,
+  spareWorkers = 0,
+): WorkQueue {
+  return createWorkQueue({
+    name,
+    workers,
+    spareWorkers,
+    handle,
+    deadlineMs: longestPassMs,
+    clock,
+    random,
+    logger,
+  });
+}
