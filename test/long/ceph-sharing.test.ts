@@ -74,10 +74,10 @@ describe('long: sharing a Ceph', () => {
       const cutOff = async (step: typeof attach | typeof detach, index: number): Promise<boolean> => {
         const commands = new CutCommands(open().commands);
         const driver = await on().openDriver(commands);
-        commands.begin({ victim: 'musterd', index, afterMs: 0 });
+        commands.begin({ victim: 'musterd', isDue: ({ length }) => length > index, afterMs: 0 });
         await Promise.race([driver.apply(on().pool, step, signal), commands.died]);
         await on().apply(step);
-        return commands.tookMs.length > index;
+        return commands.hasCut;
       };
       const header = /rbd_data(\.\w+)/.exec(await rbd(`info ${name}`))?.[1] ?? '';
       const readLock = () =>

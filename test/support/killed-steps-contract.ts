@@ -1,33 +1,19 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CommandRunner } from '../../src/hostagent/exec/command.ts';
-import type {
-  PoolRef,
-  StorageDriver,
-  StorageStep,
-  VolumeImage,
-  VolumeOrigin,
-} from '../../src/hostagent/storage/driver.ts';
-import { planPool } from '../../src/hostagent/storage/plan.ts';
-import { CutCommands, type Cut } from './cut-commands.ts';
-
-export interface KilledWorld {
-  readonly commands: CommandRunner;
-  /** As a musterd has it that has just started. */
-  readonly openDriver: (commands: CommandRunner) => Promise<StorageDriver>;
-  readonly pool: PoolRef;
-  readonly image: VolumeImage;
-  /** What there is of the pool by the backend's own tools, without what differs from run to run. Also when it is not there. */
-  readonly takeStock: () => string;
-}
+import type { SnapshotRef, StorageStep, VolumeOrigin } from '../../src/hostagent/storage/driver.ts';
+import { readOffer, type VolumeSource } from '../../src/hostagent/transfer/volume-transfer.ts';
+import type { Cut, Started } from './cut-commands.ts';
+import { KilledMember, type KilledWorld, type Task } from './killed-member.ts';
 
 interface Operation {
-  readonly step: StorageStep;
+  readonly step: Task;
   /** Back to where the step has work to do. */
   readonly undo: readonly StorageStep[];
   /** Written into the volume before each try. */
   readonly letter?: string;
+  /** It makes this one, which has to hold the first letter. */
+  readonly makes?: SnapshotRef;
 }
 
 const signal = new AbortController().signal;
@@ -51,6 +37,15 @@ const limit = (mebibytes: number): StorageStep => ({
   sizeBytes: mebibytes * 1024 ** 2,
 });
 
+/** The passes of a move. One member is both its ends, so the commands of both are cut. */
+const transfer: Task = async (driver, pool) => {
+  const source: VolumeSource = (call, until, input) => driver.send(pool, { volume: web, call, input }, until);
+  const reception = { volume: twin, source, offer: await readOffer(source, signal), tag: 'cut' };
+  for (const isChanging of [true, false])
+    await driver.receive(pool, { ...reception, isChanging }, signal, () => undefined);
+  await Array.fromAsync(source({ kind: 'end', tag: reception.tag }, signal));
+};
+
 /** Each begins where the one before has ended. */
 const operations: Readonly<Record<string, (from: Extract<VolumeOrigin, { kind: 'image' }>) => Operation>> = {
   'making the pool': () => ({ step: createPool, undo: [{ action: 'deletePool' }] }),
@@ -62,11 +57,18 @@ const operations: Readonly<Record<string, (from: Extract<VolumeOrigin, { kind: '
     step: snapshot,
     undo: [{ action: 'deleteSnapshot', ...first }],
     letter: 'before',
+    makes: first,
   }),
   rebuilding: (from) => ({ step: { action: 'rebuildVolume', volume: web, from }, undo: [], letter: 'old' }),
   restoring: () => ({ step: restore, undo: [], letter: 'after' }),
   shrinking: () => ({ step: limit(32), undo: [limit(48)] }),
   growing: () => ({ step: limit(48), undo: [limit(32)] }),
+  'sending and receiving': () => ({
+    step: transfer,
+    undo: [remove(twin)],
+    letter: 'sent',
+    makes: { ...first, volume: twin },
+  }),
   copying: () => ({ step: create(twin, { kind: 'snapshot', ...first }), undo: [remove(twin)] }),
   'deleting a snapshot': () => ({ step: { action: 'deleteSnapshot', ...first }, undo: [snapshot] }),
   'deleting a volume with a snapshot': () => ({
@@ -84,43 +86,42 @@ const operations: Readonly<Record<string, (from: Extract<VolumeOrigin, { kind: '
   'deleting the pool': () => ({ step: { action: 'deletePool' }, undo: [createPool] }),
 };
 
-/** Cuts each operation off at each of its commands. The pool does not exist yet, and is gone at the end. */
-export function describeKilledSteps(name: string, open: () => KilledWorld, { hasSizes = true } = {}): void {
-  for (const victim of ['musterd', 'tool'] as const) {
-    describe(`${name} with ${victim === 'tool' ? 'the tool' : victim} killed at each step`, function () {
-      this.bail(true);
-      let member: Member;
-      before(async () => {
-        member = await startMember(open());
-      });
-      after(() => member.bury());
-
-      const toCome = Object.entries(operations).filter(
-        ([title]) => hasSizes || !['shrinking', 'growing'].includes(title),
-      );
-      for (const entry of toCome) {
-        const [title, describeOperation] = entry;
-        it(`ends ${title} in the same place`, async () => {
-          const from = { kind: 'image', digest, image: open().image } as const;
-          // Those that a pattern has left out are done plainly.
-          for (const [, earlier] of toCome.splice(0, toCome.indexOf(entry))) {
-            const { letter, step } = earlier(from);
-            await writeLetter(member, letter);
-            await member.apply(step);
-          }
-          toCome.shift();
-          await cutEverywhere(member, describeOperation(from), victim);
-        });
-      }
+/** Cuts each operation off at each of its commands. The pool does not exist yet, and is gone after the last operation. */
+export function describeKilledSteps(
+  name: string,
+  open: () => KilledWorld,
+  { hasSizes = true, only = /./ } = {},
+): void {
+  describe(`${name} with musterd or the tool killed at each step`, function () {
+    this.bail(true);
+    let member: KilledMember;
+    before(() => {
+      member = new KilledMember(open());
     });
-  }
+    after(() => member.bury());
+
+    const toCome = Object.entries(operations).filter(
+      ([title]) => hasSizes || !['shrinking', 'growing'].includes(title),
+    );
+    for (const entry of toCome.filter(([title]) => only.test(title))) {
+      const [title, describeOperation] = entry;
+      it(`ends ${title} in the same place`, async () => {
+        const from = { kind: 'image', digest, image: open().image } as const;
+        // Those that a pattern has left out are done plainly.
+        for (const [, earlier] of toCome.splice(0, toCome.indexOf(entry))) {
+          const { letter, step } = earlier(from);
+          await writeLetter(member, letter);
+          await member.apply(step);
+        }
+        toCome.shift();
+        await cutEverywhere(member, describeOperation(from));
+      });
+    }
+  });
 }
 
-async function cutEverywhere(
-  member: Member,
-  { step, undo, letter }: Operation,
-  victim: Cut['victim'],
-): Promise<void> {
+/** The run after a cut is itself cut at the next command, for as long as it comes by that. Only then is all set back. */
+async function cutEverywhere(member: KilledMember, { step, undo, letter, makes }: Operation): Promise<void> {
   const prepare = async (): Promise<void> => {
     for (const one of undo) await member.apply(one);
     await writeLetter(member, letter);
@@ -128,82 +129,49 @@ async function cutEverywhere(
   await member.apply(step);
   await prepare();
   const before = await member.listVolumes();
-  const tookMs = await member.apply(step);
+  const steps = await member.apply(step);
   const want = await member.settle();
-  assert(tookMs.length > 0, 'it has started no command');
-  for (const [index, ms] of tookMs.entries()) {
-    try {
-      await prepare();
-      await member.cutOff(step, { victim, index, afterMs: Math.ceil(ms * partOfRun) });
-      const meanwhile = await member.listVolumes();
-      assert(
-        [before, Object.keys(want.volumes).join()].includes(meanwhile),
-        `meanwhile it has "${meanwhile}"`,
-      );
-      await member.apply(step);
-      assert.equal(JSON.stringify(await member.settle()), JSON.stringify(want));
-    } catch (cause) {
-      throw new Error(`killed at command ${index + 1} of ${tookMs.length}`, { cause });
+  assert(steps.length > 0, 'it has started no command');
+  for (const victim of ['musterd', 'tool'] as const) {
+    for (let index = 0; index < steps.length;) {
+      const begin = index;
+      try {
+        await prepare();
+        while (await member.cutOff(step, { victim, ...aimAt(steps, index, index === begin) })) {
+          index++;
+          const meanwhile = await member.listVolumes();
+          assert(
+            [before, Object.keys(want.volumes).join()].includes(meanwhile),
+            `meanwhile it has "${meanwhile}"`,
+          );
+        }
+        assert.deepEqual(await member.settle(), want);
+        if (makes !== undefined) assert.equal(await member.readLetter(makes), 'before');
+      } catch (cause) {
+        const last = steps[index - 1]?.line ?? '';
+        throw new Error(`${victim} killed at commands ${begin + 1} to ${index} of ${steps.length}: ${last}`, {
+          cause,
+        });
+      }
+      assert(index > 0, 'nothing was cut');
+      // This run has needed fewer commands than the first.
+      if (index === begin) break;
     }
   }
 }
 
-async function writeLetter(member: Member, letter: string | undefined): Promise<void> {
-  if (letter !== undefined) writeFileSync(join(await member.attach(web), 'letter'), letter);
+/** A run that goes on after a cut has other commands before that one, which is then known by as many before it as make it unique. */
+function aimAt(steps: readonly Started[], index: number, isFresh: boolean): Omit<Cut, 'victim'> {
+  const afterMs = Math.ceil((steps[index]?.tookMs ?? 0) * partOfRun);
+  if (isFresh) return { afterMs, isDue: ({ length }) => length === index + 1 };
+  const countAlike = (some: readonly Started[]): number => {
+    const differing = some.toReversed().findIndex(({ line }, back) => line !== steps[index - back]?.line);
+    return differing === -1 ? some.length : differing;
+  };
+  const ofEarlier = steps.slice(0, index).map((_, at) => countAlike(steps.slice(0, at + 1)));
+  return { afterMs, isDue: (started) => countAlike(started) > Math.max(1, ...ofEarlier) };
 }
 
-type Member = Awaited<ReturnType<typeof startMember>>;
-
-async function startMember({ commands: real, openDriver, pool, takeStock }: KilledWorld) {
-  const dead: CutCommands[] = [];
-  let commands = new CutCommands(real);
-  let driver = await openDriver(commands);
-  const observe = () => driver.observe(pool, signal);
-
-  async function apply(step: StorageStep, cut?: Cut): Promise<readonly number[]> {
-    commands.begin(cut);
-    await driver.apply(pool, step, signal);
-    return [...commands.tookMs];
-  }
-
-  async function attach(name: string, seen = observe()): Promise<string> {
-    const volume = (await seen).volumes.find((one) => one.name === name) ?? assert.fail(`${name} is lost`);
-    if (volume.isDetached === true) await apply({ action: 'attachVolume', name });
-    return volume.rootfs;
-  }
-
-  return {
-    apply,
-    attach,
-    listVolumes: async () =>
-      (await observe()).volumes
-        .map(({ name }) => name)
-        .toSorted()
-        .join(),
-    bury: () => dead.forEach((one) => one.bury()),
-    async cutOff(step: StorageStep, cut: Cut): Promise<void> {
-      await Promise.race([Promise.allSettled([apply(step, cut)]), commands.died]);
-      commands.begin();
-      if (cut.victim === 'tool') return;
-      dead.push(commands);
-      commands = new CutCommands(real);
-      driver = await openDriver(commands);
-    },
-    /** Tidies as the agent of pools does, and answers all that there is then. */
-    async settle() {
-      const seen = observe();
-      const found = await seen;
-      if (found.exists) for (const step of planPool(found)) await apply(step);
-      const volumes: Record<string, readonly unknown[]> = {};
-      for (const name of found.volumes.map((one) => one.name).toSorted()) {
-        const rootfs = await attach(name, seen);
-        const letter = join(rootfs, 'letter');
-        volumes[name] = [
-          existsSync(join(rootfs, 'bin/busybox')),
-          existsSync(letter) && readFileSync(letter, 'utf8'),
-        ];
-      }
-      return { ...(found.hasLeftovers ? await observe() : found), volumes, stock: takeStock() };
-    },
-  };
+async function writeLetter(member: KilledMember, letter: string | undefined): Promise<void> {
+  if (letter !== undefined) writeFileSync(join(await member.attach(web), 'letter'), letter);
 }
