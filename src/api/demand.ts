@@ -1,5 +1,4 @@
 import type { ExpandedInstance } from './expand-instance.ts';
-import type { Instance } from './generated/instance.ts';
 import { parseBytes, QuantityError } from './quantity.ts';
 
 /** What an instance reserves on its member, running or not: its limits. Without a limit it reserves nothing. */
@@ -20,20 +19,6 @@ export function demandOf({ resources, devices }: Pick<ExpandedInstance, 'devices
     memoryBytes: readBytes(resources.memory),
     pool,
     diskBytes: readBytes(size),
-  };
-}
-
-/** On the member where it is: a limit that was lowered frees nothing while it runs with the former one. */
-export function reservationOf(
-  { status }: Instance,
-  expanded: Pick<ExpandedInstance, 'devices' | 'resources'>,
-): Demand {
-  const demand = demandOf(expanded);
-  const { cpus = 0, memoryBytes = 0 } = status?.runsWith ?? {};
-  return {
-    ...demand,
-    cpus: Math.max(demand.cpus, cpus),
-    memoryBytes: Math.max(demand.memoryBytes, memoryBytes),
   };
 }
 

@@ -37,21 +37,28 @@ export type Expansion =
  * over them. Fields and config mix key by key; a device takes the place of its namesake as a whole.
  */
 export function expandInstance(
-  { spec }: Instance,
+  instance: Instance,
   getProfile: (name: string) => Profile | undefined,
 ): Expansion {
-  const named = instanceProfiles(spec).map((name) => ({ name, profile: getProfile(name) }));
-  const missing = named.filter(({ profile }) => profile === undefined).map(({ name }) => name);
-  if (missing.length > 0) return { kind: 'missing', profiles: missing };
+  const missing = instanceProfiles(instance.spec).filter((name) => getProfile(name) === undefined);
+  return missing.length > 0
+    ? { kind: 'missing', profiles: missing }
+    : { kind: 'expanded', instance: expandPresent(instance, getProfile) };
+}
 
-  const layers = [...named.flatMap(({ profile }) => (profile === undefined ? [] : [profile.spec])), spec];
+/** With those of its profiles that exist: it reserves room and refers to things also while one is missing. */
+export function expandPresent(
+  { spec }: Instance,
+  getProfile: (name: string) => Profile | undefined,
+): ExpandedInstance {
+  const layers = [...instanceProfiles(spec).flatMap((name) => getProfile(name)?.spec ?? []), spec];
   const devices = new Map(layers.flatMap((layer) => Object.entries(layer.devices ?? {})));
   const isMachine = spec.type === 'virtual-machine';
   const usual = isMachine
     ? { cpus: machineDefaults.cpus, memory: `${machineDefaults.memoryBytes}` }
     : undefined;
   const migration = mix(layers.map((layer) => layer.migration));
-  const instance: ExpandedInstance = {
+  return {
     resources: mix<InstanceResources>([usual, ...layers.map((layer) => layer.resources)]),
     boot: mix(layers.map((layer) => layer.boot)),
     cloudInit: mix(layers.map((layer) => layer.cloudInit)),
@@ -62,7 +69,6 @@ export function expandInstance(
     ...(isMachine ? { isMachine } : {}),
     ...(isMachine && Object.keys(migration).length > 0 ? { migration } : {}),
   };
-  return { kind: 'expanded', instance };
 }
 
 /** Later layers win; a key that a layer leaves out, or sets to undefined, stays as it is. */

@@ -1,10 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
-import { readBytes, reservationOf } from '../../api/demand.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { profiles as profileResource } from '../../api/generated/resources.ts';
-import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { claimOfInstance, claimOfVolume } from '../../api/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
 import { traitsOf } from '../../reconcilers/placement/cohorts.ts';
 import { Ledger } from '../../reconcilers/placement/ledger.ts';
@@ -49,18 +48,10 @@ export function createBookkeeping(
     if (instance === undefined || (member ?? target) === undefined) ledger.book(key, undefined);
     else
       ledger.book(key, {
+        ...claimOfInstance(instance, references.expand(instance)),
         traits: traitsOf(instance),
-        demand: reservationOf(instance, references.expand(instance)),
-        member,
         target,
       });
-  }
-
-  function bookVolume(volume: StorageVolume | undefined, sign: -1 | 1): void {
-    if (volume === undefined) return;
-    for (const member of [volume.status?.member, volume.status?.move?.to])
-      if (member !== undefined)
-        ledger.reserveDisk(member, volume.spec.pool, sign * readBytes(volume.spec.size));
   }
 
   const stops = [
@@ -72,8 +63,8 @@ export function createBookkeeping(
       if (isOtherBooking(change)) book(change.key);
     }),
     follow(storageVolumes, ({ before, after }) => {
-      bookVolume(before, -1);
-      bookVolume(after, 1);
+      if (before !== undefined) ledger.reservations.count(claimOfVolume(before), -1);
+      if (after !== undefined) ledger.reservations.count(claimOfVolume(after), 1);
     }),
     profiles.subscribe((change) => {
       const { before, after = before } = change;

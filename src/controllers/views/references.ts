@@ -1,5 +1,5 @@
 import { instanceProfiles } from '../../api/defaults.ts';
-import { expandInstance, type ExpandedInstance } from '../../api/expand-instance.ts';
+import { expandPresent, type ExpandedInstance } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
   clusterGroups,
@@ -38,7 +38,7 @@ export interface References {
   instancesWithAddress(reservation: Reservation): readonly Instance[];
   devicesOf(instance: Instance): Devices;
   /** With those of its profiles that exist. */
-  expand(instance: Instance): Pick<ExpandedInstance, 'devices' | 'resources'>;
+  expand(instance: Instance): ExpandedInstance;
   /** Lets go of the caches. */
   close(): void;
 }
@@ -47,18 +47,11 @@ type AnyResource = Pick<Resource<KubernetesObject>, 'kind'>;
 type Named = Pick<ObjectMeta, 'name' | 'namespace'>;
 
 export function createReferences({ instances, profiles }: ControllerInformers): References {
-  const devicesOf = (instance: Instance): Devices => expandPresent(instance).devices;
+  const devicesOf = (instance: Instance): Devices => expand(instance).devices;
 
-  function expandPresent(instance: Instance): ReturnType<References['expand']> {
+  function expand(instance: Instance): ExpandedInstance {
     const { namespace = defaultNamespace } = instance.metadata;
-    const expand = (spec: Instance['spec']): ReturnType<typeof expandInstance> =>
-      expandInstance({ ...instance, spec }, (name) => profiles.get(formatKey({ namespace, name })));
-    const all = expand(instance.spec);
-    if (all.kind === 'expanded') return all.instance;
-    // What is there of it refers to other things all the same.
-    const present = instanceProfiles(instance.spec).filter((name) => !all.profiles.includes(name));
-    const some = expand({ ...instance.spec, profiles: present });
-    return some.kind === 'expanded' ? some.instance : { devices: new Map(), resources: {} };
+    return expandPresent(instance, (name) => profiles.get(formatKey({ namespace, name })));
   }
 
   const findReferences = (instance: Instance): readonly string[] => {
@@ -117,7 +110,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
     },
     instancesWithAddress: (reservation) => findReferrers(nameReservation(reservation)),
     devicesOf,
-    expand: expandPresent,
+    expand,
     close: () => {
       stopForgetting();
       referrers.close();

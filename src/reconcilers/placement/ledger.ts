@@ -1,9 +1,10 @@
 import { crc32 } from 'node:zlib';
-import { allocatableMemoryBytes } from '../../api/allocatable.ts';
+import { allocatableOf } from '../../api/allocatable.ts';
 import { toDebianArchitecture } from '../../api/architecture.ts';
 import { memberSettings } from '../../api/defaults.ts';
-import { toMebibytes, type Demand } from '../../api/demand.ts';
+import { toMebibytes } from '../../api/demand.ts';
 import type { Member } from '../../api/generated/member.ts';
+import { listClaimed, Reservations, type Claim, type Reserved } from '../../api/reservations.ts';
 import { formatKey } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { Cohorts, type Traits } from './cohorts.ts';
@@ -30,29 +31,23 @@ interface Load {
   mebibytes: number;
 }
 
-interface Reserved {
-  instanceCount: number;
-  cpus: number;
-  memoryBytes: number;
-  /** By pool. */
-  readonly diskBytes: Map<string, number>;
+interface Residents {
+  /** With those that are on their way there. */
+  count: number;
   readonly keys: Set<string>;
 }
 
-export interface Booking {
+export interface Booking extends Claim {
   readonly traits: Traits;
-  readonly demand: Demand;
-  /** What its status says. */
-  readonly member: string | undefined;
-  /** Where it is about to be. One that moves takes room on both. */
-  readonly target: string | undefined;
 }
 
 /** What is reserved on which member, kept up to date change by change: no decision has to go through all instances. */
 export class Ledger {
   readonly cohorts = new Cohorts();
+  /** Volumes are counted here directly, instances by `book`. */
+  readonly reservations = new Reservations();
   readonly #hosts = new Map<string, Host & Load>();
-  readonly #reserved = new Map<string, Reserved>();
+  readonly #residents = new Map<string, Residents>();
   readonly #bookings = new Map<string, Booking>();
   #sorted: readonly Host[] | undefined;
   #strays: ReadonlyMap<string, string> | undefined;
@@ -72,7 +67,7 @@ export class Ledger {
 
   /** Keys of the instances whose status names the member. */
   keysOn(member: string): readonly string[] {
-    return [...(this.#reserved.get(member)?.keys ?? [])].toSorted();
+    return [...(this.#residents.get(member)?.keys ?? [])].toSorted();
   }
 
   /** The member that has an instance of this key which the cluster has lost. */
@@ -103,7 +98,7 @@ export class Ledger {
 
   putMember(name: string, member: Member | undefined): void {
     if (member === undefined) this.#hosts.delete(name);
-    else this.#hosts.set(name, toHost(member, this.#reservedOn(name)));
+    else this.#hosts.set(name, toHost(member, this.reservations.on(name), this.#loadOf(name)));
     this.#sorted = undefined;
     this.#strays = undefined;
   }
@@ -116,17 +111,6 @@ export class Ledger {
       this.#bookings.set(key, booking);
       this.#count(key, booking, 1);
     }
-  }
-
-  /** For storage volumes; a negative size gives it back. */
-  reserveDisk(member: string, pool: string, sizeBytes: number): void {
-    const { diskBytes } = this.#reservedOn(member);
-    diskBytes.set(pool, (diskBytes.get(pool) ?? 0) + sizeBytes);
-  }
-
-  /** What all members together have reserved in a pool. */
-  sumDiskBytes(pool: string): number {
-    return [...this.#reserved.values()].reduce((sum, { diskBytes }) => sum + (diskBytes.get(pool) ?? 0), 0);
   }
 
   /** Answers a question as if these instances were on those members, or on none. Afterwards all is as it was. */
@@ -145,61 +129,50 @@ export class Ledger {
     }
   }
 
-  #count(key: string, { traits, demand, member, target }: Booking, change: -1 | 1): void {
-    for (const name of target === member ? [member] : [member, target]) {
-      if (name === undefined) continue;
-      const reserved = this.#reservedOn(name);
-      reserved.instanceCount += change;
-      reserved.cpus += change * demand.cpus;
-      reserved.memoryBytes += change * demand.memoryBytes;
-      Object.assign(this.#hosts.get(name) ?? {}, loadOf(reserved));
-      this.reserveDisk(name, demand.pool, change * demand.diskBytes);
-      this.cohorts.count(traits, name, change);
-      if (name === member) reserved.keys[change === 1 ? 'add' : 'delete'](key);
+  #count(key: string, booking: Booking, change: -1 | 1): void {
+    this.reservations.count(booking, change);
+    for (const name of listClaimed(booking)) {
+      const residents = this.#residents.get(name) ?? { count: 0, keys: new Set() };
+      this.#residents.set(name, residents);
+      residents.count += change;
+      if (name === booking.member) residents.keys[change === 1 ? 'add' : 'delete'](key);
+      Object.assign(this.#hosts.get(name) ?? {}, this.#loadOf(name));
+      this.cohorts.count(booking.traits, name, change);
     }
   }
 
-  #reservedOn(member: string): Reserved {
-    const known = this.#reserved.get(member);
-    if (known !== undefined) return known;
-    const reserved: Reserved = {
-      instanceCount: 0,
-      cpus: 0,
-      memoryBytes: 0,
-      diskBytes: new Map(),
-      keys: new Set(),
+  #loadOf(member: string): Omit<Load, 'mebibytes'> {
+    return {
+      instanceCount: this.#residents.get(member)?.count ?? 0,
+      reservedMebibytes: toMebibytes(this.reservations.on(member).memoryBytes),
     };
-    this.#reserved.set(member, reserved);
-    return reserved;
   }
 }
 
-function loadOf({ instanceCount, memoryBytes }: Reserved): Omit<Load, 'mebibytes'> {
-  return { instanceCount, reservedMebibytes: toMebibytes(memoryBytes) };
-}
-
-function toHost(member: Member, reserved: Reserved): Host {
+function toHost(
+  member: Member,
+  reserved: Reserved,
+  { instanceCount, reservedMebibytes }: Omit<Load, 'mebibytes'>,
+): Host {
   const { metadata, spec, status = {} } = member;
   const { name } = metadata;
-  const { cpus = 0, memoryBytes = 0 } = status.capacity ?? {};
+  const { cpus, memoryBytes } = allocatableOf(member);
   const labels = {
     ...metadata.labels,
     [hostnameLabel]: name,
     [zoneLabel]: memberSettings(spec).failureDomain,
     'kubernetes.io/arch': toDebianArchitecture(status.architecture ?? ''),
   };
-  const allocatableBytes = allocatableMemoryBytes(memoryBytes);
-  const { instanceCount, reservedMebibytes } = loadOf(reserved);
   return {
     instanceCount,
     reservedMebibytes,
-    mebibytes: toMebibytes(allocatableBytes),
+    mebibytes: toMebibytes(memoryBytes),
     hash: crc32(name) | 0,
     cpus,
     name,
     member,
     labels,
-    memoryBytes: allocatableBytes,
+    memoryBytes,
     reserved,
   };
 }

@@ -130,7 +130,12 @@ function listRoomFilters({ status }: Instance, situation: Situation): readonly F
   // A disk that is in a shared pool has its room, however full that is.
   const demand = status?.sharedPool === undefined ? situation.demand : { ...situation.demand, diskBytes: 0 };
   return [
-    buildRoomFilter(demand, settings, partsOf, isPoolShared ? ledger.sumDiskBytes(demand.pool) : undefined),
+    buildRoomFilter(
+      demand,
+      settings,
+      partsOf,
+      isPoolShared ? ledger.reservations.inSharedPool(demand.pool) : undefined,
+    ),
     ...buildLuggageFilters(luggage, demand, settings, partsOf),
   ];
 }

@@ -48,8 +48,16 @@ export function compileProgram(
   };
 }
 
-function describeHost({ name, labels, member, cpus, memoryBytes, reserved }: Host): ProgramInput['member'] {
-  const { instanceCount, cpus: reservedCpus, memoryBytes: reservedMemoryBytes } = reserved;
+function describeHost({
+  name,
+  labels,
+  member,
+  cpus,
+  memoryBytes,
+  instanceCount,
+  reserved,
+}: Host): ProgramInput['member'] {
+  const { cpus: reservedCpus, memoryBytes: reservedMemoryBytes } = reserved;
   const { groups } = memberSettings(member.spec);
   return { name, labels, groups, instanceCount, cpus, memoryBytes, reservedCpus, reservedMemoryBytes };
 }

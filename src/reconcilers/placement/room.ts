@@ -1,4 +1,4 @@
-import { bookingSettings } from '../../api/allocatable.ts';
+import { bookingSettings, excessOf } from '../../api/allocatable.ts';
 import { readBytes, toMebibytes, type Demand } from '../../api/demand.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -71,5 +71,5 @@ export function buildLuggageFilters(
 }
 
 function exceeds(wanted: number, reserved: number, allocatable: number, percent: number): boolean {
-  return (reserved + wanted) * 100 > allocatable * percent;
+  return excessOf(reserved + wanted, allocatable, percent) > 0;
 }

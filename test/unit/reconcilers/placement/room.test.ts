@@ -33,4 +33,18 @@ describe('reconcilers/placement/room', () => {
     world.storageVolumes.put(buildVolume('other', { member: 'b' }, '50Gi'));
     assert.match(world.findPlace(web, { reason: 'evacuation' }).message, /b has no room for volume data/);
   });
+
+  it('counts a disk in a shared pool once while its instance moves', () => {
+    const world = createPlacementWorld([buildHost('a'), buildHost('b')]);
+    world.storagePools.put({
+      ...(world.storagePools.get('local') ?? assert.fail()),
+      spec: { driver: 'ceph' },
+    });
+    const spec = {
+      devices: { root: { type: 'disk', disk: { path: '/', pool: 'local', size: '50Gi' } } },
+    } as const;
+    const status = { member: 'a', sharedPool: 'local', move: { to: 'b', reason: 'Requested' } } as const;
+    world.instances.put(buildInstance('moving', { spec, status }));
+    assert.equal(world.findPlace(buildInstance('new', { spec }), { reason: 'new' }).kind, 'found');
+  });
 });
