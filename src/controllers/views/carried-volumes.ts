@@ -1,9 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isOnOrBoundFor } from '../../api/move.ts';
 import { nameInPool } from '../../api/name-in-pool.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
-import { volumesOf } from '../../reconcilers/instance/devices.ts';
+import { claimOfVolume, type Claim } from '../../api/reservations.ts';
+import { keyOf } from '../../api/resource.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { References } from './references.ts';
 import { findSharedPool } from './shared-storage.ts';
@@ -18,12 +19,26 @@ export function listCarriedVolumes(
   instance: Instance,
   { informers, references }: Sources,
 ): readonly StorageVolume[] {
-  return volumesOf(references.devicesOf(instance))
+  return references
+    .keysNamedBy(instance, storageVolumes)
     .toSorted()
-    .flatMap((name) => informers.storageVolumes.get(keyBeside(instance, name)) ?? [])
+    .flatMap((key) => informers.storageVolumes.get(key) ?? [])
     .filter(({ status }) => status?.path !== undefined && status.member === instance.status?.member)
     .filter(({ spec }) => findSharedPool(informers, spec.pool) === undefined)
     .filter((volume) => references.countUsers(storageVolumes, keyOf(volume)) === 1);
+}
+
+/** The room that their volumes would take if these instances went to those members. */
+export function claimPlannedVolumes(
+  planned: Iterable<readonly [key: string, target: string]>,
+  sources: Sources,
+): readonly Claim[] {
+  return [...planned].flatMap(([key, target]) => {
+    const instance = sources.informers.instances.get(key);
+    return (instance === undefined ? [] : listCarriedVolumes(instance, sources))
+      .filter((volume) => !isOnOrBoundFor(volume, target))
+      .map((volume) => ({ ...claimOfVolume(volume), member: undefined, target }));
+  });
 }
 
 /** The other volumes that have its name in its pool, on whichever member. */

@@ -13,7 +13,7 @@ import { compileProgram, type Program } from '../../reconcilers/placement/progra
 import { applyFilter, type Sifted } from '../../reconcilers/placement/sieve.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { Bookkeeping } from './bookkeeping.ts';
-import { listCarriedVolumes, listNamesakes } from './carried-volumes.ts';
+import { claimPlannedVolumes, listCarriedVolumes, listNamesakes } from './carried-volumes.ts';
 import type { References } from './references.ts';
 import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
 
@@ -64,6 +64,7 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
       program: rememberProgram(clusterName, [cluster], () => compileProgram(settings, compile)),
       need: findNeed(instance, expanded.devices, carried, sources),
       luggage: carried.map((volume) => ({ volume, namesakes: listNamesakes(volume, informers) })),
+      plannedVolumes: claimPlannedVolumes(wish.planned ?? [], sources),
       demand,
       isPoolShared,
       group: placementGroups.get(keyBeside(instance, instance.spec.placement?.placementGroup ?? '')),

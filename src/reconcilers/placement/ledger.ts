@@ -41,6 +41,14 @@ export interface Booking extends Claim {
   readonly traits: Traits;
 }
 
+interface Supposition {
+  /** The key of an instance that is nowhere. */
+  readonly without: string;
+  /** Where instances are moving, by their keys. */
+  readonly targets: ReadonlyMap<string, string>;
+  readonly volumes: readonly Claim[];
+}
+
 /** What is reserved on which member, kept up to date change by change: no decision has to go through all instances. */
 export class Ledger {
   readonly cohorts = new Cohorts();
@@ -113,18 +121,16 @@ export class Ledger {
     }
   }
 
-  /** Answers a question as if these instances were on those members, or on none. Afterwards all is as it was. */
-  supposing<T>(places: ReadonlyMap<string, string | undefined>, ask: () => T): T {
-    const real = new Map<string, Booking>();
-    for (const [key, member] of places) {
-      const booking = this.#bookings.get(key);
-      if (booking === undefined) continue;
-      real.set(key, booking);
-      this.book(key, { ...booking, member, target: undefined });
-    }
+  /** Answers a question as if that were so. Afterwards all is as it was. */
+  supposing<T>({ without, targets, volumes }: Supposition, ask: () => T): T {
+    const real = new Map([without, ...targets.keys()].map((key) => [key, this.#bookings.get(key)]));
+    for (const [key, booking] of real)
+      this.book(key, key === without ? undefined : booking && { ...booking, target: targets.get(key) });
+    for (const claim of volumes) this.reservations.count(claim, 1);
     try {
       return ask();
     } finally {
+      for (const claim of volumes) this.reservations.count(claim, -1);
       for (const [key, booking] of real) this.book(key, booking);
     }
   }

@@ -4,6 +4,7 @@ import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import type { PlacementReason } from '../../api/placement-program.ts';
+import type { Claim } from '../../api/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isOnline } from '../member/availability.ts';
 import { describePlacement } from './describe-placement.ts';
@@ -24,7 +25,7 @@ export interface PlaceWish {
   readonly among?: readonly string[];
   /** With `healing`: the member has, or will get, copies of the volumes that a move would take along. */
   readonly hasCopies?: boolean;
-  /** Moves that count as done, from the key of an instance to its member. */
+  /** Moves that count as begun, from the key of an instance to its target. They free nothing: they may wait, or fail. */
   readonly planned?: ReadonlyMap<string, string>;
 }
 
@@ -48,6 +49,8 @@ export interface Situation {
   /** Whether all members draw on the same room for its root disk. */
   readonly isPoolShared: boolean;
   readonly luggage: readonly Luggage[];
+  /** What the planned moves of others take along, on their targets. */
+  readonly plannedVolumes: readonly Claim[];
   readonly group: PlacementGroup | undefined;
 }
 
@@ -62,8 +65,12 @@ export function place(instance: Instance, wish: PlaceWish, situation: Situation)
     wish.reason === 'new' || wish.reason === 'healing' ? undefined : findPoolChange(instance, situation);
   if (barrier !== undefined) return { kind: 'none', reason: 'PoolChange', message: barrier };
   // It is never in its own way.
-  const places = new Map<string, string | undefined>(wish.planned).set(keyOf(instance), undefined);
-  return situation.ledger.supposing(places, () =>
+  const supposed = {
+    without: keyOf(instance),
+    targets: wish.planned ?? new Map<string, string>(),
+    volumes: situation.plannedVolumes,
+  };
+  return situation.ledger.supposing(supposed, () =>
     named === undefined ? choose(instance, wish, situation) : checkNamed(instance, named, situation),
   );
 }

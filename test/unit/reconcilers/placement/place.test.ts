@@ -169,7 +169,8 @@ const cases: Record<string, readonly (readonly [name: string, given: Case, best:
     ['among some', { wish: { reason: 'rebalance', among: ['a', 'c'] } }, 'c'],
     ['not in its own way', { to: { antiAffinity: [byZone] }, on: 'c', wish: evacuation }, 'b'],
     ['a compact group leaves together', { group: compact, on: 'aaa', wish: { ...evacuation, planned: new Map([['default/i0', 'c']]) } }, 'c'],
-    ['and is not torn apart', { group: compact, on: 'a', wish: { reason: 'rebalance' } }, ''],
+    ['not beside one that is only planned to leave', { group: { policy: 'spread', rigor: 'strict' }, on: 'b', wish: { ...evacuation, planned: new Map([['default/i0', 'c']]) } }, ''],
+    ['a compact group is not torn apart', { group: compact, on: 'a', wish: { reason: 'rebalance' } }, ''],
   ],
 };
 

@@ -47,4 +47,17 @@ describe('reconcilers/placement/room', () => {
     world.instances.put(buildInstance('moving', { spec, status }));
     assert.equal(world.findPlace(buildInstance('new', { spec }), { reason: 'new' }).kind, 'found');
   });
+
+  it('counts the volumes of a move that is only planned', () => {
+    const world = createPlacementWorld([buildHost('a'), buildHost('b')]);
+    for (const name of ['one', 'two']) {
+      const devices = { data: { type: 'disk', disk: { path: '/srv', volume: name } } } as const;
+      world.instances.put(buildInstance(name, { spec: { devices }, status: { member: 'a' } }));
+      world.storageVolumes.put(buildVolume(name, {}, '60Gi'));
+    }
+    const two = world.instances.get('default/two') ?? assert.fail();
+    const planned = new Map([['default/one', 'b']]);
+    assert.match(world.findPlace(two, { reason: 'rebalance', planned }).message, /no room for volume two/);
+    assert.equal(world.findPlace(two, { reason: 'rebalance' }).kind, 'found');
+  });
 });
