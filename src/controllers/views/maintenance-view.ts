@@ -1,5 +1,5 @@
 import { rebalancingSettings } from '../../api/defaults.ts';
-import { demandOf } from '../../api/demand.ts';
+import { demandOf, readBytes } from '../../api/demand.ts';
 import { evacuationMode } from '../../api/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusterName } from '../../api/names.ts';
@@ -7,6 +7,7 @@ import { formatKey } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { RebalanceDeps } from '../../reconcilers/maintenance/rebalance.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
+import { listCarriedVolumes } from './carried-volumes.ts';
 import type { World } from './world.ts';
 
 /** What evacuation, restore and rebalancing are planned from. */
@@ -28,6 +29,12 @@ export function viewMaintenance(
       evacuationMode(instance, (name) => profiles.get(formatKey({ ...instance.metadata, name }))),
     rebalancing: () => rebalancingSettings(clusters.get(clusterName)?.spec?.rebalancing),
     reservedBy: (instance) => demandOf(references.expand(instance)),
+    copiedBytesOf: (instance) =>
+      listCarriedVolumes(instance, { informers, references }).reduce(
+        (sum, { spec }) => sum + readBytes(spec.size),
+        instance.status?.sharedPool === undefined ? demandOf(references.expand(instance)).diskBytes : 0,
+      ),
+    movesLive: (instance) => references.expand(instance).migration?.stateful === true,
     allocatableOf: ({ metadata }) => ledger.getHost(metadata.name) ?? { cpus: 0, memoryBytes: 0 },
     nowMs: () => clock.now(),
   };

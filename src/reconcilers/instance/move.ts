@@ -195,7 +195,7 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
 }
 
 /** What cannot move live. A disk in a shared pool is never attached to two members. */
-function findBurden({ status }: Draft<Instance>, volumes: readonly string[]): string | undefined {
+export function findBurden({ status = {} }: Instance, volumes: readonly string[]): string | undefined {
   if (status.sharedPool !== undefined) return `its disk in the shared pool ${status.sharedPool}`;
   return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;
 }

@@ -5,6 +5,8 @@ import { isCordoned } from '../../api/evacuation.ts';
 import { isReady } from '../../api/is-ready.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
+import { volumesOf } from '../instance/devices.ts';
+import { findBurden } from '../instance/move.ts';
 import { unavailability } from '../member/availability.ts';
 import { findTie } from './find-tie.ts';
 import { Round, type Entry, type MaintenanceDeps } from './plan.ts';
@@ -17,6 +19,9 @@ export interface Amounts {
 export interface RebalanceDeps extends MaintenanceDeps {
   readonly rebalancing: () => ReturnType<typeof rebalancingSettings>;
   readonly reservedBy: (instance: Instance) => Amounts;
+  /** The sizes of the disks that a move would copy. */
+  readonly copiedBytesOf: (instance: Instance) => number;
+  readonly movesLive: (instance: Instance) => boolean;
   readonly allocatableOf: (member: Member) => Amounts;
   readonly nowMs: () => number;
 }
@@ -29,18 +34,26 @@ interface Load {
 
 /** What an instance counts for that reserves nothing: a hundred of those are a load, too. */
 const nominal: Amounts = { cpus: 0.1, memoryBytes: 128 * 2 ** 20 };
+// What a move costs besides its disks that have a size: the restart, and those that have none.
+const nominalCopyBytes = 10 * 2 ** 30;
 // Each look goes through all members: where nothing can move, the search has to end.
 const looksMax = 200;
 
 /** The moves of one round, from the fullest members first. Each narrows a difference, so rounds come to an end. */
 export function planRebalance(deps: RebalanceDeps, round = new Round(deps)): readonly Entry[] {
   const loads = measureLoads(deps);
-  const { maxMoves, thresholdPercent } = deps.rebalancing();
+  const { maxMoves, minimumGainPercent, thresholdPercent } = deps.rebalancing();
   const lowestPercent = loads.at(-1)?.percent ?? 0;
+  const smallest = findSmallest(loads);
   const entries: Entry[] = [];
   const candidates = loads
     .filter(({ percent }) => percent - lowestPercent >= thresholdPercent)
-    .flatMap((source) => listMovable(source, deps).map((instance) => ({ source, instance })));
+    .flatMap((source) => listMovable(source, deps).map((instance) => ({ source, instance })))
+    // Hundreds that are too small to gain enough anywhere would use up the looks, in every round.
+    .filter(({ source, instance }) => {
+      const reserved = deps.reservedBy(instance);
+      return weigh(reserved, source.allocatable) + weigh(reserved, smallest) >= minimumGainPercent;
+    });
   for (const { source, instance } of candidates.slice(0, looksMax)) {
     const target = findTarget(instance, source, loads, deps, round);
     if (target === undefined || round.charge(instance) !== undefined) continue;
@@ -107,11 +120,17 @@ function measureLoads({
     .toSorted((a, b) => b.percent - a.percent || compareText(a.name, b.name));
 }
 
+function findSmallest(loads: readonly Load[]): Amounts {
+  const least = (measure: keyof Amounts): number =>
+    Math.min(...loads.map(({ allocatable }) => allocatable[measure]));
+  return { cpus: least('cpus'), memoryBytes: least('memoryBytes') };
+}
+
 function weigh({ cpus, memoryBytes }: Amounts, of: Amounts): number {
   return 50 * ((cpus || nominal.cpus) / of.cpus + (memoryBytes || nominal.memoryBytes) / of.memoryBytes);
 }
 
-/** The largest first, so that few have to move. */
+/** First those that take away the most load for what has to be copied. */
 function listMovable({ name, allocatable }: Load, deps: RebalanceDeps): readonly Instance[] {
   const restedMs = deps.nowMs() - deps.rebalancing().cooldownSeconds * 1_000;
   return deps
@@ -121,13 +140,21 @@ function listMovable({ name, allocatable }: Load, deps: RebalanceDeps): readonly
         spec.placement?.member === undefined && spec.frozen !== true && status?.evacuation === undefined,
     )
     .filter(({ status }) => status?.lastMove === undefined || Date.parse(status.lastMove.endedAt) <= restedMs)
-    .filter(
-      (instance) =>
-        isReady(instance) && findTie(deps.modeOf(instance), deps.devicesOf(instance)) === undefined,
-    )
-    .map((instance) => ({ instance, weight: weigh(deps.reservedBy(instance), allocatable) }))
-    .toSorted((a, b) => b.weight - a.weight || compareText(keyOf(a.instance), keyOf(b.instance)))
+    .filter((instance) => isReady(instance) && canMove(instance, deps))
+    .map((instance) => ({
+      instance,
+      worth:
+        weigh(deps.reservedBy(instance), allocatable) / (nominalCopyBytes + deps.copiedBytesOf(instance)),
+    }))
+    .toSorted((a, b) => b.worth - a.worth || compareText(keyOf(a.instance), keyOf(b.instance)))
     .map(({ instance }) => instance);
+}
+
+/** A machine that asks to move live is not restarted for the sake of balance. */
+function canMove(instance: Instance, { devicesOf, modeOf, movesLive }: RebalanceDeps): boolean {
+  const [mode, devices] = [modeOf(instance), devicesOf(instance)];
+  if (findTie(mode, devices) !== undefined) return false;
+  return mode === 'migrate' || findBurden(instance, volumesOf(devices)) === undefined || !movesLive(instance);
 }
 
 /** Placement chooses among the members for which the move is worth it, so all its constraints hold. */

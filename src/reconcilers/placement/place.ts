@@ -14,7 +14,16 @@ import { buildLabelRules } from './label-rules.ts';
 import type { Ledger } from './ledger.ts';
 import type { Program } from './program-rules.ts';
 import { buildLuggageFilters, buildRoomFilter, type Luggage } from './room.ts';
-import { applyFilter, applyScore, type Filter, type Score, type Sifted, type Verdict } from './sieve.ts';
+import {
+  applyFilter,
+  applyScore,
+  buildNoWorseFilter,
+  type Filter,
+  type Rules,
+  type Score,
+  type Sifted,
+  type Verdict,
+} from './sieve.ts';
 
 export interface PlaceWish {
   /** For any but `new`: somewhere else than it is, whatever member its spec names. */
@@ -113,15 +122,16 @@ function choose(instance: Instance, wish: PlaceWish, situation: Situation): Plac
   }
   const abandoned = ['evacuation', 'healing'].includes(wish.reason) ? instance.status?.member : undefined;
   const fit = situation.findFit(need);
-  const rules = [
+  const own = [
     ...(group === undefined ? [] : [buildGroupRules(group, ledger, abandoned)]),
     buildLabelRules(instance, { ledger, fit: fit.hosts, abandoned }),
-    situation.program(instance, demand, wish.reason),
   ];
+  const rules = [...own, situation.program(instance, demand, wish.reason)];
   const filters = [
     ...listWishFilters(instance, wish),
     ...listRoomFilters(instance, situation),
     ...rules.flatMap((rule) => rule.filters),
+    ...(wish.reason === 'rebalance' ? keepPreferences(instance, own, ledger) : []),
   ];
   const scores = [...rules.flatMap((rule) => rule.scores), fewestInstances, drawLots(instance)];
   const { hosts, verdicts: passedOver } = scores.reduce(applyScore, filters.reduce(applyFilter, fit));
@@ -130,6 +140,13 @@ function choose(instance: Instance, wish: PlaceWish, situation: Situation): Plac
   return member === undefined
     ? { kind: 'none', reason: 'NoSuitableMember', message, passedOver }
     : { kind: 'found', member, message, passedOver };
+}
+
+/** One that could as well stay gives up nothing that its owner prefers. */
+function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: Ledger): readonly Filter[] {
+  const present = ledger.getHost(status?.member ?? '');
+  const scores = rules.flatMap((rule) => rule.scores);
+  return present === undefined ? [] : [buildNoWorseFilter(present, scores)];
 }
 
 function listRoomFilters({ status }: Instance, situation: Situation): readonly Filter[] {

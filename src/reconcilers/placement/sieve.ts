@@ -66,6 +66,16 @@ export function applyScore(sifted: Sifted, { cost, against }: Score): Sifted {
   return { hosts, verdicts: [...sifted.verdicts, verdict] };
 }
 
+/** Keeps out the members that these scores, in their order, rank below the given one. */
+export function buildNoWorseFilter(present: Host, scores: readonly Score[]): Filter {
+  return (host) => {
+    const deciding = scores.find(({ cost }) => cost(host) !== cost(present));
+    return deciding !== undefined && deciding.cost(host) > deciding.cost(present)
+      ? deciding.against
+      : undefined;
+  };
+}
+
 function add(verdict: Verdict, { name }: Host): void {
   if (verdict.count < mostNames) verdict.members.push(name);
   verdict.count += 1;

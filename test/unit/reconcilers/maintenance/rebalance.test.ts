@@ -18,6 +18,7 @@ import {
 
 const members = ['a', 'b'].map((name) => buildMember(name));
 const set = (settings: ClusterRebalancing) => ({ rebalancing: () => rebalancingSettings(settings) });
+const live = { migration: { stateful: true } };
 const movedAt = (hour: string) =>
   ({
     status: {
@@ -55,6 +56,25 @@ describe('reconcilers/maintenance/rebalance', () => {
     ['cooled down', build([3, 3], movedAt('06')), [3]],
     ['pinned', build([3, 3], { spec: { placement: { member: 'a' } } }), []],
     ['not to be moved', build([3, 3], { spec: { evacuation: 'stop' } }), []],
+    [
+      'a smaller one that has far less to copy',
+      build([3, 2, 2]),
+      [2],
+      { copiedBytesOf: ({ spec }) => (spec.resources?.cpus === 3 ? 2 ** 40 : 0) },
+    ],
+    ['one that moves live', build([3, 3], { spec: live }), [3]],
+    ['none that has to and cannot', build([3, 3], { spec: live, status: { sharedPool: 'ceph' } }), []],
+    [
+      'unless it may restart',
+      build([3, 3], { spec: { ...live, evacuation: 'migrate' }, status: { sharedPool: 'ceph' } }),
+      [3],
+    ],
+    [
+      'one behind hundreds that are too small to gain',
+      build([3, ...Array<number>(300).fill(0)]),
+      [3],
+      { copiedBytesOf: ({ spec }) => (spec.resources?.cpus === 3 ? 2 ** 40 : 0) },
+    ],
     ['refused by placement', build([3, 3]), [], nowhere],
     ['within the budget', build([2, 2, 2, 2]), [2], { ...set({ maxMoves: 9 }), budgetsIn: () => budgets }],
   ];
@@ -88,5 +108,11 @@ describe('reconcilers/maintenance/rebalance', () => {
     assert.deepEqual(judgeHold(5_000, true, 14_000, 10), { isDue: false, sinceMs: 5_000 });
     assert.deepEqual(judgeHold(5_000, false, 15_000, 10), { isDue: false });
     assert.deepEqual(judgeHold(5_000, true, 15_000, 10), { isDue: true });
+  });
+
+  it('looks past a member with hundreds that are too small to gain', () => {
+    const instances = [...build(Array<number>(300).fill(0)), ...build([3, 3], { status: { member: 'b' } })];
+    const [entry] = planRebalance(buildMaintenanceDeps([...members, buildMember('c')], instances));
+    assert.deepEqual([entry?.instance.status?.member, entry?.to], ['b', 'c']);
   });
 });

@@ -166,6 +166,9 @@ const cases: Record<string, readonly (readonly [name: string, given: Case, best:
   ],
   'somewhere else': [
     ['than it is, or was sent', { to: { member: 'a' }, wish: evacuation }, 'bc', 'a is the one that it leaves'],
+    ['for balance, not at the cost of a permissive spread', { group: { policy: 'spread', rigor: 'permissive' }, on: 'b', wish: { reason: 'rebalance', among: ['b'] } }, '', 'b has more instances of placement group'],
+    ['nor of a permissive compact group', { group: { policy: 'compact', rigor: 'permissive' }, on: 'a', wish: { reason: 'rebalance' } }, ''],
+    ['but where it is spread as well', { group: { policy: 'spread', rigor: 'permissive' }, on: 'ab', wish: { reason: 'rebalance', among: ['b'] } }, 'b'],
     ['among some', { wish: { reason: 'rebalance', among: ['a', 'c'] } }, 'c'],
     ['not in its own way', { to: { antiAffinity: [byZone] }, on: 'c', wish: evacuation }, 'b'],
     ['a compact group leaves together', { group: compact, on: 'aaa', wish: { ...evacuation, planned: new Map([['default/i0', 'c']]) } }, 'c'],
