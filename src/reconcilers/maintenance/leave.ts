@@ -27,7 +27,7 @@ export function planLeave(
 ): Entry {
   const { name } = member.metadata;
   const mode = member.spec.evacuation?.mode ?? deps.modeOf(instance);
-  const tie = findTie(mode, deps.devicesOf(instance)) ?? findGivenUp(instance);
+  const tie = findTie(mode, deps.devicesOf(instance)) ?? findGivenUp(instance, attemptsToLeave(instance));
   if (tie !== undefined) return hold(instance, name, chooseHold(instance, mode), tie);
   if (!isOnline(member)) {
     const stage = isParked(instance) ? 'done' : 'waiting';
@@ -82,10 +82,15 @@ export function beginMove(instance: Instance, home: string, move: Move): Entry {
   return { instance, action: 'Move', to: move.to, stage: 'due', change: { move, evacuation } };
 }
 
-export function findGivenUp(instance: Instance): string | undefined {
+/** Away from home it may have spent its attempts on the way back, which says nothing about other members. */
+function attemptsToLeave({ status }: Instance): number {
+  return status?.evacuation?.from === status?.member ? attemptsMax : 2 * attemptsMax;
+}
+
+export function findGivenUp(instance: Instance, most = attemptsMax): string | undefined {
   if (isHandedOver(instance.status?.move)) return 'it has not started since its last move';
   const { attempts = 0 } = readStay(instance);
-  return attempts < attemptsMax
+  return attempts < most
     ? undefined
     : `${attempts} moves failed: ${instance.status?.lastMove?.message ?? 'cancelled'}`;
 }

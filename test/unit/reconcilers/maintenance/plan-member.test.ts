@@ -71,6 +71,18 @@ describe('reconcilers/maintenance/plan-member', () => {
       { status: { evacuation: { ...noted, attempts: 3 } } },
       'due Stop (3 moves failed: cancelled)',
     ],
+    [
+      'three failures on the way home',
+      evacuated,
+      { status: { evacuation: { from: 'c', epoch: 1, attempts: 3 } } },
+      'due Move b',
+    ],
+    [
+      'and three more',
+      evacuated,
+      { status: { evacuation: { from: 'c', epoch: 1, attempts: 6 } } },
+      'due Stop (6 moves failed: cancelled)',
+    ],
     ['offline', { ...evacuated, status: {} }, {}, 'waiting Stay (member a is offline)'],
     [
       'switched off afterwards',
