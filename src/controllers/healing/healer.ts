@@ -16,6 +16,7 @@ import { decideLease, judgeTakeover } from '../../reconcilers/healing/lease.ts';
 import { adviseFencing, judgeMember, type Healing } from '../../reconcilers/healing/member-healing.ts';
 import { findRescue, healOn, type Rescue } from '../../reconcilers/healing/rescue.ts';
 import type { FindPlace } from '../../reconcilers/placement/place.ts';
+import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
 import { commit } from '../../runtime/commit.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { World } from '../views/world.ts';
@@ -84,7 +85,7 @@ export class Healer {
     const least = settings().requireFencing ? 'Watchdog' : 'Guard';
     const trusts = devicesOf(name).length > 0 ? 'Nothing' : least;
     const seenMs = new Map<string, number>();
-    const cases = instancesOn(name)
+    const cases = orderWaiting(instancesOn(name))
       .filter(({ metadata }) => !isDeleting(metadata))
       .map((instance): Case => {
         const healable = judgeHealable(instance);

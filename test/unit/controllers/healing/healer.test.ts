@@ -9,11 +9,15 @@ import { FakeClock } from '../../../support/fake-clock.ts';
 import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
 
 /** Member a has failed with three instances. */
-function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['status'] = {}) {
+function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['status'] = {}, urgent = '') {
   const clock = new FakeClock();
   const status = { member: 'a', epoch: 1, runLease: { epoch: 1, heldBy: 'Guard' }, ...more } as const;
   let cached: readonly Instance[] = ['1', '2', '3'].map((name) =>
-    buildInstance(name, { resourceVersion: name, status }),
+    buildInstance(name, {
+      resourceVersion: name,
+      status,
+      spec: { placement: { priority: Number(name === urgent) } },
+    }),
   );
   const lost = buildMember('a', { status: { conditions: [buildCondition('Online', { status: 'False' })] } });
   const clusterApi = new MemoryClusterApi([lost, ...cached]);
@@ -57,6 +61,11 @@ describe('controllers/healing/healer', () => {
     const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 2 }) });
     assert.match(await lead(60), /^bba .*maxInstances/);
     assert.match(await lead(60), /^bbb/);
+  });
+
+  it('heals the one with the highest priority first', async () => {
+    const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 1 }) }, {}, '3');
+    assert.match(await lead(45), /^aab/);
   });
 
   it('heals the others when one has nowhere to go', async () => {
