@@ -250,6 +250,8 @@ export interface InstanceObservation {
   /** Set by `requestStop`, cleared by `start`. */
   readonly stopRequestedAtMs?: number;
   readonly isFrozen: boolean;
+  /** Its process is there, and neither a thaw nor a shutdown can make it go on. */
+  readonly hasCrashed?: true;
 }
 
 /** Counted since it was started, but for memory and processes. */

@@ -54,6 +54,7 @@ function planRunState(
   const { spec, isRunning, stopGraceMs, startNotBeforeMs } = wish;
   if (observed?.state === 'Changing') return changing([]);
   if (observed?.state === 'Running') {
+    if (observed.hasCrashed === true) return planStop(observed, 0, nowMs);
     // Asked to stop and wanted again: what has begun is carried to its end, then it starts.
     const staysUp = isRunning && observed.stopRequestedAtMs === undefined;
     return staysUp ? { steps: planChanges(wish, observed) } : planShutdown(observed, stopGraceMs, nowMs);
@@ -110,7 +111,7 @@ function planStop(observed: InstanceObservation, graceMs: number, nowMs: number)
   const { name, stopRequestedAtMs } = observed;
   const wait = { reason: 'Stopping', ms: stoppingRecheckMs } as const;
   // Without a state there is no place for when it was asked.
-  const allowedMs = observed.spec === undefined ? 0 : graceMs;
+  const allowedMs = observed.spec === undefined || observed.hasCrashed === true ? 0 : graceMs;
   const dueMs = (stopRequestedAtMs ?? nowMs) + allowedMs;
   // So much more than was allowed: the clock was set back meanwhile, and that may be by years.
   const leftMs = dueMs - nowMs > 2 * allowedMs ? 0 : dueMs - nowMs;

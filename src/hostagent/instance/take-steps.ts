@@ -42,13 +42,15 @@ export async function takeSteps(deps: InstanceAgentDeps, pass: Pass, signal: Abo
 
 async function take(
   { bootOrder, driver, events }: InstanceAgentDeps,
-  { stored }: Pass,
+  { observed, stored }: Pass,
   step: InstanceStep,
   signal: AbortSignal,
 ): Promise<void> {
   await driver.apply(step, signal);
   if (step.action === 'start') bootOrder.note(uidOf(stored), true);
-  record(events, stored, step);
+  if (step.action === 'kill' && observed?.hasCrashed === true)
+    events.record(stored, 'Warning', reasons.kill, 'was killed: QEMU could not go on with it');
+  else record(events, stored, step);
 }
 
 const reasons = {

@@ -269,4 +269,16 @@ describe('host: a virtual machine', () => {
     await grow();
     assert.equal(await here.readStatus(), 'running');
   });
+
+  it('is ended and started anew when QEMU cannot go on with it', async () => {
+    await here.wish();
+    // Only KVM has internal errors. This state, too, is left by nothing but a reset.
+    await here.monitor.ask('set-action', { reboot: 'shutdown', shutdown: 'pause' }, signal);
+    await here.monitor.ask('system_reset', {}, signal);
+    await eventually(here.readStatus, (status) => status === 'shutdown');
+    await here.wish();
+    assert.equal((await here.observe())?.state, 'Stopped');
+    await here.wish();
+    assert.equal(await here.readStatus(), 'running');
+  });
 });

@@ -124,7 +124,7 @@ export class Machine {
     };
     if (!(await isAlive(process)))
       return this.#saving === undefined ? started : { ...started, state: 'Changing' };
-    return { ...started, state: 'Running', pid: process.pid, isFrozen: await this.pauses.isFrozen(signal) };
+    return { ...started, state: 'Running', pid: process.pid, ...(await this.pauses.observe(signal)) };
   }
 
   apply(step: InstanceStep, signal: AbortSignal): Promise<void> {

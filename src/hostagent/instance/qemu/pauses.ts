@@ -1,7 +1,10 @@
 import type { Clock } from '../../../base/clock.ts';
+import type { InstanceObservation } from '../driver.ts';
 import type { Monitor } from './monitor.ts';
 
 const statusMs = 1_000;
+// In these QEMU refuses to go on.
+const deadEnds: ReadonlySet<unknown> = new Set(['internal-error', 'shutdown']);
 
 interface Pausable {
   /** Whether it has a QEMU that is written down. */
@@ -45,10 +48,10 @@ export class Pauses {
     return (await this.#monitor.read('query-status', signal, statusMs).catch(() => undefined))?.['status'];
   }
 
-  async isFrozen(signal: AbortSignal): Promise<boolean> {
+  async observe(signal: AbortSignal): Promise<Pick<InstanceObservation, 'hasCrashed' | 'isFrozen'>> {
     const status = this.#copyCount === 0 ? await this.readStatus(signal) : undefined;
     if (status !== undefined && this.#copyCount === 0) this.#isFrozen = status !== 'running';
-    return this.#isFrozen;
+    return { isFrozen: this.#isFrozen, ...(deadEnds.has(status) ? { hasCrashed: true } : {}) };
   }
 
   /** During a copy it is only noted. */

@@ -40,8 +40,8 @@ export async function createQemuDriver(deps: QemuDriverDeps): Promise<MachineDri
 }
 
 /** Its agents cannot answer then. */
-function isAtRest({ pauses }: Machine): Promise<boolean> {
-  return pauses.isFrozen(new AbortController().signal);
+async function isAtRest({ pauses }: Machine): Promise<boolean> {
+  return (await pauses.observe(new AbortController().signal)).isFrozen;
 }
 
 class QemuDriver implements MachineDriver {
