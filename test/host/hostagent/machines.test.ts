@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { readLiveLimits } from '../../../src/api/live-move.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
+import { vmProgram } from '../../../src/hostagent/exec/jail.ts';
 import type { InstanceSpec, LiveSource } from '../../../src/hostagent/instance/driver.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
+import { connectIn } from '../../../src/hostagent/instance/qemu/connect-in.ts';
 import { firmware } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { stopInstances } from '../../../src/hostagent/instance/stop-instances.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
@@ -280,5 +286,31 @@ describe('host: a virtual machine', () => {
     assert.equal((await here.observe())?.state, 'Stopped');
     await here.wish();
     assert.equal(await here.readStatus(), 'running');
+  });
+
+  it('is not thought to have a descriptor because QEMU answers an earlier command', async () => {
+    await here.wish();
+    const handAfter = async (stale: string): Promise<void> => {
+      const qemu = await connectIn(join(here.places.machines, name), 'monitor');
+      await using relay = createServer((helper) => {
+        helper.on('error', () => qemu.destroy()).write(`${stale}\r\n`);
+        helper.pipe(qemu).pipe(helper);
+      }).listen(join(here.host.dataDir, 'monitor'));
+      await once(relay, 'listening');
+      await promisify(execFile)(vmProgram, ['hand', `--home=${here.host.dataDir}`, '--socket=new']);
+    };
+    // No descriptor gets through the relay, so QEMU's own answer is a refusal.
+    for (const stale of ['{"return": {}, "id": "1-1"}', '{"error": {"desc": "of another"}}'])
+      await assert.rejects(handAfter(stale), /No file descriptor supplied/);
+  });
+
+  it('is lent a file, and says why it refuses one', async () => {
+    await here.wish();
+    const file = join(here.host.dataDir, 'lent');
+    await writeFile(file, Buffer.alloc(512));
+    const node = (filename: string) => ({ driver: 'file', 'node-name': 'lent', locking: 'off', filename });
+    const lend = () => here.monitor.lend({ file, flags: 's' }, 'blockdev-add', node, signal);
+    await lend();
+    await assert.rejects(lend(), /Duplicate nodes/);
   });
 });

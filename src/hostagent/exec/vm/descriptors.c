@@ -47,37 +47,51 @@ int open_tap(const char *name)
 	return tap;
 }
 
-static bool await_answer(FILE *monitor)
+/* Node cannot send a descriptor. A negative one is none. */
+static void send_with(int connection, char *line, int descriptor)
 {
-	char line[4096] = "";
+	char control[CMSG_SPACE(sizeof descriptor)] = { 0 };
+	struct iovec text = { .iov_base = line, .iov_len = strlen(line) };
+	struct msghdr message = { .msg_iov = &text, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control };
+	struct cmsghdr *header = CMSG_FIRSTHDR(&message);
 
-	while (fgets(line, sizeof line, monitor) != NULL && strncmp(line, "{\"error\"", 8) != 0) {
-		if (strncmp(line, "{\"return\"", 9) == 0)
+	*header = (struct cmsghdr){ .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS, .cmsg_len = CMSG_LEN(sizeof descriptor) };
+	memcpy(CMSG_DATA(header), &descriptor, sizeof descriptor);
+	if (descriptor < 0)
+		message.msg_controllen = 0;
+	must(sendmsg(connection, &message, MSG_NOSIGNAL), "writing to", "QEMU");
+}
+
+/* The command is a JSON object. It gets an id, since the answer to one that was given up comes to whoever is connected then. */
+static bool ask(FILE *monitor, const char *command, int descriptor)
+{
+	static int count;
+	char id[64], line[4096], *marked;
+
+	sprintf(id, "\"muster-vm-%d-%d\"", getpid(), ++count);
+	must(asprintf(&marked, "{\"id\":%s,%s\n", id, command + 1), "writing to", "QEMU");
+	send_with(fileno(monitor), marked, descriptor);
+	free(marked);
+	while (fgets(line, sizeof line, monitor) != NULL) {
+		if (strstr(line, id) == NULL)
+			continue;
+		if (strstr(line, "\"return\":") != NULL)
 			return true;
+		fprintf(stderr, "QEMU refuses: %s\n", line);
+		return false;
 	}
-	fprintf(stderr, "QEMU refuses: %s\n", line);
+	fputs("QEMU gave no answer\n", stderr);
 	return false;
 }
 
-/* Node cannot send a descriptor. Answers the connection. */
-static FILE *send_with(int descriptor, char *command)
+static FILE *open_monitor(void)
 {
-	char control[CMSG_SPACE(sizeof descriptor)] = { 0 };
-	struct iovec text = { .iov_base = command, .iov_len = strlen(command) };
-	struct msghdr message = { .msg_iov = &text, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control };
-	struct cmsghdr *header = CMSG_FIRSTHDR(&message);
-	int monitor = connect_to("monitor");
+	FILE *monitor = fdopen(connect_to("monitor"), "r");
 
-	FILE *answers = fdopen(monitor, "r");
-	must(answers == NULL ? -1 : dprintf(monitor, "{\"execute\":\"qmp_capabilities\"}\n"), "greeting", "QEMU");
-	if (!await_answer(answers))
+	must(monitor == NULL ? -1 : 0, "greeting", "QEMU");
+	if (!ask(monitor, "{\"execute\":\"qmp_capabilities\"}", -1))
 		exit(EXIT_FAILURE);
-	*header = (struct cmsghdr){ .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS, .cmsg_len = CMSG_LEN(sizeof descriptor) };
-	memcpy(CMSG_DATA(header), &descriptor, sizeof descriptor);
-	must(sendmsg(monitor, &message, 0), "handing over", "a descriptor");
-	if (!await_answer(answers))
-		exit(EXIT_FAILURE);
-	return answers;
+	return monitor;
 }
 
 /* QEMU keeps it for the command that musterd sends next. */
@@ -85,21 +99,23 @@ void hand_over(int descriptor, const char *name)
 {
 	char command[256];
 
-	sprintf(command, "{\"execute\":\"getfd\",\"arguments\":{\"fdname\":\"%.64s\"}}\n", name);
-	send_with(descriptor, command);
+	sprintf(command, "{\"execute\":\"getfd\",\"arguments\":{\"fdname\":\"%.64s\"}}", name);
+	if (!ask(open_monitor(), command, descriptor))
+		exit(EXIT_FAILURE);
 }
 
 /* In one connection: QEMU 7.2 drops a set that nothing uses when its monitor is left. */
 void lend(int descriptor, const char *set, const char *command)
 {
-	char adding[256];
+	char adding[256], removing[256];
+	FILE *monitor = open_monitor();
 
-	sprintf(adding, "{\"execute\":\"add-fd\",\"arguments\":{\"fdset-id\":%d}}\n", atoi(set));
-	FILE *monitor = send_with(descriptor, adding);
-	dprintf(fileno(monitor), "%s\n", command);
-	bool is_done = await_answer(monitor);
-	dprintf(fileno(monitor), "{\"execute\":\"remove-fd\",\"arguments\":{\"fdset-id\":%d}}\n", atoi(set));
-	if (!await_answer(monitor) || !is_done)
+	sprintf(adding, "{\"execute\":\"add-fd\",\"arguments\":{\"fdset-id\":%d}}", atoi(set));
+	sprintf(removing, "{\"execute\":\"remove-fd\",\"arguments\":{\"fdset-id\":%d}}", atoi(set));
+	if (!ask(monitor, adding, descriptor))
+		exit(EXIT_FAILURE);
+	bool is_done = ask(monitor, command, -1);
+	if (!ask(monitor, removing, -1) || !is_done)
 		exit(EXIT_FAILURE);
 }
 
