@@ -26,6 +26,14 @@ describe('long: mistakes with a virtual machine at the command line', function (
     assert.equal(await muster('list -f csv'), '');
   });
 
+  it('does not wait for a machine whose root disk is smaller than its image', async () => {
+    await assert.rejects(
+      muster('launch guest small --vm -c limits.memory=256MiB -d root,size=1MiB'),
+      /give it at least that size; it goes on once that is mended/,
+    );
+    await muster('delete small --force');
+  });
+
   it('refuses to keep the memory of a container', async () => {
     await muster('launch busybox web');
     await assert.rejects(muster('snapshot web --stateful'), /web is a container/);

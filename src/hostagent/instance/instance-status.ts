@@ -18,6 +18,8 @@ export interface InstanceFacts {
   readonly unready?: Pick<Saying, 'message' | 'reason'> | undefined;
   /** What failed in this look. */
   readonly failure?: string | undefined;
+  /** No further try will end differently. */
+  readonly isFailureLasting?: boolean;
   /** Why the controllers refuse what its spec says now. */
   readonly refusal?: Pick<Saying, 'message' | 'reason'> | undefined;
 }
@@ -48,8 +50,8 @@ export function explainHold(stored: Instance, report: InstanceReport): InstanceR
 }
 
 /** It may run as well as before a change, and still not be what its spec says now. */
-function judgeReady({ prepared, refusal }: InstanceFacts, ready: Saying): Saying {
-  if (refusal === undefined) return { ...ready, isStalled: prepared.isStalled };
+function judgeReady({ isFailureLasting, prepared, refusal }: InstanceFacts, ready: Saying): Saying {
+  if (refusal === undefined) return { ...ready, isStalled: isFailureLasting === true || prepared.isStalled };
   const { reason, message } = refusal;
   const isAsBefore = ready.status === 'True';
   return {

@@ -5,6 +5,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { recheckStalledMs } from '../../api/report-condition.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { say } from '../agent-tools.ts';
+import { isHostError } from '../exec/host-error.ts';
 import { sayMoving } from '../move/say-moving.ts';
 import { commitReport } from './commit-report.ts';
 import type { InstanceObservation } from './driver.ts';
@@ -48,7 +49,11 @@ export async function tellStatus(
     return progressRecheckMs;
   const message = failure === undefined ? undefined : describeError(failure);
   const refusal = verdict?.status === 'False' ? verdict : undefined;
-  const facts: InstanceFacts = { ...(await gatherFacts(deps, pass, message, signal)), refusal };
+  const facts: InstanceFacts = {
+    ...(await gatherFacts(deps, pass, message, signal)),
+    refusal,
+    isFailureLasting: isHostError(failure, 'NotSupported'),
+  };
   if (message !== undefined && !isTold(stored, message))
     deps.events.record(stored, 'Warning', 'Failed', message);
   const report = explainHold(stored, reportInstance(facts));
