@@ -219,11 +219,13 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
       assert(readdirSync(volumes).some((name) => name.startsWith('default_stranded_')));
       disk.wake();
       await untilPool('hanging', 'Created');
+      // First: the removal takes turns with the making of their disks, which is slow through two layers of FUSE.
+      for (const name of late) await untilReady(name);
       await eventually(
         () => readdirSync(volumes).filter((name) => name.includes('stranded')),
         (left) => left.length === 0,
+        60_000,
       );
-      for (const name of late) await untilReady(name);
       // A process that uses the disk can end only now.
       await deleteInstances('running', ...late);
       assert.deepEqual(readdirSync(volumes), []);
