@@ -19,6 +19,7 @@ import { createAuthorizer } from './authz/authorizer.ts';
 import { createPolicyCache } from './authz/policy-cache.ts';
 import { createDiscovery } from './discovery/answer-discovery.ts';
 import { createFlowControl } from './flow/flow-control.ts';
+import { OwnerLimits } from './flow/owner-limits.ts';
 import type { ExtraRoute } from './paths/extra-route.ts';
 import { type HealthCheck, createHealthHandler } from './paths/health.ts';
 import { createOpenApiHandler } from './paths/open-api.ts';
@@ -250,6 +251,7 @@ function buildShared(deps: ApiServerDeps, stopping: AbortSignal): ControllerDeps
     subresources,
     stopping,
     quotas: createQuotas(store),
+    ownerLimits: new OwnerLimits(clock),
     readUsage: deps.readUsage ?? (() => Promise.resolve(new Map())),
     authorizer: createAuthorizer(policies),
     signCertificate: deps.signCertificate,

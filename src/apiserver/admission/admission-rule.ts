@@ -4,6 +4,7 @@ import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import type { User } from '../authn/user.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { PolicyCache } from '../authz/policy-cache.ts';
+import type { OwnerLimits } from '../flow/owner-limits.ts';
 import type { Quotas } from '../quota/quotas.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
@@ -18,6 +19,7 @@ export interface WriteDeps {
   readonly authorizer: Authorizer;
   readonly policies: PolicyCache;
   readonly quotas: Quotas;
+  readonly ownerLimits: OwnerLimits;
 }
 
 export interface AdmissionRequest {

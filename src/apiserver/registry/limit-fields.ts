@@ -9,20 +9,21 @@ const maxFields = 50_000;
 export function limitFields({ served }: ResourceKind, { metadata, ...content }: JsonObject): void {
   // Each field has its twin there, and does not count twice.
   const { managedFields, ...rest } = metadata as JsonObject; // of an object whose metadata was looked at
-  if (!hasMore([content, rest], maxFields) && !hasMore(managedFields, maxFields)) return;
+  if (countFields([content, rest]) <= maxFields && countFields(managedFields) <= maxFields) return;
   const message = `${served.kind} has more than ${maxFields} fields and items: put what it holds into several objects`;
   throw apiError('RequestEntityTooLarge', message);
 }
 
-function hasMore(value: unknown, limit: number): boolean {
+/** Stops counting beyond what any object may have. */
+export function countFields(value: unknown): number {
   const waiting = [value];
   let count = 0;
-  while (waiting.length > 0 && count <= limit) {
+  while (waiting.length > 0 && count <= maxFields) {
     const next = waiting.pop();
     if (typeof next !== 'object' || next === null) continue;
     const inner: unknown[] = Object.values(next);
     count += inner.length;
     for (const one of inner) if (typeof one === 'object') waiting.push(one);
   }
-  return count > limit;
+  return count;
 }

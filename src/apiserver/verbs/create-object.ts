@@ -99,6 +99,7 @@ async function insertOnce(
     conditions: [{ key, revision: 0 }, ...conditions],
     ...{ isDryRun: options.isDryRun, term },
   } as const;
+  deps.ownerLimits.check(context, { write, object });
   const result = await commitWithinQuotas(deps, { write, kind, place, user, object }, exchange.signal);
   switch (result.kind) {
     case 'written':

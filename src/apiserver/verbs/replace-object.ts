@@ -62,6 +62,7 @@ export async function replaceObject(
     conditions: [{ key: entry.key, revision: entry.revision }, ...conditions],
   };
   const charged = { write, kind, place, user, object, stored: { entry, object: stored } };
+  deps.ownerLimits.check(context, charged);
   const result = await commitWithinQuotas(deps, charged, exchange.signal);
   if (result.kind === 'conflict') throw new LostRace(conflict(kind, place.name));
   const revision = result.kind === 'written' && !isGone ? result.revision : entry.revision;
