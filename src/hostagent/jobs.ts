@@ -134,7 +134,7 @@ export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jo
 
 type TakeTurn = (signal: AbortSignal) => Promise<Disposable>;
 
-function createTurns(most: number): TakeTurn {
+export function createTurns(most: number): TakeTurn {
   const waiting = new Set<() => void>();
   const taken = { count: 0 };
   const turn: Disposable = {

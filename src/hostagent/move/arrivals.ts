@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isHostError } from '../exec/host-error.ts';
-import { createJobs, type Jobs, type Tell, type Work } from '../jobs.ts';
+import { createJobs, createTurns, type Jobs, type Tell, type Work } from '../jobs.ts';
 
 export interface CopyPass {
   /** Another one is other work. */
@@ -32,17 +32,16 @@ const headwayMs = 5 * 60_000;
 export class Arrivals {
   readonly #clock: Clock;
   readonly #passes = new Map<string, { readonly pass: CopyPass; state: CopyState }>();
-  readonly #first: Jobs;
+  readonly #jobs: Jobs;
+  readonly #first = createTurns(8);
   /** Apart, so that an instance that stands still never waits behind those that run. */
-  readonly #last: Jobs;
+  readonly #last = createTurns(16);
   /** Apart, since a guest can make its own last for hours. */
-  readonly #live: Jobs;
+  readonly #live = createTurns(16);
 
   constructor(clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
-    this.#first = createJobs({ mostAtOnce: 8, signal });
-    this.#last = createJobs({ mostAtOnce: 16, signal });
-    this.#live = createJobs({ mostAtOnce: 16, signal });
+    this.#jobs = createJobs({ mostAtOnce: Infinity, signal });
   }
 
   /** How far the pass is; begins it if need be, and gives up another one. */
@@ -55,17 +54,15 @@ export class Arrivals {
     const tell: Tell = (message) => {
       begun.state = { kind: 'working', message };
     };
-    const usual = pass.isLast ? this.#last : this.#first;
-    const jobs = pass.isLive === true ? this.#live : usual;
-    jobs.ensure({ on: key, doing: 'copying', wake: pass.wake }, async (_tell, signal) => {
-      begun.state = await this.#persist(pass.work, tell, signal);
+    this.#jobs.ensure({ on: key, doing: 'copying', wake: pass.wake }, async (_tell, signal) => {
+      begun.state = await this.#persist(pass, tell, signal);
     });
     return begun.state;
   }
 
   /** Resolves when nothing writes to the copy any more. */
   async pause(key: string): Promise<void> {
-    await Promise.all([this.#first.cancel(key), this.#last.cancel(key), this.#live.cancel(key)]);
+    await this.#jobs.cancel(key);
   }
 
   /** The move is over, in whatever way. */
@@ -79,15 +76,20 @@ export class Arrivals {
   }
 
   async ended(): Promise<void> {
-    await Promise.all([this.#first.ended(), this.#last.ended(), this.#live.ended()]);
+    await this.#jobs.ended();
   }
 
-  async #persist(work: Work, tell: Tell, signal: AbortSignal): Promise<CopyState> {
+  /** Each try takes a turn of its own: who waits for the next one holds up nobody. */
+  async #persist({ work, isLast, isLive }: CopyPass, tell: Tell, signal: AbortSignal): Promise<CopyState> {
     const clock = this.#clock;
+    const usual = isLast ? this.#last : this.#first;
+    const takeTurn = isLive === true ? this.#live : usual;
     let failingSinceMs = Infinity;
     for (;;) {
+      const turn = await takeTurn(signal);
       const startMs = clock.monotonicMs();
       try {
+        using _turn = turn;
         await work(tell, signal);
         return { kind: 'done' };
       } catch (error) {

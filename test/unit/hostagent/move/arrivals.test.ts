@@ -31,6 +31,17 @@ describe('hostagent/move/arrivals', () => {
     });
   }
 
+  it('lets others copy while those that fail wait for their next try', async () => {
+    const arrivals = new Arrivals(new FakeClock(), neverAborted);
+    const done = () => Promise.resolve();
+    const pass = { id: '1', isLast: false, work: done, wake: () => undefined, end: done };
+    for (let index = 0; index < 20; index += 1)
+      await arrivals.ensure(`red/${index}`, { ...pass, work: () => Promise.reject(new Error('no snapshot')) });
+    await arrivals.ensure('blue/web', pass);
+    await settle();
+    assert.equal((await arrivals.ensure('blue/web', pass)).kind, 'done');
+  });
+
   it('keeps no instance stopped behind live moves that never end', async () => {
     const arrivals = new Arrivals(new FakeClock(), neverAborted);
     const done = () => Promise.resolve();
