@@ -6,6 +6,7 @@ import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { instances, members } from '../../api/generated/resources.ts';
+import { isUnheard } from '../../api/is-unheard.ts';
 import { controllerComponent as fieldManager } from '../../api/names.ts';
 import { isDeclaredOff } from '../../api/outage.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -14,6 +15,7 @@ import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { decideLease, judgeTakeover } from '../../reconcilers/healing/lease.ts';
 import { adviseFencing, judgeMember, type Healing } from '../../reconcilers/healing/member-healing.ts';
+import { orderByTurns } from '../../reconcilers/healing/order-by-turns.ts';
 import { findRescue, healOn, type Rescue } from '../../reconcilers/healing/rescue.ts';
 import type { FindPlace } from '../../reconcilers/placement/place.ts';
 import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
@@ -30,7 +32,7 @@ export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi'
   readonly instancesOn: (member: string) => readonly Instance[];
   readonly devicesOf: (member: string) => readonly FenceDevice[];
   readonly judgeHealable: (instance: Instance) => Saying | undefined;
-  readonly countBeingHealed: () => number;
+  readonly listBeingHealed: () => readonly Instance[];
   readonly findPlace: FindPlace;
   readonly assumed: Pick<World['assumed'], 'assume' | 'forget'>;
   readonly powerCuts: PowerCuts;
@@ -50,6 +52,8 @@ export class Healer {
   readonly #deps: HealerDeps;
   /** By member: when this leader first saw each revocation. A new leader knows none, and waits anew. */
   readonly #seenMs = new Map<string, ReadonlyMap<string, number>>();
+  /** By member: since when another has been waiting behind its fencing. */
+  readonly #fencingSinceMs = new Map<string, number>();
 
   constructor(deps: HealerDeps) {
     this.#deps = deps;
@@ -64,9 +68,11 @@ export class Healer {
       silentMs: silentMsOf(name),
       hasHealables: cases.some(({ takeover }) => takeover !== undefined),
       areLeasesOver: cases.every(({ takeover }) => takeover !== 'MayRun'),
+      fencingMsOf: (other) => this.#measureFencingMs(other),
       listOthers: () => listMembers().filter(({ metadata }) => metadata.name !== name),
     });
     const state = healing?.state;
+    if (!isUnheard(member)) this.#fencingSinceMs.delete(name);
     // A new state is written down before anything follows from it.
     if (state !== member.status?.healing?.state) return this.#tell(member, healing, signal);
     for (const one of cases) await this.#keepLease(one, state, signal);
@@ -77,6 +83,13 @@ export class Healer {
     const notes = [healing.message, problem, ...(await this.#heal(member, cases, signal))];
     const message = notes.filter((note) => note !== undefined).join('; ');
     return this.#tell(member, { ...healing, ...proof, message }, signal);
+  }
+
+  #measureFencingMs(member: string): number {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const sinceMs = this.#fencingSinceMs.get(member) ?? nowMs;
+    this.#fencingSinceMs.set(member, sinceMs);
+    return nowMs - sinceMs;
   }
 
   #listCases(member: Member): readonly Case[] {
@@ -124,11 +137,12 @@ export class Healer {
 
   /** Answers what keeps instances on the member, with one of them as the example of each reason. */
   async #heal(member: Member, cases: readonly Case[], signal: AbortSignal): Promise<readonly string[]> {
-    const { countBeingHealed, findPlace, settings } = this.#deps;
+    const { listBeingHealed, findPlace, settings } = this.#deps;
     const notes = new Map<string, string>();
     const isDue = cases.some(({ takeover }) => takeover === 'Stopped');
-    let room = isDue ? settings().maxInstances - countBeingHealed() : 0;
-    for (const { instance, healable, takeover } of cases) {
+    const underWay = isDue ? listBeingHealed() : [];
+    let room = settings().maxInstances - underWay.length;
+    for (const { instance, healable, takeover } of orderByTurns(cases, underWay)) {
       const key = keyOf(instance);
       if (takeover === 'Unproven')
         notes.set(takeover, `nothing proves that ${key} has stopped: ${adviseFencing(member)}`);

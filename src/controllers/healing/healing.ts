@@ -98,7 +98,7 @@ function viewWorld(
         .filter(({ status }) => status?.member === member),
     devicesOf: (member): readonly FenceDevice[] =>
       indexes.fenceDevicesByMember.of(member).toSorted((a, b) => compareText(keyOf(a), keyOf(b))),
-    countBeingHealed: () => instances.list().filter((one) => isBeingHealed(one, clock.now())).length,
+    listBeingHealed: () => instances.list().filter((one) => isBeingHealed(one, clock.now())),
     judgeHealable: (instance) => judgeHealable(instance, gatherFacts(world, instance, clock.now())),
   };
 }

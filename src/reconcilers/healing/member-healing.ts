@@ -12,12 +12,16 @@ export interface MemberFacts {
   readonly hasHealables: boolean;
   /** Whether each lease on it is revoked, and that long enough ago. */
   readonly areLeasesOver: boolean;
+  /** For how long this leader has seen another member in the state `Fencing`. */
+  readonly fencingMsOf: (member: string) => number;
   /** Asked only about a member that has failed. */
   readonly listOthers: () => readonly Member[];
 }
 
 // For an election, should the leader be the one that fails, and for a start from an image that is at hand.
 const allowanceMs = 20_000;
+// Twice the longest wait for a lease. A tenant that turns healing off and on has that wait begin anew, for ever.
+const turnMs = 120_000;
 
 /** From the last word of the member until the first of its instances run elsewhere. */
 function computeBoundSeconds({ spec }: Member, { thresholdMs }: HealingSettings): number {
@@ -53,7 +57,7 @@ function judgeAway(member: Member, facts: MemberFacts): Healing {
 
 function findDelay(
   member: Member,
-  { settings, silentMs, hasHealables, listOthers }: MemberFacts,
+  { settings, silentMs, hasHealables, listOthers, fencingMsOf }: MemberFacts,
 ): string | undefined {
   if (!hasHealables) return 'it has no healable instances';
   if (member.status?.shutDownAt !== undefined) return `it was shut down on purpose; ${adviseFencing(member)}`;
@@ -65,7 +69,7 @@ function findDelay(
   if (2 * failed > others.length + 1) {
     return `most members are silent, so the fault may be the leader's; ${adviseFencing(member)}`;
   }
-  const busy = others.filter(({ status }) => status?.healing?.state === 'Fencing').length;
+  const busy = others.filter(({ metadata, status }) => status?.healing?.state === 'Fencing' && fencingMsOf(metadata.name) < turnMs).length;
   return busy < settings.maxMembers
     ? undefined
     : `healing.maxMembers is ${settings.maxMembers}, and others come first`;

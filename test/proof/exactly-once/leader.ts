@@ -19,7 +19,7 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
     assumed: { assume: () => undefined, forget: () => undefined },
     powerCuts: { ensure: () => ({}) },
     devicesOf: () => [],
-    countBeingHealed: () => 0,
+    listBeingHealed: () => [],
     listMembers: () => process.cached(members),
     instancesOn: (member) => process.cached(instances).filter(({ status }) => status?.member === member),
     judgeHealable: (instance) =>

@@ -8,13 +8,14 @@ import { buildCondition, buildInstance, buildMember, neverAborted } from '../../
 import { FakeClock } from '../../../support/fake-clock.ts';
 import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
 
-/** Member a has failed with three instances. */
+/** Member a has failed with three instances, the last of them in a namespace of its own. */
 function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['status'] = {}, urgent = '') {
   const clock = new FakeClock();
   const status = { member: 'a', epoch: 1, runLease: { epoch: 1, heldBy: 'Guard' }, ...more } as const;
   let cached: readonly Instance[] = ['1', '2', '3'].map((name) =>
     buildInstance(name, {
       resourceVersion: name,
+      namespace: name === '3' ? 'other' : 'default',
       status,
       spec: { placement: { priority: Number(name === urgent) } },
     }),
@@ -29,7 +30,7 @@ function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['stat
     silentMsOf: () => Infinity,
     devicesOf: () => [],
     instancesOn: (member) => cached.filter((one) => one.status?.member === member),
-    countBeingHealed: () => cached.filter((one) => isBeingHealed(one, clock.now())).length,
+    listBeingHealed: () => cached.filter((one) => isBeingHealed(one, clock.now())),
     judgeHealable: () => ({ status: 'True', reason: 'Recreatable', message: '' }),
     findPlace: () => ({ kind: 'found', member: 'b', message: '' }),
     ...differences,
@@ -57,15 +58,22 @@ describe('controllers/healing/healer', () => {
     assert.match(await lead(45), /^bbb/);
   });
 
-  it('heals no more at once than allowed, and does not wait for ever for those', async () => {
+  it('heals no more at once than allowed, of each namespace in turn, and does not wait for ever for those', async () => {
     const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 2 }) });
-    assert.match(await lead(60), /^bba .*maxInstances/);
+    assert.match(await lead(60), /^bab .*maxInstances/);
     assert.match(await lead(60), /^bbb/);
   });
 
   it('heals the one with the highest priority first', async () => {
     const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 1 }) }, {}, '3');
     assert.match(await lead(45), /^aab/);
+  });
+
+  it('does not wait for ever behind a member whose leases never end', async () => {
+    const stuck = buildMember('c', { status: { healing: { state: 'Fencing', message: '' } } });
+    const lead = openCluster({ listMembers: () => [stuck, buildMember('b')] });
+    assert.match(await lead(110), /^aaa .*maxMembers/);
+    assert.match(await lead(170), /^bbb/);
   });
 
   it('heals the others when one has nowhere to go', async () => {

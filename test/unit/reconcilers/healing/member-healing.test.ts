@@ -28,6 +28,7 @@ describe('reconcilers/healing/member-healing', () => {
     silentMs: 60_000,
     hasHealables: true,
     areLeasesOver: false,
+    fencingMsOf: () => 0,
     listOthers: () => healthy,
   };
   const busy = { listOthers: () => [...healthy, away(was('Fencing'))] };
