@@ -38,13 +38,15 @@ export class OwnerLimits {
 
   /** Throws the refusal. */
   check({ info, kind: { served }, user }: ResourceContext, change: Change): void {
-    if (served.group !== musterGroup || !movedKinds.includes(served.plural) || info.subresource !== undefined) return;
+    if (served.group !== musterGroup || !movedKinds.includes(served.plural) || info.subresource !== undefined)
+      return;
     const level = levelOf(user, info);
     const isUpdate = change.stored !== undefined;
     // What a controller creates, it has from a tenant's template.
     if (level === 'cluster' && isUpdate) return;
     checkSize(served.kind, change);
-    if (level === 'users' && isUpdate && !change.write.isDryRun) this.#count(served.kind, change.write.operation.key);
+    if (level === 'users' && isUpdate && !change.write.isDryRun)
+      this.#count(served.kind, change.write.operation.key);
   }
 
   #count(kind: string, key: string): void {
@@ -66,8 +68,12 @@ export class OwnerLimits {
 function checkSize(kind: string, { write: { operation }, object, stored }: Change): void {
   if (operation.kind !== 'put') return;
   const refuse = (what: string): Error =>
-    apiError('RequestEntityTooLarge', `this ${kind} would have more than ${what}, with its managedFields: make it smaller`);
-  if (operation.value.length > Math.max(maxRequestBytes, stored?.entry.value.length ?? 0)) throw refuse(`${maxRequestBytes} bytes`);
+    apiError(
+      'RequestEntityTooLarge',
+      `this ${kind} would have more than ${what}, with its managedFields: make it smaller`,
+    );
+  if (operation.value.length > Math.max(maxRequestBytes, stored?.entry.value.length ?? 0))
+    throw refuse(`${maxRequestBytes} bytes`);
   const count = countFields(object);
   if (count > maxFields && count > countFields(stored?.object)) throw refuse(`${maxFields} fields and items`);
 }

@@ -1,3 +1,4 @@
+import { isStopForced } from '../../api/force-stop.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Move } from '../../api/move.ts';
 import { formatKey } from '../../api/resource.ts';
@@ -97,7 +98,9 @@ async function stop(
   const { clock, driver, events, records } = deps;
   const observed = await driver.observe(hostName, signal);
   const own = (await ownsContainer(records, observed, hostName, volume)) ? observed : undefined;
-  const graceMs = stopGraceOf(resolveInstance(stored, worldOf(deps, stored.metadata)));
+  const graceMs = isStopForced(stored)
+    ? 0
+    : stopGraceOf(resolveInstance(stored, worldOf(deps, stored.metadata)));
   const { steps, wait } = planEnd(own, graceMs, clock.now());
   for (const step of steps) {
     await driver.apply(step, signal);

@@ -69,7 +69,9 @@ function findDelay(
   if (2 * failed > others.length + 1) {
     return `most members are silent, so the fault may be the leader's; ${adviseFencing(member)}`;
   }
-  const busy = others.filter(({ metadata, status }) => status?.healing?.state === 'Fencing' && fencingMsOf(metadata.name) < turnMs).length;
+  const busy = others.filter(
+    ({ metadata, status }) => status?.healing?.state === 'Fencing' && fencingMsOf(metadata.name) < turnMs,
+  ).length;
   return busy < settings.maxMembers
     ? undefined
     : `healing.maxMembers is ${settings.maxMembers}, and others come first`;

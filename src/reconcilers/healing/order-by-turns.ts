@@ -1,10 +1,15 @@
 import type { Instance } from '../../api/generated/instance.ts';
 
 /** Namespaces take turns, and what is under way has had one: a tenant whose instances cannot start holds up only its own. */
-export function orderByTurns<T extends { readonly instance: Instance }>(waiting: readonly T[], underWay: readonly Instance[]): readonly T[] {
+export function orderByTurns<T extends { readonly instance: Instance }>(
+  waiting: readonly T[],
+  underWay: readonly Instance[],
+): readonly T[] {
   const taken = Map.groupBy(underWay, ({ metadata }) => metadata.namespace);
   return [...Map.groupBy(waiting, ({ instance }) => instance.metadata.namespace)]
-    .flatMap(([namespace, line]) => line.map((one, index) => ({ one, turn: index + (taken.get(namespace)?.length ?? 0) })))
+    .flatMap(([namespace, line]) =>
+      line.map((one, index) => ({ one, turn: index + (taken.get(namespace)?.length ?? 0) })),
+    )
     .toSorted((a, b) => a.turn - b.turn)
     .map(({ one }) => one);
 }

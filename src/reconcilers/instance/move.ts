@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isTrue } from '../../api/conditions.ts';
+import { isParked } from '../../api/evacuation.ts';
 import type { Instance, InstanceStatusLastMove } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -11,6 +12,7 @@ import type { Draft } from '../draft.ts';
 import { unavailability } from '../member/availability.ts';
 import { settled, type Outcome, type Step } from '../step.ts';
 import { isStopMode } from '../maintenance/find-tie.ts';
+import { mustKeepOff } from '../maintenance/leave.ts';
 import { findWish, isWished, noteGroup } from './move-wish.ts';
 import type { PlacementDeps } from './placement.ts';
 
@@ -99,8 +101,22 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
     status.move = { ...current, phase: 'Pending', message: obstacle.message };
   } else if (obstacle !== undefined)
     end(draft, current, { result: 'Failed', message: obstacle.message }, deps);
-  else if (phase === 'Pending' || hasOtherVolumes(draft, current, deps)) begin(draft, current, deps);
+  else if (phase === 'Pending') begin(draft, current, deps);
+  else if (hasOtherVolumes(draft, current, deps)) beginAgain(draft, current, deps);
   else if (phase === 'Copied') handOver(draft, current, deps);
+}
+
+/** Only where nobody else waits for the move: its owner could have it begin again for ever. */
+function beginAgain(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
+  if (current.reason === 'Requested' && !isAwaited(draft, deps)) begin(draft, current, deps);
+  else
+    end(draft, current, { result: 'Failed', message: 'a volume was attached or detached on the way' }, deps);
+}
+
+/** Whether an evacuation waits for it to leave or to stop. */
+function isAwaited(draft: Draft<Instance>, { getMember }: MoveDeps): boolean {
+  const member = getMember(draft.status.member ?? '');
+  return member !== undefined && mustKeepOff(draft, member) && !isParked(draft);
 }
 
 function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): void {
@@ -232,6 +248,10 @@ function findRetryMs(draft: Draft<Instance>, { getMember, nowMs }: MoveDeps): nu
 function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | string | undefined {
   const wish = findWish(draft);
   if (wish === undefined) return undefined;
+  const { member = '', lastMove } = draft.status;
+  // Its owner has had a try, and could name one target after the other.
+  if (lastMove?.from === member && isAwaited(draft, deps))
+    return { kind: 'unavailable', message: `the evacuation of member ${member} comes first` };
   if (!wish.startsWith('@')) return findObstacle(draft, wish, deps) ?? wish;
   const place = deps.findPlace(draft, { reason: 'move' });
   if (place.kind === 'none') return { kind: 'unfit', message: place.message };

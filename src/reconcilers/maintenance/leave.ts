@@ -64,8 +64,9 @@ export function waitForTurn(instance: Instance): Entry {
   return { instance, action: 'Move', stage: 'waiting', message: 'waits for its turn' };
 }
 
-/** Two kinds of move may never end, and nobody waits for them: it cannot start on its target, or the target that its spec names is offline. */
-export function findActiveMove({ status }: Instance): Move | undefined {
+/** Nobody waits for a move that may never end: it is deleted, it cannot start on its target, or the target that its spec names is offline. */
+export function findActiveMove({ metadata, status }: Instance): Move | undefined {
+  if (metadata.deletionTimestamp !== undefined) return undefined;
   const { move, state = '' } = status ?? {};
   const isStuck = isHandedOver(move)
     ? ['Error', 'Pending', 'Unknown'].includes(state) || isTrue(status, 'Stalled') || isHeld({ status })

@@ -1,8 +1,11 @@
+import { isParked } from '../../api/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import type { Move } from '../../api/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { isDeleting } from '../finalizers.ts';
+import { isStopMode } from './find-tie.ts';
 import { findActiveMove, followMove, mustKeepOff, planLeave } from './leave.ts';
 import { Round, type Entry, type MaintenanceDeps, type Turn } from './plan.ts';
 import { planReturn } from './return.ts';
@@ -21,11 +24,11 @@ export function planMember(
   const concerned = [...new Set([...deps.instancesOn(name), ...deps.instancesFrom(name)])]
     .filter(({ metadata }) => !isDeleting(metadata))
     .toSorted((a, b) => compareText(keyOf(a), keyOf(b)));
-  let moveCount = concerned.filter((instance) => findActiveMove(instance) !== undefined).length;
+  const moving = concerned.filter((instance) => findActiveMove(instance) !== undefined);
   return concerned.flatMap((instance) => {
     const entry = planInstance(instance, member, deps, {
       planned: round.planned,
-      isFull: moveCount >= movesMax,
+      isFull: isFullFor(instance, moving, movesMax),
     });
     if (entry?.stage !== 'due') return entry ?? [];
     if (entry.to !== undefined) round.planned.set(keyOf(instance), entry.to);
@@ -37,9 +40,19 @@ export function planMember(
         change: undefined,
         message: `waits for disruption budget ${spent}`,
       };
-    if (entry.to !== undefined) moveCount += 1;
+    if (entry.to !== undefined) moving.push(instance);
     return entry;
   });
+}
+
+/** A shutdown may take an hour. So there are as many turns again, one for each namespace that has none. */
+function isFullFor(
+  { metadata: { namespace } }: Instance,
+  moving: readonly Instance[],
+  movesMax: number,
+): boolean {
+  if (moving.length < movesMax) return false;
+  return moving.length >= 2 * movesMax || moving.some(({ metadata }) => metadata.namespace === namespace);
 }
 
 function planInstance(
@@ -51,16 +64,28 @@ function planInstance(
   // Its home is restored while its host is evacuated, and the first of the two has decided.
   if (turn.planned.has(keyOf(instance)) || !isConcerned(instance, member)) return undefined;
   const move = findActiveMove(instance);
-  if (move !== undefined) return followMove(instance, move);
+  if (move !== undefined && !isOverruled(move, instance, member)) return followMove(instance, move);
   const isHere = instance.status?.member === member.metadata.name;
   if (mustKeepOff(instance, member)) return isHere ? planLeave(instance, member, deps, turn) : undefined;
   // One that has stayed is let go by `planRelease`.
   return isHere ? { instance, action: 'Start', stage: 'underWay' } : planReturn(instance, member, deps, turn);
 }
 
+/** Who has all instances stopped waits for no move away, whoever has asked for it. */
+function isOverruled({ from }: Move, instance: Instance, member: Member): boolean {
+  return (
+    from === member.metadata.name && mustKeepOff(instance, member) && isStopMode(member.spec.evacuation?.mode)
+  );
+}
+
+/** The evacuation has stopped it, and is done with it. */
+function leavesByItself(instance: Instance): boolean {
+  return isParked(instance) && findActiveMove(instance)?.reason === 'Requested';
+}
+
 function isConcerned(instance: Instance, member: Member): boolean {
   const { evacuation, member: host, move } = instance.status ?? {};
   const { name } = member.metadata;
-  if (mustKeepOff(instance, member)) return host === name || move?.from === name;
+  if (mustKeepOff(instance, member)) return host === name ? !leavesByItself(instance) : move?.from === name;
   return evacuation?.from === name && (move === undefined || move.to === name || move.from === name);
 }

@@ -36,7 +36,10 @@ describe('hostagent/move/arrivals', () => {
     const done = () => Promise.resolve();
     const pass = { id: '1', isLast: false, work: done, wake: () => undefined, end: done };
     for (let index = 0; index < 20; index += 1)
-      await arrivals.ensure(`red/${index}`, { ...pass, work: () => Promise.reject(new Error('no snapshot')) });
+      await arrivals.ensure(`red/${index}`, {
+        ...pass,
+        work: () => Promise.reject(new Error('no snapshot')),
+      });
     await arrivals.ensure('blue/web', pass);
     await settle();
     assert.equal((await arrivals.ensure('blue/web', pass)).kind, 'done');

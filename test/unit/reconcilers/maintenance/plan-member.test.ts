@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
+import { findActiveMove } from '../../../../src/reconcilers/maintenance/leave.ts';
 import type { MaintenanceDeps } from '../../../../src/reconcilers/maintenance/plan.ts';
 import { planMember } from '../../../../src/reconcilers/maintenance/plan-member.ts';
 import { planRelease } from '../../../../src/reconcilers/maintenance/return.ts';
@@ -30,6 +31,8 @@ const evicted = { from: 'a', evictedFrom: ['a'] };
 const away = { member: 'b', epoch: 2, evacuation: { ...noted, attempts: 3 } };
 const copying = { from: 'a', to: 'b', reason: 'Evacuation', phase: 'Copying' } as const;
 const arrived = { ...away, move: { ...copying, phase: 'Starting' } } as const;
+const requested = { ...copying, reason: 'Requested' } as const;
+const killing = { spec: { evacuated: true, evacuation: { mode: 'force-stop' } } } as const;
 const devices = { films: { type: 'disk', disk: { path: '/films', source: '/srv' } } } as const;
 
 function plan(a: Differences<Member>, instances: readonly Instance[], deps: Partial<MaintenanceDeps> = {}) {
@@ -110,6 +113,20 @@ describe('reconcilers/maintenance/plan-member', () => {
       { status: { move: { to: 'c', reason: 'Requested', phase: 'Pending' } } },
       'due Move b',
     ],
+    [
+      'a move of its own',
+      evacuated,
+      { status: { move: requested } },
+      'underWay Move b (moving to b: copying its disk)',
+    ],
+    ['a move of its own, once it is stopped', evacuated, { status: { ...parked, move: requested } }, ''],
+    [
+      'a move of its own, when all shall stop',
+      killing,
+      { status: { move: requested } },
+      'due Kill (its evacuation mode is force-stop)',
+    ],
+    ['not yet started elsewhere, when all shall stop', killing, { status: arrived }, ''],
     ['away', evacuated, { status: away }, ''],
     ['restored', {}, { status: away }, 'due Move a'],
     ['restored, and stayed', {}, { status: parked }, 'underWay Start'],
@@ -131,6 +148,25 @@ describe('reconcilers/maintenance/plan-member', () => {
       buildRunning('web', { status: { epoch: 2, evacuation: { ...held, from: 'c' } } }),
     ]);
     assert.deepEqual(entry?.change?.evacuation, { from: 'c', evictedFrom: undefined, epoch: 2, attempts: 1 });
+  });
+
+  it('begins one move for a namespace while those of another have all turns', () => {
+    const slow = Array.from({ length: 8 }, (_, number) =>
+      buildRunning(`slow-${number}`, { status: { move: copying } }),
+    );
+    const others = ['one', 'two'].map((name) => buildRunning(name, { namespace: 'other' }));
+    assert.equal(
+      describeEntries(plan(evacuated, [...slow, ...others]).slice(8)),
+      'due Move b; waiting Move (waits for its turn)',
+    );
+  });
+
+  it('waits for no move of a deleted instance, which a finalizer may keep for ever', () => {
+    const deleted = buildRunning('web', {
+      deletionTimestamp: '2026-01-01T00:00:00Z',
+      status: { move: copying },
+    });
+    assert.equal(findActiveMove(deleted), undefined);
   });
 
   const many = Array.from({ length: 12 }, (_, number) => buildRunning(`web-${number}`));
