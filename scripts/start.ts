@@ -80,16 +80,10 @@ async function main(): Promise<void> {
       replicas: Math.min(count, 3),
       objects: await readDemoObjects(path.join(root, 'manifests', 'demo')),
     };
-    await Promise.race([
-      waitUntilPrepared(clusterApi, count, (line) => say(`  ${line}`)),
-      rejectOn(interrupted),
-    ]);
+    await waitUntilPrepared(clusterApi, count, (line) => say(`  ${line}`), interrupted);
     say('  every member has its storage pool and its network');
     await linkManifests();
-    const state = await Promise.race([
-      waitUntilReady(clusterApi, wanted, (line) => say(`  ${line}`)),
-      rejectOn(interrupted),
-    ]);
+    const state = await waitUntilReady(clusterApi, wanted, (line) => say(`  ${line}`), interrupted);
     say(`\n${formatSummary(state)}`);
     if (options.detach) {
       say('\nThe cluster goes on running. Stop it with: npm run stop');
@@ -108,12 +102,6 @@ async function main(): Promise<void> {
   say('\nStopping instances and members');
   await lab.down();
   say('Stopped. The data is in .muster/; "npm start" resumes, "npm run stop -- --purge" removes it.');
-}
-
-function rejectOn(signal: AbortSignal): Promise<never> {
-  return new Promise((_, reject) => {
-    signal.addEventListener('abort', () => reject(new Error('interrupted')));
-  });
 }
 
 try {

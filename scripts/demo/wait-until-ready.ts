@@ -31,8 +31,9 @@ export async function waitUntilPrepared(
   clusterApi: ClusterApi,
   memberCount: number,
   report: (line: string) => void,
+  interrupted: AbortSignal,
 ): Promise<void> {
-  await waitFor(report, async (signal) => {
+  await waitFor(report, interrupted, async (signal) => {
     const obstacles = await findUnprepared(clusterApi, memberCount, signal);
     return { obstacles, result: obstacles.length === 0 ? true : undefined };
   });
@@ -43,8 +44,9 @@ export async function waitUntilReady(
   clusterApi: ClusterApi,
   wanted: DemoTargets,
   report: (line: string) => void,
+  interrupted: AbortSignal,
 ): Promise<DemoState> {
-  return waitFor(report, async (signal) => {
+  return waitFor(report, interrupted, async (signal) => {
     const state = await readDemoState(clusterApi, signal);
     return {
       progress: describeProgress(state, wanted),
@@ -55,11 +57,13 @@ export async function waitUntilReady(
 }
 
 /** Ends with what is not ready, and why, when the time is over or when waiting has become pointless. */
-async function waitFor<T>(
+export async function waitFor<T>(
   report: (line: string) => void,
+  interrupted: AbortSignal,
   look: (signal: AbortSignal) => Promise<Look<T>>,
 ): Promise<T> {
-  const signal = AbortSignal.timeout(readyTimeoutMs);
+  const deadline = AbortSignal.timeout(readyTimeoutMs);
+  const signal = AbortSignal.any([deadline, interrupted]);
   const isOver = (): boolean => signal.aborted;
   const teller = createTeller(report);
   const findHopeless = createPatience();
@@ -80,6 +84,7 @@ async function waitFor<T>(
     teller.remind(reasons);
     await delay(lookAgainMs);
   }
+  if (!deadline.aborted) interrupted.throwIfAborted();
   throw new Error(formatReasons(`not ready after ${readyTimeoutMs / 1000} s`, reasons));
 }
 
