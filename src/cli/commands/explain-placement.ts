@@ -1,4 +1,5 @@
 import { findCondition } from '../../api/conditions.ts';
+import { describeHealed } from '../../api/describe-healed.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { formatTable } from '../../base/format-table.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
@@ -9,8 +10,10 @@ export async function explainPlacement(connection: ClusterConnection, name: stri
 }
 
 /** What the controller wrote down when it decided; for one that waits, when it last tried. */
-function formatPlacement({ metadata: { name }, status = {} }: Instance): string {
-  const { member, placement } = status;
+export function formatPlacement({ metadata: { name }, status = {} }: Instance): string {
+  const { member, placement, healed, epoch } = status;
+  if (member !== undefined && healed !== undefined && healed.epoch === epoch)
+    return `${name} is on member ${member} because ${healed.from} failed: it was ${describeHealed(healed)}`;
   if (placement === undefined) {
     if (member !== undefined)
       return `${name} is on member ${member}; no choice was made, as when a member is named`;
