@@ -8,7 +8,10 @@ describe('cli/commands/explain-placement', () => {
     formatPlacement(buildInstance('wiki', { status: { member: 'n2', epoch, healed } }));
 
   it('names the healing that has brought an instance to its member', () => {
-    assert.equal(explain(2), 'wiki is on member n2 because n3 failed: it was taken over from n3 with its disk');
+    assert.equal(
+      explain(2),
+      'wiki is on member n2 because n3 failed: it was taken over from n3 with its disk',
+    );
   });
 
   it('leaves out a healing after which it has moved', () => {

@@ -9,6 +9,9 @@ describe('scripts/demo/wait-until-ready', () => {
       interrupt.abort();
       return Promise.resolve({ result, obstacles: [] });
     };
-    await assert.rejects(waitFor(() => undefined, interrupt.signal, look), { name: 'AbortError' });
+    await assert.rejects(
+      waitFor(() => undefined, interrupt.signal, look),
+      { name: 'AbortError' },
+    );
   });
 });
