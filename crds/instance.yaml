@@ -1474,6 +1474,17 @@ spec:
                     pool:
                       description: The StoragePool that has the root disk there.
                       type: string
+                    former:
+                      description: Where the last whole copy is, until that member has its first.
+                      type: object
+                      required: [member, pool]
+                      properties:
+                        member:
+                          description: The member that kept it before.
+                          type: string
+                        pool:
+                          description: The StoragePool that has the root disk there.
+                          type: string
                     message:
                       description: Why that member could not fetch the next one.
                       type: string
@@ -1483,13 +1494,16 @@ spec:
                       required: [serial, at]
                       properties:
                         serial:
-                          description: Counts the copies on that member.
+                          description: Counts the copies.
                           type: integer
                           format: int64
                         at:
                           description: It holds all that was written until then.
                           type: string
                           format: date-time
+                        lineage:
+                          description: Stands for the last restore and rebuild of the root disk before it. Absent when there was none.
+                          type: string
                         volumes:
                           description: The StorageVolumes that it has beside the root disk.
                           type: array
@@ -1507,6 +1521,9 @@ spec:
                                 type: string
                               pool:
                                 description: Its spec.pool.
+                                type: string
+                              lineage:
+                                description: Stands for its last restore before the copy. Absent when there was none.
                                 type: string
                     next:
                       description: The one that is being made.
@@ -1514,13 +1531,16 @@ spec:
                       required: [serial, at]
                       properties:
                         serial:
-                          description: Counts the copies on that member.
+                          description: Counts the copies.
                           type: integer
                           format: int64
                         at:
                           description: It holds all that was written until then.
                           type: string
                           format: date-time
+                        lineage:
+                          description: Stands for the last restore and rebuild of the root disk before it. Absent when there was none.
+                          type: string
                         volumes:
                           description: The StorageVolumes that it has beside the root disk.
                           type: array
@@ -1538,6 +1558,9 @@ spec:
                                 type: string
                               pool:
                                 description: Its spec.pool.
+                                type: string
+                              lineage:
+                                description: Stands for its last restore before the copy. Absent when there was none.
                                 type: string
                 pid:
                   description: The process id of its init, seen from its member. Absent while it does not run.

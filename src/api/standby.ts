@@ -1,4 +1,5 @@
-import type { Instance, InstanceStatusStandby } from './generated/instance.ts';
+import { createHash } from 'node:crypto';
+import type { Instance, InstanceStatus, InstanceStatusStandby } from './generated/instance.ts';
 import type { SnapshotOf } from './generated/snapshot.ts';
 import type { StorageVolume } from './generated/storage-volume.ts';
 import { findHealing } from './run-lease.ts';
@@ -27,9 +28,39 @@ export interface CopiedDisk extends SnapshotOf {
 export function listCopiedDisks(
   { metadata: { name, uid = '' }, status }: Instance,
   round: StandbyRound | undefined,
+  pool = status?.standby?.pool ?? '',
 ): readonly CopiedDisk[] {
   const volumes = (round?.volumes ?? []).map((volume) => ({ ...volume, kind: 'StorageVolume' as const }));
-  return [{ kind: 'Instance', name, uid, pool: status?.standby?.pool ?? '' }, ...volumes];
+  return [{ kind: 'Instance', name, uid, pool }, ...volumes];
+}
+
+/** The last whole copy, with the member and the pool that have it. */
+export function locateCopy(standby: Standby | undefined): Standby | undefined {
+  if (standby === undefined) return undefined;
+  const { member, pool } = standby.former ?? standby;
+  return { member, pool, copy: standby.copy };
+}
+
+/** Changes when the contents of a disk are replaced. */
+export function readLineage({ rebuilt, restored }: Pick<InstanceStatus, 'rebuilt' | 'restored'> = {}):
+  string | undefined {
+  return (rebuilt ?? restored) === undefined
+    ? undefined
+    : createHash('sha256').update(JSON.stringify([rebuilt, restored?.snapshot, restored?.request])).digest('hex').slice(0, 16);
+}
+
+/** Whether it holds what a restore or a rebuild has thrown away since, of the root disk or of one of these volumes. */
+export function isSuperseded(
+  round: StandbyRound | undefined,
+  { status }: Instance,
+  volumes: readonly StorageVolume[],
+): boolean {
+  if (round === undefined) return false;
+  const isRestored = (volume: StorageVolume): boolean =>
+    (round.volumes ?? []).some(
+      ({ uid, lineage }) => uid === volume.metadata.uid && lineage !== readLineage(volume.status),
+    );
+  return round.lineage !== readLineage(status) || volumes.some(isRestored);
 }
 
 /** The copy that a healing has given to the instance's member, until that keeps it no more as a copy. */
@@ -44,7 +75,7 @@ export function isCopiedIn(round: StandbyRound | undefined, { metadata }: Storag
 
 /** Until when its copy is young enough to heal it from; undefined when no other member has one. */
 export function findFreshUntilMs({ spec, status: { member, standby } = {} }: Instance): number | undefined {
-  if (spec.standby === undefined || standby?.copy === undefined || standby.member === member)
+  if (spec.standby === undefined || standby?.copy === undefined || locateCopy(standby)?.member === member)
     return undefined;
   const { everySeconds, maxAgeSeconds = 2 * everySeconds + allowanceSeconds } = spec.standby;
   return Date.parse(standby.copy.at) + maxAgeSeconds * 1_000;

@@ -76,12 +76,14 @@ function isFarewell(member: string, stored: JsonObject, object: JsonObject): boo
   return isDeleted && asObject(move)['from'] === member && isDeepStrictEqual(rest, object['status']);
 }
 
-/** The member that keeps a standby copy says what it has. */
+/** The member that keeps a standby copy says what it has, and with its first copy relieves the former one. */
 function isStandbyReport(member: string, stored: JsonObject, object: JsonObject): boolean {
   const [before, after] = [stored, object].map(({ status }) => {
-    const { copy: _copy, next: _next, message: _message, ...standby } = asObject(asObject(status)['standby']);
+    const { copy: _copy, next: _next, former: _former, message: _message, ...standby } = asObject(asObject(status)['standby']);
     return { ...asObject(status), standby };
   });
+  const [was, is] = [stored, object].map((one) => valueAt(one, ['status', 'standby', 'former']));
+  if (is !== undefined && !isDeepStrictEqual(was, is)) return false;
   return before?.standby['member'] === member && isDeepStrictEqual(before, after);
 }
 

@@ -8,11 +8,11 @@ import { isUnheard } from '../../api/is-unheard.ts';
 import { clusterName } from '../../api/names.ts';
 import { findOutage } from '../../api/outage.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
-import { isCopiedIn } from '../../api/standby.ts';
+import { isCopiedIn, isSuperseded } from '../../api/standby.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { judgeHealable, wantsHealing, type HealableFacts } from '../../reconcilers/healing/healable.ts';
 import { isBeingHealed } from '../../reconcilers/healing/lease.ts';
-import { findRootDisk } from '../../reconcilers/instance/devices.ts';
+import { findRootDisk, volumesOf } from '../../reconcilers/instance/devices.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
@@ -131,6 +131,11 @@ function gatherFacts(
     freeVolumes: [...listSharedVolumes(informers, instance, devices), ...copied]
       .filter(isFree)
       .map(({ metadata }) => metadata.name),
+    isCopySuperseded: isSuperseded(
+      copy,
+      instance,
+      copied.filter(({ metadata }) => volumesOf(devices).includes(metadata.name)),
+    ),
     lastHeardMs: outage === undefined ? nowMs : Date.parse(outage),
   };
 }

@@ -64,17 +64,18 @@ async function keepStatus(
 ): Promise<Instance> {
   const nowMs = clock.now();
   const pool = findRootDisk(references.devicesOf(stored))?.pool;
+  const volumes = listCarriedVolumes(stored, { informers, references });
   const { standby, problem } = planStandby(stored, {
     findPlace,
     nowMs,
-    volumes: listCarriedVolumes(stored, { informers, references }),
+    volumes,
     localPool: findSharedPool(informers, pool) === undefined ? pool : undefined,
     getMember: (member) => informers.members.get(member),
     listMembers: () => informers.members.list(),
   });
   const status = { ...structuredClone(stored.status), standby };
   const draft = { ...stored, status };
-  const fresh = sayStandby(draft, problem, nowMs);
+  const fresh = sayStandby(draft, problem, { nowMs, volumes });
   if (fresh === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== freshCondition);
   else setCondition(status, { type: freshCondition, ...fresh }, nowMs);

@@ -23,6 +23,7 @@ interface StandbyDeps extends FetchDeps {
 }
 
 const removalRecheckMs = 500;
+const keptRecheckMs = 5_000;
 const retryMs = 30_000;
 
 /** Keeps standby copies of other members' instances, and removes those that are not wanted any more. */
@@ -34,7 +35,12 @@ export function createStandbyAgent(deps: StandbyDeps): Reconcile {
     const ids = (await deps.records.list()).filter(
       (id) => ownerOfVolume(id) === instanceHostName(namespace, name),
     );
-    for (const id of ids.filter((one) => !isWanted(deps, stored, one))) {
+    const unwanted = ids.filter((id) => !isWanted(deps, stored, id));
+    // The cache may lag, and does not have an instance whose last copy waits here for another member's first.
+    const current =
+      unwanted.length === 0 ? stored : await deps.clusterApi.get(instances, { name, namespace }, signal);
+    for (const id of unwanted) {
+      if (isWanted(deps, current, id)) return { recheckMs: keptRecheckMs };
       if (!(await discard(deps, key, id, signal))) return { recheckMs: removalRecheckMs };
     }
     return stored && refresh(deps, stored, signal);
@@ -43,18 +49,19 @@ export function createStandbyAgent(deps: StandbyDeps): Reconcile {
 
 function isWanted({ memberName }: StandbyDeps, instance: Instance | undefined, id: string): boolean {
   const standby = instance?.status?.standby;
-  if (instance === undefined || standby?.member !== memberName) return false;
-  return [standby.copy, standby.next]
-    .flatMap((round) => listCopiedDisks(instance, round))
-    .some((disk) => idOfRecord(describeDisk(instance, disk)) === id);
+  if (instance === undefined || standby === undefined) return false;
+  const { member, pool } = standby.former ?? standby;
+  return [
+    ...(member === memberName ? listCopiedDisks(instance, standby.copy, pool) : []),
+    ...(standby.member === memberName ? listCopiedDisks(instance, standby.next) : []),
+  ].some((disk) => idOfRecord(describeDisk(instance, disk)) === id);
 }
 
-/** True once nothing is left of it. The cache may lag, so the API itself has to agree. */
+/** True once nothing is left of it. */
 async function discard(deps: StandbyDeps, key: string, id: string, signal: AbortSignal): Promise<boolean> {
   const { clusterApi, disks, records } = deps;
   const disk = await records.get(id);
-  if (disk === undefined || isWanted(deps, await clusterApi.get(instances, parseKey(key), signal), id))
-    return false;
+  if (disk === undefined) return false;
   await deps.fetches.drop(key);
   for (const slot of [0, 1].map((serial) => nameSlot(disk, serial))) {
     const removal = await disks.remove(slot, disk.pool, signal);

@@ -32,6 +32,7 @@ const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = 
     'status.move.to',
     'spec.standby.member',
     'status.standby.member',
+    'status.standby.former.member',
   ],
   [images, 'spec.source.member', 'status.importer', 'status.wantedMembers.[]', 'status.members.[].name'],
   [storagePools, 'spec.members.[].name', 'status.keeper', 'status.members.[].name'],

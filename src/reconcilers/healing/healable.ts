@@ -16,6 +16,8 @@ export interface HealableFacts {
   readonly isPoolShared: boolean;
   /** Names of the volumes that can go with it: shared ones, and those in its standby copy. */
   readonly freeVolumes: readonly string[];
+  /** Its standby copy is from before a restore or a rebuild. */
+  readonly isCopySuperseded?: boolean;
   /** When its member went offline; now, while that is online. */
   readonly lastHeardMs: number;
 }
@@ -61,12 +63,13 @@ function judgeDisk(instance: Instance, facts: HealableFacts): Saying {
   return yes('Recreatable', 'is made anew elsewhere when its member fails');
 }
 
-function judgeStandby(instance: Instance, { lastHeardMs }: HealableFacts): Saying {
+function judgeStandby(instance: Instance, { isCopySuperseded = false, lastHeardMs }: HealableFacts): Saying {
   const untilMs = findFreshUntilMs(instance);
-  if (untilMs !== undefined && lastHeardMs <= untilMs)
+  if (untilMs !== undefined && lastHeardMs <= untilMs && !isCopySuperseded)
     return yes('HasStandby', 'starts from its standby copy when its member fails');
   if (isHandedOver(instance.status?.move))
     return yes('Moving', 'goes back to the source of its move when its member fails');
+  if (isCopySuperseded) return no('StandbySuperseded', 'its copy is from before a restore or a rebuild');
   return untilMs === undefined
     ? no('NoStandby', 'no other member has a copy of its disk yet')
     : no('StandbyTooOld', 'its copy is older than standby.maxAgeSeconds allows');

@@ -3,6 +3,7 @@ import { describeHealed } from '../../api/describe-healed.ts';
 import type { Instance, InstanceStatusHealed } from '../../api/generated/instance.ts';
 import { isHandedOver } from '../../api/move.ts';
 import { reportCondition } from '../../api/report-condition.ts';
+import { locateCopy } from '../../api/standby.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import type { FindPlace, Place } from '../placement/place.ts';
@@ -30,7 +31,7 @@ export function findRescue(
     const back = ask('Source', move?.from);
     if (back.kind === 'found' || healable?.reason === 'Moving') return back;
   }
-  return healable?.reason === 'HasStandby' ? ask('Standby', standby?.member) : ask('Image');
+  return healable?.reason === 'HasStandby' ? ask('Standby', locateCopy(standby)?.member) : ask('Image');
 }
 
 /** Gives the instance to another member. Answers what people are told. */
@@ -46,7 +47,10 @@ export function healOn(
   status.epoch = epoch;
   status.runLease = { epoch, unclaimed: true };
   status.healed = { from, epoch, at: formatTimestamp(nowMs), disk, copiedAt };
-  if (disk === 'Standby') status.setBackEpoch = epoch;
+  if (disk === 'Standby') {
+status.setBackEpoch = epoch;
+status.standby = locateCopy(status.standby);
+}
   status.state = 'Pending';
   for (const field of ['pid', 'runsWith', 'startedAt', 'addresses'] as const) status[field] = undefined;
   // A member that finds no word of a disk makes one.

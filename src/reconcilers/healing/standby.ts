@@ -5,7 +5,14 @@ import type { Member } from '../../api/generated/member.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isUnheard } from '../../api/is-unheard.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
-import { findFreshUntilMs, findPromoted, type Standby } from '../../api/standby.ts';
+import {
+  findFreshUntilMs,
+  findPromoted,
+  isSuperseded,
+  locateCopy,
+  readLineage,
+  type Standby,
+} from '../../api/standby.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import { unavailability } from '../member/availability.ts';
 import type { FindPlace } from '../placement/place.ts';
@@ -38,24 +45,28 @@ export function planStandby(instance: Instance, facts: StandbyFacts): StandbyPla
   if (isUnheard(facts.getMember(status.member ?? '')) || (move !== undefined && move.phase !== 'Pending'))
     return resting;
   if (status.imageDigest === undefined) return { standby: undefined, problem: 'it has no disk yet' };
-  const plan = chooseMember(instance, spec.standby, facts);
+  const chosen = chooseMember(instance, spec.standby, facts);
+  const plan = { ...chosen, standby: withLastCopy(chosen.standby, instance, facts) };
   if (plan.standby === undefined || plan.problem !== undefined) return plan;
-  return { standby: withNextRound(plan.standby, spec.standby, facts) };
+  return { standby: withNextRound(instance, plan.standby, spec.standby, facts) };
 }
 
 /** The condition `StandbyFresh`; undefined for an instance that wants no copy. */
 export function sayStandby(
   instance: Instance,
   problem: string | undefined,
-  nowMs: number,
+  { nowMs, volumes }: Pick<StandbyFacts, 'nowMs' | 'volumes'>,
 ): Saying | undefined {
   if (instance.spec.standby === undefined) return undefined;
-  const { member = '', copy, message } = instance.status?.standby ?? {};
+  const { standby } = instance.status ?? {};
+  const { member = '', copy } = locateCopy(standby) ?? {};
   const untilMs = findFreshUntilMs(instance);
-  const why = problem ?? message;
+  const why = problem ?? standby?.message;
   if (untilMs === undefined)
     return { status: 'False', reason: 'NoCopy', message: why ?? 'its first copy is being made' };
   const told = `member ${member} has its disk as of ${copy?.at ?? ''}${why === undefined ? '' : `; ${why}`}`;
+  if (isSuperseded(copy, instance, volumes))
+    return { status: 'False', reason: 'Superseded', message: `from before a restore or a rebuild: ${told}` };
   return nowMs <= untilMs
     ? { status: 'True', reason: 'Fresh', message: told }
     : { status: 'False', reason: 'TooOld', message: `too old: ${told}` };
@@ -103,18 +114,52 @@ function chooseAnew(
     : { standby: undefined, problem: place.message };
 }
 
-function withNextRound(standby: Standby, { everySeconds }: InstanceStandby, facts: StandbyFacts): Standby {
+/** It counts wherever it is, until the chosen member has a newer one. */
+function withLastCopy(
+  chosen: Standby | undefined,
+  { status = {} }: Instance,
+  { getMember }: StandbyFacts,
+): Standby | undefined {
+  const last = locateCopy(status.standby);
+  if (last?.copy === undefined) return chosen;
+  const { copy, ...place } = last;
+  if (place.member === status.member || getMember(place.member) === undefined)
+    return chosen && { ...chosen, copy: undefined, former: undefined };
+  return chosen === undefined || chosen.member === place.member
+    ? { ...chosen, ...last }
+    : { ...chosen, copy, former: place };
+}
+
+function withNextRound(
+  instance: Instance,
+  standby: Standby,
+  { everySeconds }: InstanceStandby,
+  facts: StandbyFacts,
+): Standby {
   const { copy, next } = standby;
-  const volumes = facts.volumes.map(({ metadata: { name, uid = '' }, spec: { pool } }) => ({
+  const volumes = facts.volumes.map(({ metadata: { name, uid = '' }, spec: { pool }, status }) => ({
     name,
     uid,
     pool,
+    lineage: readLineage(status),
   }));
   const last = next ?? copy;
   // The clock of an earlier leader may have been ahead.
   const ageSeconds = last === undefined ? Infinity : Math.abs(facts.nowMs - Date.parse(last.at)) / 1_000;
+  const isOfNoUse =
+    (next === undefined && standby.former !== undefined) ||
+    isSuperseded(last, instance, facts.volumes) ||
+    !isDeepStrictEqual(listUids(last?.volumes), listUids(volumes));
   // Rounds are told apart by their second.
-  const hasOthers = ageSeconds >= 1 && !isDeepStrictEqual(last?.volumes ?? [], volumes);
-  if (!hasOthers && (next !== undefined || ageSeconds < everySeconds)) return standby;
-  return { ...standby, next: { serial: (copy?.serial ?? 0) + 1, at: formatTimestamp(facts.nowMs), volumes } };
+  const isDue = isOfNoUse ? ageSeconds >= 1 : next === undefined && ageSeconds >= everySeconds;
+  if (!isDue) return standby;
+  const lineage = readLineage(instance.status);
+  return {
+    ...standby,
+    next: { serial: (copy?.serial ?? 0) + 1, at: formatTimestamp(facts.nowMs), lineage, volumes },
+  };
+}
+
+function listUids(volumes: readonly { readonly uid: string }[] = []): readonly string[] {
+  return volumes.map(({ uid }) => uid);
 }

@@ -7,6 +7,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isUnheard } from '../../api/is-unheard.ts';
 import { cannotMoveReason, carries, isHandedOver, toCarried, type Move } from '../../api/move.ts';
 import { keyOf } from '../../api/resource.ts';
+import { locateCopy } from '../../api/standby.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { unavailability } from '../member/availability.ts';
@@ -135,7 +136,7 @@ function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): v
         : known,
     );
   // A healing has used that copy up. Seen from the target it would look like one to fall back on.
-  if (status.standby?.member === status.member) delete status.standby;
+  if (locateCopy(status.standby)?.member === status.member) delete status.standby;
   status.member = to;
   status.epoch = (status.epoch ?? 0) + 1;
   if (status.runLease !== undefined) status.runLease = { epoch: status.epoch, unclaimed: true };

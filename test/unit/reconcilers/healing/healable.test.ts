@@ -51,6 +51,7 @@ describe('reconcilers/healing/healable', () => {
       copied,
     ],
     ['a copy that was not', { standby }, { lastHeardMs: 61_000 }, 'StandbyTooOld', copied],
+    ['a copy from before a restore', { standby }, { isCopySuperseded: true }, 'StandbySuperseded', copied],
     ['a copy on its own member', { standby }, {}, 'NoStandby', { ...copied, member: 'b' }],
   ];
   for (const [name, spec, facts, want, status = {}] of cases) {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import { isSetBackSince } from '../../../../src/api/run-lease.ts';
+import { findPromoted } from '../../../../src/api/standby.ts';
 import { findRescue, healOn } from '../../../../src/reconcilers/healing/rescue.ts';
 import type { FindPlace } from '../../../../src/reconcilers/placement/place.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
@@ -39,5 +40,14 @@ describe('reconcilers/healing/rescue', () => {
       [1, 2, 3].map((epoch) => isSetBackSince(web, epoch)),
       [true, true, false],
     );
+  });
+
+  it('goes to the former member while the new one has no copy', () => {
+    const copy = { serial: 3, at: '' };
+    const standby = { member: 'b', pool: 'new', former: { member: 'c', pool: 'old' }, copy };
+    const web = buildInstance('web', { status: { member: 'a', standby } });
+    const rescue = findRescue(web, { status: 'True', reason: 'HasStandby', message: '' }, findPlace);
+    if (rescue.kind === 'found') healOn(web, rescue, 0);
+    assert.deepEqual([web.status.member, web.status.standby?.pool, findPromoted(web)], ['c', 'old', copy]);
   });
 });

@@ -19,8 +19,13 @@ const hosts = [
   buildHost('littered', { status: { strays: [stray] } }),
   buildHost('off', { status: { conditions: [buildCondition('Online', { status: 'False' })] } }),
 ];
-const copied = (member: string, ageSeconds: number): InstanceStatus => ({
-  standby: { member, pool: 'local', copy: { serial: 4, at: formatTimestamp(nowMs - ageSeconds * 1_000) } },
+const copied = (member: string, ageSeconds: number, former?: string): InstanceStatus => ({
+  standby: {
+    member,
+    pool: 'local',
+    former: former === undefined ? undefined : { member: former, pool: 'local' },
+    copy: { serial: 4, at: formatTimestamp(nowMs - ageSeconds * 1_000) },
+  },
 });
 const healed = { healed: { from: 'off', epoch: 1, at: '', disk: 'Standby' } } as const;
 
@@ -35,7 +40,7 @@ describe('reconcilers/healing/standby', () => {
       ['asks for the next one', {}, copied('b', 60), 'b,4,5,Fresh'],
       ['says when it is too old', { maxAgeSeconds: 90 }, copied('b', 91), 'b,4,5,TooOld'],
       ['waits for a member that is away', {}, copied('off', 420), 'off,4,,Fresh'],
-      ['takes another when that copy is too old', {}, copied('off', 421), 'b,,1,NoCopy'],
+      ['takes another when that copy is too old', {}, copied('off', 421), 'b,4@off,5,TooOld'],
       ['keeps what it has while the named member cannot', { member: 'off' }, copied('b', 1), 'b,4,,Fresh'],
       ['takes another when it has moved to its copy', { member: 'a' }, copied('a', 1), 'b,,1,NoCopy'],
       [
@@ -43,6 +48,33 @@ describe('reconcilers/healing/standby', () => {
         { member: 'a' },
         { ...copied('b', 99), member: 'off' },
         'b,4,,Fresh',
+      ],
+      [
+        'keeps the copy while another member makes its first',
+        { member: 'b' },
+        copied('littered', 1),
+        'b,4@littered,5,Fresh',
+      ],
+      [
+        'goes back to the member that still has it',
+        { member: 'b' },
+        copied('littered', 1, 'b'),
+        'b,4,,Fresh',
+      ],
+      [
+        'keeps it when it has moved to the new member',
+        {},
+        copied('a', 1, 'littered'),
+        'b,4@littered,5,Fresh',
+      ],
+      ['forgets it when it has moved to the former one', {}, copied('b', 1, 'a'), 'b,,1,NoCopy'],
+      ['forgets it with a member that is gone', {}, copied('b', 1, 'gone'), 'b,,1,NoCopy'],
+      ['renews it after a rebuild', {}, { ...copied('b', 1), rebuilt: 'now' }, 'b,4,5,Superseded'],
+      [
+        'renews it after a restore',
+        {},
+        { ...copied('b', 1), restored: { snapshot: 's' } },
+        'b,4,5,Superseded',
       ],
       ['gives the copy up with the wish', undefined, copied('b', 1), ',,,'],
       ['but not while a healing needs it', undefined, { ...copied('a', 1), ...healed }, 'a,4,,'],
@@ -62,11 +94,9 @@ describe('reconcilers/healing/standby', () => {
       });
       const facts = { findPlace, nowMs, localPool: 'local', volumes: [], listMembers: () => hosts };
       const { standby, problem } = planStandby(web, { ...facts, getMember: (one) => members.get(one) });
-      const said = sayStandby({ ...web, status: { ...web.status, standby } }, problem, nowMs);
-      assert.equal(
-        [standby?.member, standby?.copy?.serial, standby?.next?.serial, said?.reason].join(),
-        want,
-      );
+      const said = sayStandby({ ...web, status: { ...web.status, standby } }, problem, facts);
+      const copy = [standby?.copy?.serial, standby?.former?.member].filter(Boolean).join('@');
+      assert.equal([standby?.member, copy, standby?.next?.serial, said?.reason].join(), want);
     });
   }
 });
