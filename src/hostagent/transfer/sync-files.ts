@@ -75,9 +75,12 @@ export function describePackingState(folder: string): StreamedCommand {
   };
 }
 
+// What a stream or the instance has put there has owners that tar does not know, and so cannot replace.
+const replaceStateScript = 'find "$0" -maxdepth 1 -type f -delete && exec "$@"';
+
 export async function receiveState(
   sessions: SessionRunner,
-  { draft, source, snapshot }: FilesPass,
+  { draft, source, snapshot, isFirst }: FilesPass,
   signal: AbortSignal,
 ): Promise<void> {
   const unpack = asRootOf(draft, [
@@ -87,9 +90,13 @@ export async function receiveState(
     '--no-same-owner',
     `--directory=${draft.folder}`,
   ]);
+  const replace = {
+    program: 'sh',
+    args: ['-c', replaceStateScript, draft.folder, unpack.program, ...unpack.args],
+  };
   await feedCommand(
     sessions,
-    { ...unpack, doing: `receiving ${draft.folder}` },
+    { ...(isFirst ? unpack : replace), doing: `receiving ${draft.folder}` },
     (_output, until) => source({ kind: 'state', snapshot }, until),
     signal,
   );

@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
-import { existsSync, lstatSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
+import {
+  chownSync,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { load } from 'js-yaml';
@@ -123,6 +131,19 @@ describe('host: hostagent: transfers', function () {
     );
     await transferOnce(pair.from, pair.to, false);
     assert.equal(await runInVolume(pair.to, received, 'cat inner/letter'), 'kept\n');
+  });
+
+  it('replaces by files the state of a TPM that a stream has brought', async () => {
+    await using pair = await prepare('btrfs', 'btrfs', 'echo old >../tpm-1');
+    const { from, to } = pair;
+    const { volumes } = await from.driver.observe(from.pool, signal);
+    const state = join(volumes[0]?.rootfs ?? assert.fail(), '..', 'tpm-1');
+    chownSync(state, 1_000_000, 1_000_000);
+    await transferOnce(from, to, false);
+    writeFileSync(state, 'new');
+    await runInVolume(from, sent, 'btrfs subvolume create inner');
+    await transferOnce(from, to, false);
+    assert.equal(await runInVolume(to, received, 'cat ../tpm-1'), 'new');
   });
 
   it('refuses a path that rsync cannot carry while the instance still runs', async () => {
