@@ -1320,6 +1320,9 @@ spec:
                       items:
                         description: The name of one, in the same namespace.
                         type: string
+                    pool:
+                      description: The StoragePool that its root disk is copied to, where that leads into a shared pool or out of one. Set by the controller.
+                      type: string
                     cold:
                       description: Whether it is stopped first, and not copied while it runs.
                       type: boolean
@@ -1648,6 +1651,19 @@ spec:
                       description: How many moves were begun. After three that failed it stays where it is.
                       type: integer
                       format: int32
+                spareDisk:
+                  description: >-
+                    A second copy of its root disk, which a move is making or has left in a shared pool. While this is set, one
+                    member alone writes or deletes it.
+                  type: object
+                  required: [member, pool]
+                  properties:
+                    member:
+                      description: That member.
+                      type: string
+                    pool:
+                      description: The StoragePool.
+                      type: string
                 sharedPool:
                   description: The StoragePool that holds its root disk, if that is one which all members share.
                   type: string

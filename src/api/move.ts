@@ -21,6 +21,11 @@ export function isHeldStill({ status }: Pick<Instance, 'status'>): boolean {
   );
 }
 
+/** The shared pool in which its move leaves the root disk, uncopied. */
+export function findKeptPool({ status }: Pick<Instance, 'status'>): string | undefined {
+  return status?.move?.pool === undefined ? status?.sharedPool : undefined;
+}
+
 export function toCarried({ metadata: { name, uid = '' }, status }: StorageVolume): CarriedVolume {
   return { name, uid, epoch: status?.epoch ?? 0 };
 }

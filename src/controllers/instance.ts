@@ -7,20 +7,21 @@ import { clusterName } from '../api/names.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { deletion, findQuietMs, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
-import { reservationsOf } from '../reconcilers/instance/devices.ts';
+import { findRootDisk, reservationsOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, held, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findWish } from '../reconcilers/instance/move-wish.ts';
 import { move, retryMove, withMove, type MoveDeps } from '../reconcilers/instance/move.ts';
 import { takeOver, type TakeOverDeps } from '../reconcilers/instance/rename.ts';
 import { summarizeUnknown } from '../reconcilers/instance/unknown.ts';
 import { summarizeUnplaced, placement, type PlacementDeps } from '../reconcilers/instance/placement.ts';
+import { findPoolChange } from '../reconcilers/instance/pool-change.ts';
 import { findProblem, resolved, type Lookup, type ResolvedDeps } from '../reconcilers/instance/resolved.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listCarriedVolumes } from './views/carried-volumes.ts';
 import { onRoom } from './views/on-room.ts';
-import { listSharedVolumes } from './views/shared-storage.ts';
+import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
 import { isBeside, onAvailability, onChange, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { expandInstance } from '../api/expand-instance.ts';
@@ -124,6 +125,10 @@ function depsFor(instance: Instance, world: World, { clock }: ControllerTools): 
     listCarried: (one) => listCarriedVolumes(one, world),
     listShared: (one) =>
       listSharedVolumes(informers, one, references.devicesOf(one)).map(({ metadata }) => metadata.name),
+    findNewPool(one) {
+      const pool = findRootDisk(references.devicesOf(one))?.pool;
+      return findPoolChange(one, pool, findSharedPool(informers, pool) !== undefined);
+    },
     getVolume: (name) => informers.storageVolumes.get(keyBeside(instance, name)),
     getMember: (name) => informers.members.get(name),
     getInstance: (name) => informers.instances.get(keyBeside(instance, name)),

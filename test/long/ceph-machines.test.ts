@@ -32,6 +32,16 @@ describe('long: a virtual machine on Ceph', function () {
     assert.equal(await vm.sh('cat /root/letter; head -n 1 /dev/sda'), 'before\non disk');
   });
 
+  it('takes its memory along through the pool when its stop is stateful', async () => {
+    await muster('volume detach shared disk vm');
+    await vm.patch({ statefulStop: true });
+    await vm.untilReady();
+    const readBoot = () => vm.sh('cat /proc/sys/kernel/random/boot_id');
+    const boot = await readBoot();
+    await muster('move vm --target n1');
+    assert.deepEqual([(await vm.untilReady()).status?.member, await readBoot()], ['n1', boot]);
+  });
+
   it('goes, and so does its pool', async () => {
     for (const line of ['delete --force vm', 'volume delete shared disk', 'storage delete shared'])
       await muster(line);

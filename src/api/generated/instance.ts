@@ -924,6 +924,7 @@ export interface InstanceStatus {
    */
   addresses?: InstanceStatusAddress[] | undefined;
   evacuation?: InstanceStatusEvacuation | undefined;
+  spareDisk?: InstanceStatusSpareDisk | undefined;
   /**
    * The StoragePool that holds its root disk, if that is one which all members share.
    */
@@ -1000,6 +1001,10 @@ export interface InstanceStatusMove {
    * Its StorageVolumes in shared pools, which follow without being copied. Set by the controller.
    */
   sharedVolumes?: string[] | undefined;
+  /**
+   * The StoragePool that its root disk is copied to, where that leads into a shared pool or out of one. Set by the controller.
+   */
+  pool?: string | undefined;
   /**
    * Whether it is stopped first, and not copied while it runs.
    */
@@ -1142,6 +1147,7 @@ export interface InstanceStatusStandby {
    * The StoragePool that has the root disk there.
    */
   pool: string;
+  former?: InstanceStatusStandbyFormer | undefined;
   /**
    * Why that member could not fetch the next one.
    */
@@ -1150,17 +1156,34 @@ export interface InstanceStatusStandby {
   next?: InstanceStatusStandbyNext | undefined;
 }
 /**
+ * Where the last whole copy is, until that member has its first.
+ */
+export interface InstanceStatusStandbyFormer {
+  /**
+   * The member that kept it before.
+   */
+  member: string;
+  /**
+   * The StoragePool that has the root disk there.
+   */
+  pool: string;
+}
+/**
  * The last one that is whole.
  */
 export interface InstanceStatusStandbyCopy {
   /**
-   * Counts the copies on that member.
+   * Counts the copies.
    */
   serial: number;
   /**
    * It holds all that was written until then.
    */
   at: string;
+  /**
+   * Stands for the last restore and rebuild of the root disk before it. Absent when there was none.
+   */
+  lineage?: string | undefined;
   /**
    * The StorageVolumes that it has beside the root disk.
    */
@@ -1182,19 +1205,27 @@ export interface InstanceStatusStandbyCopyVolume {
    * Its spec.pool.
    */
   pool: string;
+  /**
+   * Stands for its last restore before the copy. Absent when there was none.
+   */
+  lineage?: string | undefined;
 }
 /**
  * The one that is being made.
  */
 export interface InstanceStatusStandbyNext {
   /**
-   * Counts the copies on that member.
+   * Counts the copies.
    */
   serial: number;
   /**
    * It holds all that was written until then.
    */
   at: string;
+  /**
+   * Stands for the last restore and rebuild of the root disk before it. Absent when there was none.
+   */
+  lineage?: string | undefined;
   /**
    * The StorageVolumes that it has beside the root disk.
    */
@@ -1216,6 +1247,10 @@ export interface InstanceStatusStandbyNextVolume {
    * Its spec.pool.
    */
   pool: string;
+  /**
+   * Stands for its last restore before the copy. Absent when there was none.
+   */
+  lineage?: string | undefined;
 }
 /**
  * The limits that it runs with. Where they are above those of its spec, quotas and placement count these. Absent while it does not run.
@@ -1279,6 +1314,19 @@ export interface InstanceStatusEvacuation {
    * How many moves were begun. After three that failed it stays where it is.
    */
   attempts?: number | undefined;
+}
+/**
+ * A second copy of its root disk, which a move is making or has left in a shared pool. While this is set, one member alone writes or deletes it.
+ */
+export interface InstanceStatusSpareDisk {
+  /**
+   * That member.
+   */
+  member: string;
+  /**
+   * The StoragePool.
+   */
+  pool: string;
 }
 /**
  * What spec.restore said when that was last carried out, or when the root disk was made. While the two differ, it is being restored.

@@ -59,7 +59,10 @@ const targetPhases: ReadonlyMap<unknown, readonly unknown[]> = new Map([
 
 function judgeInstance(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const problem = judgePlaced(member, stored);
-  if (problem === undefined || isFarewell(member, stored, object) || isStandbyReport(member, stored, object))
+  if (
+    problem === undefined ||
+    [isFarewell, isStandbyReport, isSpareReport].some((isSo) => isSo(member, stored, object))
+  )
     return undefined;
   if (valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
   const [before, after] = [splitProgress(stored), splitProgress(object)];
@@ -79,12 +82,28 @@ function isFarewell(member: string, stored: JsonObject, object: JsonObject): boo
 /** The member that keeps a standby copy says what it has, and with its first copy relieves the former one. */
 function isStandbyReport(member: string, stored: JsonObject, object: JsonObject): boolean {
   const [before, after] = [stored, object].map(({ status }) => {
-    const { copy: _copy, next: _next, former: _former, message: _message, ...standby } = asObject(asObject(status)['standby']);
+    const {
+      copy: _copy,
+      next: _next,
+      former: _former,
+      message: _message,
+      ...standby
+    } = asObject(asObject(status)['standby']);
     return { ...asObject(status), standby };
   });
   const [was, is] = [stored, object].map((one) => valueAt(one, ['status', 'standby', 'former']));
   if (is !== undefined && !isDeepStrictEqual(was, is)) return false;
   return before?.standby['member'] === member && isDeepStrictEqual(before, after);
+}
+
+/** The target of a move into a shared pool claims the spare disk while nobody has it; whoever has it gives it up. */
+function isSpareReport(member: string, stored: JsonObject, object: JsonObject): boolean {
+  const { spareDisk: before, ...rest } = asObject(stored['status']);
+  const { spareDisk: after, ...others } = asObject(object['status']);
+  if (!isDeepStrictEqual(rest, others)) return false;
+  if (before !== undefined) return after === undefined && asObject(before)['member'] === member;
+  const { to, pool, phase } = asObject(rest['move']);
+  return to === member && targetPhases.has(phase) && isDeepStrictEqual(after, { member, pool });
 }
 
 function splitProgress(object: JsonObject): { readonly phase: unknown; readonly rest: unknown } {

@@ -6,6 +6,7 @@ import type { ObjectName } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { judgeCopy } from '../move/judge-copy.ts';
 import { mayBeTwin } from '../move/may-be-twin.ts';
+import { removeCopy } from '../move/spare-disk.ts';
 import { isForsaken } from '../storage/shared/find-orphans.ts';
 import type { InstanceObservation } from './driver.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
@@ -16,7 +17,7 @@ import { judgeStray, type StrayVerdict } from './judge-stray.ts';
 import { instanceHostName, volumeName } from './names.ts';
 import { ownsContainer } from './owns-container.ts';
 import { planRemoval } from './plan.ts';
-import { removeForGood, removeFromHost } from './remove-instance.ts';
+import { removeFromHost } from './remove-instance.ts';
 
 // The API may be ahead of our cache for a moment.
 const cacheRecheckMs = 500;
@@ -155,7 +156,7 @@ async function remove(
             { hostName, id, isForAll, isForsaken: isForAll && (await isForsaken(deps, id, signal)) },
             signal,
           )
-        : await removeForGood(deps, hostName, { ...record, isDeletedForAll: isForAll }, signal);
+        : await removeCopy(deps, hostName, { ...record, isDeletedForAll: isForAll }, signal);
     if (waitMs !== undefined) return waitMs;
   } catch (error) {
     signal.throwIfAborted();

@@ -2,7 +2,7 @@ import { wantsRunning } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import { readLiveLimits } from '../../api/live-move.ts';
-import { listComingVolumes, type Move } from '../../api/move.ts';
+import { findKeptPool, listComingVolumes, type Move } from '../../api/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isSetBackSince } from '../../api/run-lease.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -17,7 +17,6 @@ import {
 } from '../instance/instance-records.ts';
 import { listInstanceIds } from '../instance/list-instance-ids.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
-import { removeForGood } from '../instance/remove-instance.ts';
 import { resolveInstance, type InstanceParts } from '../instance/resolve-instance.ts';
 import { rootSizeOf } from '../instance/root-size.ts';
 import { worldOf } from '../instance/world-of.ts';
@@ -25,6 +24,7 @@ import type { Tell } from '../jobs.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
 import type { CopyPass } from './arrivals.ts';
 import { dropEarlierMachine, receiveLive } from './receive-live.ts';
+import { claimSpare, removeCopy } from './spare-disk.ts';
 
 const progressRecheckMs = 1_000;
 
@@ -74,7 +74,7 @@ function describePass(
   const { name, namespace = 'default' } = stored.metadata;
   const hostName = instanceHostName(namespace, name);
   const isLast = phase === 'Finishing';
-  const isShared = stored.status?.sharedPool !== undefined;
+  const isShared = findKeptPool(stored) !== undefined;
   return {
     id: `${attempt} ${phase}`,
     isLast,
@@ -115,6 +115,8 @@ async function copy(
   const volume = volumeName(hostName, uidOf(stored));
   const parts = requireParts(deps, stored);
   const pool = parts.pool.metadata.name;
+  const isShared = await disks.isShared(pool);
+  requirePlanned(stored, pool, isShared);
   using remote = deps.openRemoteSource(from, resource, stored);
   const { source } = remote;
   // First: what an earlier move has left here is given up only when the source has shown that it has the disk.
@@ -123,6 +125,7 @@ async function copy(
   const remember = (disk: DiskRecord): Promise<void> =>
     records.put({ uid: uidOf(stored), object: rememberObject(stored), disk, move: 'arriving' }, hostName);
   await remember({ pool, isMade: false });
+  if (isShared) await claimSpare(deps, stored, pool, signal);
   await dropEarlierMachine(deps, hostName, signal);
   const isLive = stored.status?.move?.live === true;
   await disks.receive(
@@ -164,6 +167,12 @@ function requireParts(deps: InstanceAgentDeps, stored: Instance): InstanceParts 
   return resolution.parts;
 }
 
+/** The controller may see a changed profile sooner or later than this member does. */
+function requirePlanned({ status }: Instance, pool: string, isShared: boolean): void {
+  if ((isShared || status?.sharedPool !== undefined ? pool : undefined) !== status?.move?.pool)
+    throw new HostError('Unavailable', `its root disk names pool ${pool}, for which the move was not begun`);
+}
+
 function isBegunIn(pool: string, record: FoundRecord | undefined): boolean {
   return (
     typeof record === 'object' &&
@@ -185,7 +194,7 @@ async function makeRoom(
       throw new HostError('InUse', 'it has another instance of this name, which "muster stray list" shows');
     }
     for (;;) {
-      const waitMs = await removeForGood(deps, hostName, { ...record, isDeletedForAll: false }, signal);
+      const waitMs = await removeCopy(deps, hostName, { ...record, isDeletedForAll: false }, signal);
       if (waitMs === undefined) break;
       await deps.clock.sleep(waitMs, signal);
     }

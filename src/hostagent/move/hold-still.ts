@@ -1,6 +1,6 @@
 import { isStopForced } from '../../api/force-stop.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
-import type { Move } from '../../api/move.ts';
+import { findKeptPool, type Move } from '../../api/move.ts';
 import { formatKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -119,7 +119,7 @@ async function release(
 ): Promise<InstanceStatus> {
   const record = await requireRecord(deps, held);
   await deps.records.put({ ...record, object: rememberObject(held.stored), move: 'leaving' }, held.hostName);
-  const sharedPool = held.stored.status?.sharedPool;
+  const sharedPool = findKeptPool(held.stored);
   if (sharedPool !== undefined) await deps.disks.detach(sharedPool, held.volume, signal);
   const { imageDigest = held.stored.status?.imageDigest } = record.disk;
   return {

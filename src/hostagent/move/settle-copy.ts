@@ -7,7 +7,7 @@ import { uidOf } from '../agent-tools.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import type { DiskRecord } from '../instance/instance-records.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
-import { removeForGood } from '../instance/remove-instance.ts';
+import { removeCopy } from './spare-disk.ts';
 
 const cacheRecheckMs = 500;
 
@@ -35,7 +35,7 @@ export async function settleCopy(
       : await findWhole(deps, stored, volumeName(hostName, record.uid), record.disk, signal);
   // It was given to this member in another way than by the move.
   if (disk === undefined)
-    return { recheckMs: (await removeForGood(deps, hostName, record, signal)) ?? cacheRecheckMs };
+    return { recheckMs: (await removeCopy(deps, hostName, record, signal)) ?? cacheRecheckMs };
   await records.put({ ...record, disk, move: undefined }, hostName);
   return undefined;
 }

@@ -11,10 +11,10 @@ import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import { rememberObject, type InstanceRecord } from '../instance/instance-records.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
 import { isRebuildDue } from '../instance/rebuild-disk.ts';
-import { removeForGood } from '../instance/remove-instance.ts';
 import { findRestore } from '../instance/restore-disk.ts';
 import { promoteCopy } from '../standby/promote-copy.ts';
 import { claimVolume } from '../storage/shared/claim-volume.ts';
+import { removeCopy } from './spare-disk.ts';
 
 const soon: WorkResult = { recheckMs: 500 };
 
@@ -114,7 +114,7 @@ async function dropEarlierStay(
 ): Promise<WorkResult> {
   if (stored.status?.sharedPool === undefined && record.move === undefined && record.isDeleted !== true)
     throw new HostError('InUse', 'taking up its standby copy: this member has an older disk of it');
-  const waitMs = await removeForGood(deps, hostName, { ...record, isDeletedForAll: false }, signal);
+  const waitMs = await removeCopy(deps, hostName, { ...record, isDeletedForAll: false }, signal);
   return waitMs === undefined ? soon : { recheckMs: waitMs };
 }
 

@@ -30,6 +30,7 @@ const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = 
     'status.evacuation.evictedFrom.[]',
     'status.move.from',
     'status.move.to',
+    'status.spareDisk.member',
     'spec.standby.member',
     'status.standby.member',
     'status.standby.former.member',

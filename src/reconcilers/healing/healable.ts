@@ -55,6 +55,9 @@ function judgeDisk(instance: Instance, facts: HealableFacts): Saying {
     return yes('SharedDisk', 'starts elsewhere with its disk when its member fails');
   if (facts.isPoolShared && status.imageDigest === undefined) return no('NoDisk', 'its disk is not made yet');
   if (spec.standby !== undefined) return judgeStandby(instance, facts);
+  // A new disk would have the name of one that another member is about to delete.
+  if (facts.isPoolShared && status.spareDisk !== undefined)
+    return no('SpareDisk', `a move has a copy of its disk in pool ${status.spareDisk.pool}`);
   if (spec.from !== undefined) return no('NoImage', 'it began as a copy, so no image can make it anew');
   if (spec.image === undefined) return no('NoImage', 'it was made without an image');
   if (!facts.hasImage) return no('NoImage', `image ${spec.image} does not exist any more`);

@@ -6,6 +6,7 @@ import { reportCondition } from '../../api/report-condition.ts';
 import { locateCopy } from '../../api/standby.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
+import { exchangeDisks } from '../instance/pool-change.ts';
 import type { FindPlace, Place } from '../placement/place.ts';
 
 type Disk = NonNullable<InstanceStatusHealed['disk']>;
@@ -43,14 +44,16 @@ export function healOn(
   const from = status.member ?? '';
   const epoch = (status.epoch ?? 0) + 1;
   const copiedAt = disk === 'Standby' ? status.standby?.copy?.at : undefined;
+  if (disk === 'Source' && status.move?.pool !== undefined)
+    exchangeDisks(status, member, status.spareDisk?.pool);
   status.member = member;
   status.epoch = epoch;
   status.runLease = { epoch, unclaimed: true };
   status.healed = { from, epoch, at: formatTimestamp(nowMs), disk, copiedAt };
   if (disk === 'Standby') {
-status.setBackEpoch = epoch;
-status.standby = locateCopy(status.standby);
-}
+    status.setBackEpoch = epoch;
+    status.standby = locateCopy(status.standby);
+  }
   status.state = 'Pending';
   for (const field of ['pid', 'runsWith', 'startedAt', 'addresses'] as const) status[field] = undefined;
   // A member that finds no word of a disk makes one.

@@ -16,6 +16,7 @@ import { isStopMode } from '../maintenance/find-tie.ts';
 import { mustKeepOff } from '../maintenance/leave.ts';
 import { findWish, isWished, noteGroup } from './move-wish.ts';
 import type { PlacementDeps } from './placement.ts';
+import { dropVoidClaim, exchangeDisks } from './pool-change.ts';
 
 export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly getMember: (name: string) => Member | undefined;
@@ -25,6 +26,8 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly listCarried: (instance: Instance) => readonly StorageVolume[];
   /** The names of those that follow it in shared pools. */
   readonly listShared: (instance: Instance) => readonly string[];
+  /** See `findPoolChange`. */
+  readonly findNewPool: (instance: Instance) => string | undefined;
   readonly getVolume: (name: string) => StorageVolume | undefined;
   readonly nowMs: () => number;
 }
@@ -47,6 +50,7 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { status } = draft;
     if (status.move !== undefined) advance(draft, status.move, deps);
+    dropVoidClaim(status, (name) => deps.getMember(name) !== undefined);
     noteGroup(draft, deps.getMember);
     const to =
       status.move === undefined && findRetryMs(draft, deps) === 0 ? findTarget(draft, deps) : undefined;
@@ -103,7 +107,7 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   } else if (obstacle !== undefined)
     end(draft, current, { result: 'Failed', message: obstacle.message }, deps);
   else if (phase === 'Pending') begin(draft, current, deps);
-  else if (hasOtherVolumes(draft, current, deps)) beginAgain(draft, current, deps);
+  else if (hasOtherDisks(draft, current, deps)) beginAgain(draft, current, deps);
   else if (phase === 'Copied') handOver(draft, current, deps);
 }
 
@@ -137,19 +141,23 @@ function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): v
     );
   // A healing has used that copy up. Seen from the target it would look like one to fall back on.
   if (locateCopy(status.standby)?.member === status.member) delete status.standby;
+  if (current.pool !== undefined) exchangeDisks(status, to, current.pool);
   status.member = to;
   status.epoch = (status.epoch ?? 0) + 1;
   if (status.runLease !== undefined) status.runLease = { epoch: status.epoch, unclaimed: true };
   status.move = { ...current, phase: 'Starting', message: undefined };
 }
 
-/** One was attached or detached on the way. */
-function hasOtherVolumes(
+/** A volume was attached or detached on the way, or another pool was named. */
+function hasOtherDisks(
   draft: Instance,
-  { volumes = [], sharedVolumes = [] }: Move,
-  { listCarried, listShared }: MoveDeps,
+  { volumes = [], sharedVolumes = [], pool }: Move,
+  { findNewPool, listCarried, listShared }: MoveDeps,
 ): boolean {
-  return !isDeepStrictEqual([volumes, sharedVolumes], [listCarried(draft).map(toCarried), listShared(draft)]);
+  return !isDeepStrictEqual(
+    [volumes, sharedVolumes, pool],
+    [listCarried(draft).map(toCarried), listShared(draft), findNewPool(draft)],
+  );
 }
 
 type Ending = Pick<InstanceStatusLastMove, 'message' | 'result'>;
@@ -186,7 +194,8 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
   const { metadata, status } = draft;
   const volumes = listCarried(draft).map(toCarried);
   const sharedVolumes = [...deps.listShared(draft)];
-  const burden = findBurden(draft, [...volumes.map(({ name }) => name), ...sharedVolumes]);
+  const pool = deps.findNewPool(draft);
+  const burden = findBurden(draft, [...volumes.map(({ name }) => name), ...sharedVolumes], pool);
   const isLive =
     !needsRestart(asked, burden) &&
     (status.state === 'Running' || status.state === 'Frozen') &&
@@ -203,6 +212,7 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
     ...(volumes.length > 0 ? { volumes } : {}),
     ...(sharedVolumes.length > 0 ? { sharedVolumes } : {}),
     from: status.member,
+    pool,
     // A copy that was complete before the instance ran again is not complete now.
     attempt: metadata.resourceVersion,
     phase: isLive || asked.cold === true || status.state === 'Stopped' ? 'Stopping' : 'Copying',
@@ -212,8 +222,9 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
 }
 
 /** What cannot move live. A disk in a shared pool is never attached to two members. */
-export function findBurden({ status = {} }: Instance, volumes: readonly string[]): string | undefined {
-  if (status.sharedPool !== undefined) return `its disk in the shared pool ${status.sharedPool}`;
+export function findBurden({ status = {} }: Instance, volumes: readonly string[], newPool?: string): string | undefined {
+  const pool = status.sharedPool ?? newPool;
+  if (pool !== undefined) return `its disk in the shared pool ${pool}`;
   return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;
 }
 

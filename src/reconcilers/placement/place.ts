@@ -7,6 +7,7 @@ import type { PlacementReason } from '../../api/placement-program.ts';
 import type { Claim } from '../../api/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isOnline } from '../member/availability.ts';
+import { findPoolChange } from '../instance/pool-change.ts';
 import { describePlacement } from './describe-placement.ts';
 import { unfitness, type Need, type PartsOf } from './fitness.ts';
 import { buildGroupRules } from './group-rules.ts';
@@ -71,7 +72,9 @@ const fewestInstances: Score = {
 export function place(instance: Instance, wish: PlaceWish, situation: Situation): Place {
   const named = wish.member ?? (wish.reason === 'new' ? instance.spec.placement?.member : undefined);
   const barrier =
-    wish.reason === 'new' || wish.reason === 'healing' ? undefined : findPoolChange(instance, situation);
+    wish.reason === 'new' || wish.reason === 'healing'
+      ? undefined
+      : refusePoolChange(instance, wish, situation);
   if (barrier !== undefined) return { kind: 'none', reason: 'PoolChange', message: barrier };
   // It is never in its own way.
   const supposed = {
@@ -80,25 +83,27 @@ export function place(instance: Instance, wish: PlaceWish, situation: Situation)
     volumes: situation.plannedVolumes,
   };
   return situation.ledger.supposing(supposed, () =>
-    named === undefined ? choose(instance, wish, situation) : checkNamed(instance, named, situation),
+    named === undefined ? choose(instance, wish, situation) : checkNamed(instance, wish, named, situation),
   );
 }
 
-/** A disk in a shared pool is never one of two copies, so no member has to judge which of them it may delete. */
-function findPoolChange({ status = {} }: Instance, { demand, isPoolShared }: Situation): string | undefined {
-  if (status.imageDigest === undefined || status.sharedPool === (isPoolShared ? demand.pool : undefined))
-    return undefined;
-  return `its root disk is not in pool ${demand.pool}, and no move leads into a shared pool or out of one; name the pool that it is in, or use "muster copy --storage"`;
+function refusePoolChange(instance: Instance, { member, reason }: PlaceWish, { demand, isPoolShared }: Situation): string | undefined {
+  if (findPoolChange(instance, demand.pool, isPoolShared) === undefined) return undefined;
+  if (reason === 'rebalance') return `its root disk would have to be copied into pool ${demand.pool}`;
+  // A shared pool has one name for the disk, so one member at a time may have a spare copy.
+  const spare = instance.status?.spareDisk;
+  if (spare === undefined || spare.member === member) return undefined;
+  return `member ${spare.member} has yet to delete what an earlier move has left in pool ${spare.pool}`;
 }
 
-function checkNamed(instance: Instance, member: string, situation: Situation): Place {
+function checkNamed(instance: Instance, wish: PlaceWish, member: string, situation: Situation): Place {
   const { ledger, need, partsOf } = situation;
   const host = ledger.getHost(member);
   if (host === undefined)
     return { kind: 'none', reason: 'MemberNotFound', message: `member "${member}" does not exist` };
   const trouble =
     unfitness(host.member, { ...need, isNamed: true }, partsOf) ??
-    listRoomFilters(instance, situation)
+    listRoomFilters(instance, wish, situation)
       .map((filter) => filter(host))
       .find((found) => found !== undefined);
   if (trouble === undefined) return { kind: 'found', member, message: describePlacement({ member }) };
@@ -129,7 +134,7 @@ function choose(instance: Instance, wish: PlaceWish, situation: Situation): Plac
   const rules = [...own, situation.program(instance, demand, wish.reason)];
   const filters = [
     ...listWishFilters(instance, wish),
-    ...listRoomFilters(instance, situation),
+    ...listRoomFilters(instance, wish, situation),
     ...rules.flatMap((rule) => rule.filters),
     ...(wish.reason === 'rebalance' ? keepPreferences(instance, own, ledger) : []),
   ];
@@ -149,10 +154,12 @@ function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: 
   return present === undefined ? [] : [buildNoWorseFilter(present, scores)];
 }
 
-function listRoomFilters({ status }: Instance, situation: Situation): readonly Filter[] {
+function listRoomFilters({ status }: Instance, { reason }: PlaceWish, situation: Situation): readonly Filter[] {
   const { isPoolShared, ledger, luggage, settings, partsOf } = situation;
+  const isStaying =
+    status?.sharedPool !== undefined && (reason === 'healing' || status.sharedPool === situation.demand.pool);
   // A disk that is in a shared pool has its room, however full that is.
-  const demand = status?.sharedPool === undefined ? situation.demand : { ...situation.demand, diskBytes: 0 };
+  const demand = isStaying ? { ...situation.demand, diskBytes: 0 } : situation.demand;
   return [
     buildRoomFilter(
       demand,

@@ -88,7 +88,20 @@ describe('apiserver: who may change what', () => {
 
   const copy = { serial: 1, at: '2026-01-01T00:00:00Z' };
   const keptBy = (member: string) => ({ standby: { member, pool: 'local' } });
+  const spareOf = (member: string) => ({ spareDisk: { member, pool: 'common' } });
+  const intoPool = { move: { to: 'n1', reason: 'Requested', phase: 'Copying', pool: 'common' } };
   const ofOthers = [
+    ['a target claim the spare disk', intoPool, spareOf('n1'), 200],
+    ['it take the claim of another', { ...intoPool, ...spareOf('n3') }, spareOf('n1'), 403],
+    ['it claim without a move', {}, spareOf('n1'), 403],
+    ['it give up its claim', spareOf('n1'), { spareDisk: null }, 200],
+    ['it give up that of another', spareOf('n3'), { spareDisk: null }, 403],
+    [
+      'it say that another has a standby copy',
+      keptBy('n1'),
+      { standby: { former: keptBy('n3').standby } },
+      403,
+    ],
     ['a member report its standby copy', keptBy('n1'), { standby: { copy } }, 200],
     ['it report that of another', keptBy('n3'), { standby: { copy } }, 403],
     ['it take the instance that it has a copy of', keptBy('n1'), { member: 'n1' }, 403],
@@ -104,7 +117,7 @@ describe('apiserver: who may change what', () => {
       const path = `${instances}/theirs/status`;
       await patch(admin, path, { status: given });
       const { code, text } = await patch(n1, path, { status });
-      await patch(admin, path, { status: { move: null, standby: null } });
+      await patch(admin, path, { status: { move: null, spareDisk: null, standby: null } });
       assert.equal(code, want, text);
     });
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
@@ -22,7 +22,7 @@ import { SimMembers } from '../../support/sim-members.ts';
 const root = { type: 'disk', disk: { path: '/', pool: 'common' } } as const;
 const data = { type: 'disk', disk: { path: '/srv', volume: 'data' } } as const;
 
-// The simulated pool can neither send nor receive, and deletes whatever it is told to.
+// The simulated pool deletes whatever it is told to.
 describe('daemon: a pool that all members share', function () {
   this.timeout(180_000);
   let sim: SimMembers;
@@ -46,6 +46,8 @@ describe('daemon: a pool that all members share', function () {
     for (const name of ['web', 'data']) await sim.untilKnownTo(name, [member]);
     assert.deepEqual(readPool(), allOn(member));
   };
+  const send = (member: string, pool: string) =>
+    sim.patch(instances, 'web', { spec: { placement: { member }, devices: { root: { disk: { pool } } } } });
 
   before(async () => {
     sim = await SimMembers.start();
@@ -67,7 +69,7 @@ describe('daemon: a pool that all members share', function () {
     await assertAllOn('n2');
   });
 
-  it('moves an instance with its snapshot and its volume, and copies nothing', async () => {
+  it('moves an instance with its snapshot and its volume, and leaves them in the pool', async () => {
     await sim.patch(instances, 'web', { spec: { placement: { member: 'n3' } } });
     await assertAllOn('n3');
     await sim.until(snapshots, 'early', ({ status }) => status?.member === 'n3' && isTrue(status, 'Ready'));
@@ -81,17 +83,37 @@ describe('daemon: a pool that all members share', function () {
     await assertAllOn('n3');
   });
 
-  it('refuses a move out of the pool', async () => {
-    const send = (member: string, pool: string) =>
-      sim.patch(instances, 'web', { spec: { placement: { member }, devices: { root: { disk: { pool } } } } });
+  it('moves it out of the pool, and leaves only its volume there', async () => {
     await send('n1', 'local');
+    await untilOn('web', 'n1');
+    await sim.untilKnownTo('web', ['n1']);
     await sim.until(
       instances,
       'web',
-      ({ status }) => findCondition(status, 'Placed')?.message.includes('muster copy') === true,
+      ({ status }) => (status?.sharedPool ?? status?.spareDisk) === undefined,
     );
+    assert.deepEqual(readPool(), ['data n1']);
+  });
+
+  it('moves it into the pool only when the target of an earlier try has deleted its half', async () => {
+    writeFileSync(inPool('.stalled'), '');
+    await send('n2', 'common');
+    await sim.until(instances, 'web', ({ status }) => status?.spareDisk?.member === 'n2');
+    await sim.crash('n2');
+    rmSync(inPool('.stalled'));
     await send('n3', 'common');
+    await sim.until(
+      instances,
+      'web',
+      ({ status }) => findCondition(status, 'Placed')?.message.includes('n2 has yet to delete') === true,
+    );
+    await sim.revive('n2');
     await assertAllOn('n3');
+    await sim.until(
+      instances,
+      'web',
+      ({ status }) => status?.sharedPool === 'common' && status.spareDisk === undefined,
+    );
   });
 
   it('attaches the disk again when a move is called off after the source has let go', async () => {

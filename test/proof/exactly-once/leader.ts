@@ -47,6 +47,7 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
     movesLive: () => false,
     listCarried: () => [],
     listShared: () => [],
+    findNewPool: () => undefined,
     getVolume: () => undefined,
     assume: () => undefined,
     findPlace: (_instance, { member = '' }) => ({ kind: 'found', member, message: '' }),

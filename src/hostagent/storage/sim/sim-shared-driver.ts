@@ -5,15 +5,14 @@ import type { PoolObservation, PoolRef, StorageDriver, StorageStep, VolumeOrigin
 import { describeEntries, nameSnapshot } from '../tree-entries.ts';
 
 const markFile = '.uid';
+/** While a test keeps this in the pool, no transfer into it ends. */
+const stallFile = '.stalled';
 
 /**
  * A pool that simulated members with their data directories side by side have in common. Each volume and snapshot is a file, which
  * holds the name of the member that has attached it.
  */
 export function createSimSharedDriver(): StorageDriver {
-  const refuse = (): never => {
-    throw new HostError('NotSupported', 'transferring a volume: a simulated shared pool has no files');
-  };
   return {
     name: 'ceph',
     defaultSource: (directory, pool) => join(directory, '..', '..', 'shared', pool),
@@ -24,8 +23,20 @@ export function createSimSharedDriver(): StorageDriver {
       signal.throwIfAborted();
       applyStep(pool, step);
     },
-    send: refuse,
-    receive: refuse,
+    async *send(pool, { volume, call }) {
+      await Promise.resolve();
+      if (call.kind !== 'offer') return;
+      requireFree(pool, volume);
+      const snapshots = observe(pool).snapshots.filter((one) => one.volume === volume);
+      yield Buffer.from(JSON.stringify({ snapshots: snapshots.map(({ snapshot }) => snapshot) }));
+    },
+    async receive(pool, { volume, source, offer, isChanging }, signal) {
+      await Array.fromAsync(source({ kind: 'index', isChanging }, signal));
+      const names = offer.snapshots.map((snapshot) => nameSnapshot({ volume, snapshot }));
+      for (const name of isChanging ? names : [...names, volume]) writeFileSync(join(pool.source, name), '');
+      if (read(pool, stallFile) !== undefined)
+        throw new HostError('Unavailable', `receiving ${volume}: the pool is stalled`);
+    },
   };
 }
 

@@ -42,6 +42,13 @@ describe('reconcilers/healing/healable', () => {
       { ...having({ type: 'disk', disk: { path: '/srv', volume: 'data' } }), freeVolumes: ['data'] },
       'Recreatable',
     ],
+    [
+      'a disk on its way into a shared pool',
+      {},
+      { isPoolShared: true },
+      'SpareDisk',
+      { imageDigest: 'd', spareDisk: { member: 'b', pool: 'common' } },
+    ],
     ['a copy that is not there yet', { standby }, {}, 'NoStandby'],
     [
       'a copy that was young when its member failed',

@@ -50,4 +50,13 @@ describe('reconcilers/healing/rescue', () => {
     if (rescue.kind === 'found') healOn(web, rescue, 0);
     assert.deepEqual([web.status.member, web.status.standby?.pool, findPromoted(web)], ['c', 'old', copy]);
   });
+
+  it('makes the spare its disk again when it goes back from a move out of a shared pool', () => {
+    const move = { from: 'c', to: 'a', reason: 'Requested', phase: 'Starting', pool: 'local' } as const;
+    const web = buildInstance('web', {
+      status: { member: 'a', move, spareDisk: { member: 'c', pool: 'common' } },
+    });
+    healOn(web, { member: 'c', disk: 'Source' }, 0);
+    assert.deepEqual([web.status.sharedPool, web.status.spareDisk], ['common', undefined]);
+  });
 });

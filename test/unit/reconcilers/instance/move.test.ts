@@ -29,6 +29,7 @@ const deps: MoveDeps = {
       : { kind: 'found', member, message: '' },
   listCarried: () => [],
   listShared: () => [],
+  findNewPool: () => undefined,
   getVolume: () => undefined,
   assume: () => undefined,
   nowMs: () => Date.parse(now),
@@ -284,4 +285,22 @@ describe('reconcilers/instance/move', () => {
     await runStep(move, build('b', {}), { ...deps, assume: (key, member) => void assumed.set(key, member) });
     assert.deepEqual([...assumed], [['default/web', 'b']]);
   });
+
+  // Each is copied whole. Its pool before, the one it was copied to, the one it names now, the claim; and afterwards.
+  for (const [name, sharedPool, pool, named, [member, claimed], want] of [
+    ['hands over between two shared pools', 'p', 'q', 'q', ['b', 'q'], 'b,q,a,p'],
+    ['takes an old claim for no disk', 'p', 'local', 'local', ['b', 'q'], 'b,,a,p'],
+    ['begins anew when another pool is named', undefined, 'q', undefined, ['b', 'q'], 'a,,b,q'],
+    ['drops the claim of a member that is gone', undefined, undefined, undefined, ['gone', 'q'], 'b,,,'],
+  ] as const) {
+    it(name, async () => {
+      const web = build('b', { ...at('Copied', { pool }), sharedPool, spareDisk: { member, pool: claimed } });
+      await move.run(web, { ...deps, findNewPool: () => named }, neverAborted);
+      const { status } = web;
+      assert.equal(
+        [status.member, status.sharedPool, status.spareDisk?.member, status.spareDisk?.pool].join(),
+        want,
+      );
+    });
+  }
 });

@@ -1,0 +1,76 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
+import { commitDraft, uidOf } from '../agent-tools.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
+import type { InstanceRecord } from '../instance/instance-records.ts';
+import { volumeName } from '../instance/names.ts';
+import { removeForGood } from '../instance/remove-instance.ts';
+
+const removalRecheckMs = 500;
+
+/** Before the first byte goes into a shared pool, and after the record by which this member will give the claim up. */
+export async function claimSpare(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  pool: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const current = await deps.clusterApi.get(instances, stored.metadata, signal);
+  if (current === undefined || current.status?.move?.attempt !== stored.status?.move?.attempt)
+    throw new HostError('Unavailable', `copying it into pool ${pool}: the move has ended`);
+  // Admission refuses this while another member has the claim.
+  await tellSpare(deps, current, { member: deps.memberName, pool }, signal);
+}
+
+/** As `removeForGood`. A disk in a shared pool is deleted, too, if the API itself calls it this member's spare. */
+export async function removeCopy(
+  deps: InstanceAgentDeps,
+  hostName: string,
+  record: InstanceRecord,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const current = await findOwnerOfSpare(deps, record, signal);
+  if (current !== undefined) {
+    const volume = volumeName(hostName, record.uid);
+    const { pool = '' } = record.disk ?? {};
+    // Half of it must not pass for what a later move can go on with.
+    await deps.records.put({ ...record, isDeleted: true }, hostName);
+    const removal = await deps.disks.remove(volume, pool, signal, { isForAll: true });
+    if (removal === 'Unreachable')
+      throw new HostError('Unavailable', `removing the copy ${volume}: pool ${pool} cannot be reached`);
+    if (removal === 'UnderWay') return removalRecheckMs;
+    await tellSpare(deps, current, undefined, signal);
+  }
+  return removeForGood(deps, hostName, record, signal);
+}
+
+async function findOwnerOfSpare(
+  { clusterApi, disks, memberName }: InstanceAgentDeps,
+  { disk, move, object, uid }: InstanceRecord,
+  signal: AbortSignal,
+): Promise<Instance | undefined> {
+  if (move === undefined || disk === undefined || !(await disks.isShared(disk.pool))) return undefined;
+  const current = await clusterApi.get(instances, object.metadata, signal);
+  if (current === undefined || uidOf(current) !== uid || current.status?.sharedPool === disk.pool)
+    return undefined;
+  return isDeepStrictEqual(current.status?.spareDisk, { member: memberName, pool: disk.pool })
+    ? current
+    : undefined;
+}
+
+async function tellSpare(
+  deps: InstanceAgentDeps,
+  current: Instance,
+  spareDisk: InstanceStatus['spareDisk'],
+  signal: AbortSignal,
+): Promise<void> {
+  await commitDraft(
+    deps,
+    instances,
+    current,
+    { ...current, status: { ...current.status, spareDisk } },
+    signal,
+  );
+}

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { storagePools } from '../../src/api/generated/resources.ts';
+import { useCephCluster } from '../support/ceph-cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { applyImage } from '../support/instances.ts';
+import { waitUntilSettled } from '../support/moves.ts';
+import { usePrompt } from '../support/prompt.ts';
+
+describe('long: moves into Ceph and out of it', function () {
+  this.timeout(300_000);
+  const cluster = useCephCluster('ceph', { name: 'cephmv', subnet: 214, members: 2, prepare: applyImage });
+  const { muster, inside } = usePrompt(cluster);
+
+  before(async () => {
+    await muster('launch busybox web --target n1');
+    await inside('web', 'echo early >/note');
+    await muster('snapshot web early');
+  });
+
+  for (const [member, pool, sharedPool] of [
+    ['n2', 'shared', 'shared'],
+    ['n1', 'local', undefined],
+  ] as const) {
+    it(`brings a running instance into pool ${pool} with its last write`, async () => {
+      await inside('web', `echo ${pool} >/note`);
+      await muster(`move web --target ${member} --storage ${pool}`);
+      const { status } = await waitUntilSettled(cluster(), 'web', member);
+      assert.deepEqual([status?.sharedPool, await inside('web', 'cat /note')], [sharedPool, pool]);
+    });
+  }
+
+  it('has taken its snapshot along, and left nothing that keeps the pool from going', async () => {
+    await muster('restore web early');
+    assert.equal(await inside('web', 'cat /note'), 'early');
+    await muster('storage delete shared');
+    await eventually('end of the pool', 120_000, async () =>
+      assert.equal((await cluster().list(storagePools)).length, 1),
+    );
+  });
+});
