@@ -13,6 +13,7 @@ import type {
   VolumeSpec,
 } from './driver.ts';
 import { fill } from './fill-tree.ts';
+import { readFolderHealth } from './health/folder-health.ts';
 import { packTree } from './pack-tree.ts';
 import { volumesOf } from './pool-files.ts';
 import { createPool, deletePool, letPass } from './pool-place.ts';
@@ -129,9 +130,13 @@ async function observe(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Pr
 }
 
 async function measure({ files }: TreeDriver, { source }: PoolRef, signal: AbortSignal): Promise<PoolUsage> {
-  const answer = await files.run('stat', ['--file-system', '--format=%S %b %f', '--', source], signal);
-  const [blockBytes = 0, blocks = 0, free = 0] = answer.trim().split(' ').map(Number);
-  return { totalBytes: blocks * blockBytes, usedBytes: (blocks - free) * blockBytes };
+  const [room = '', path = ''] = (await files.run(diskProgram, ['measure', source], signal)).split('\n');
+  const [blockBytes = 0, blocks = 0, free = 0] = room.split(' ').map(Number);
+  return {
+    totalBytes: blocks * blockBytes,
+    usedBytes: (blocks - free) * blockBytes,
+    health: await readFolderHealth(path),
+  };
 }
 
 async function createVolume(

@@ -1,24 +1,19 @@
-import { chmod, mkdir, readFile, realpath, rmdir } from 'node:fs/promises';
+import { chmod, mkdir, realpath, rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { HostError, isHostError, systemCodeOf } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type { Disk } from '../block/block-devices.ts';
+import { readMounts } from '../read-mounts.ts';
 import { giveTo, readIds, sharedIds } from '../tree-owners.ts';
 import { subjectOf } from './disk-names.ts';
 import { findDisk, folderOf, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 
 export const flushMs = 10 * 60_000;
 
-/** The names of those disks. The kernel tells them without asking any. */
+/** The names of those disks. */
 export async function listMounted(work: PoolWork): Promise<ReadonlySet<string>> {
   const parent = join(await realpath(work.directory), relative(work.directory, folderOf(work)), '/');
-  const folders = (await readFile('/proc/self/mounts', 'utf8'))
-    .split('\n')
-    .map((line) =>
-      (line.split(' ')[1] ?? '').replaceAll(/\\(\d{3})/g, (_, code: string) =>
-        String.fromCharCode(Number.parseInt(code, 8)),
-      ),
-    );
+  const folders = (await readMounts()).map(({ folder }) => folder);
   return new Set(folders.filter((one) => one.startsWith(parent)).map((one) => one.slice(parent.length)));
 }
 

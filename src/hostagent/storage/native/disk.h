@@ -13,6 +13,7 @@ void limit_project(const char *path, const char *bytes);
 
 /* pool.c */
 void look(const char *mark_file, const char *folder);
+void measure(const char *folder);
 void give(const char *folder, unsigned owner, const char *name);
 
 /* snapshot.c */

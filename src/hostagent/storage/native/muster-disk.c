@@ -3,6 +3,8 @@
  *
  *   muster-disk look MARK FOLDER
  *       Prints the line in the file MARK, then the names in the folder; nothing where there is no mark.
+ *   muster-disk measure FOLDER
+ *       Prints the size of a block, how many there are and how many are free; then the folder's path without links.
  *   muster-disk give FOLDER OWNER [NAME]
  *       Makes the folder that user's alone, and then renames it.
  *   muster-disk exchange A B
@@ -135,6 +137,10 @@ int main(int argc, char **argv)
 {
 	if (argc == 4 && strcmp(argv[1], "look") == 0) {
 		look(argv[2], argv[3]);
+		return 0;
+	}
+	if (argc == 3 && strcmp(argv[1], "measure") == 0) {
+		measure(argv[2]);
 		return 0;
 	}
 	if ((argc == 4 || argc == 5) && strcmp(argv[1], "give") == 0) {

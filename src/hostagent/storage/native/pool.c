@@ -2,8 +2,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "disk.h"
@@ -29,6 +31,16 @@ void look(const char *mark_file, const char *folder)
 	/* Half a list would say that volumes are gone. */
 	if (errno != 0 || fflush(stdout) != 0)
 		fail("listing", folder);
+}
+
+void measure(const char *folder)
+{
+	struct statvfs room;
+	char *path = realpath(folder, NULL);
+	if (path == NULL || statvfs(path, &room) < 0)
+		fail("measuring", folder);
+	printf("%lu %llu %llu\n%s\n", room.f_frsize, (unsigned long long)room.f_blocks, (unsigned long long)room.f_bfree, path);
+	free(path);
 }
 
 void give(const char *folder, unsigned owner, const char *name)

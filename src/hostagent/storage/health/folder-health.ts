@@ -1,0 +1,46 @@
+import { realpath } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { listDirectory } from '../../exec/list-directory.ts';
+import { readText } from '../../exec/read-text.ts';
+import type { PoolHealth } from '../driver.ts';
+import { readMounts } from '../read-mounts.ts';
+import { readBtrfsHealth } from './btrfs-health.ts';
+
+/** Of the file system that a path without links is in. It reads what the kernel has counted: no program runs, and no pool's disk is asked. */
+export function readFolderHealth(path: string): Promise<PoolHealth> {
+  // A pool works as well where these files cannot be read.
+  return read(path).catch(() => ({}));
+}
+
+async function read(path: string, above: readonly string[] = []): Promise<PoolHealth> {
+  const mount = (await readMounts())
+    .filter(({ folder }) => `${path}/`.startsWith(join(folder, '/')))
+    .toSorted((a, b) => a.folder.length - b.folder.length)
+    .at(-1);
+  // A mount may hide its own loop file.
+  if (mount?.source.startsWith('/dev/') !== true || above.includes(mount.folder)) return {};
+  const device = basename(await realpath(mount.source));
+  const { devices = [device], ...health } =
+    mount.type === 'btrfs' ? await readBtrfsHealth(device, mount.folder) : await readExt4Health(device);
+  return { ...health, devices: await findDisks(devices, [...above, mount.folder]) };
+}
+
+async function readExt4Health(device: string): Promise<PoolHealth> {
+  const count = Number(await readText(`/sys/fs/ext4/${device}/errors_count`));
+  return {
+    faults: count > 0 ? [`the ext4 on /dev/${device} has had errors; unmount it and run e2fsck`] : [],
+  };
+}
+
+/** The whole disks below partitions, RAID, LVM and loop files. */
+async function findDisks(devices: readonly string[], above: readonly string[]): Promise<readonly string[]> {
+  const below = devices.map(async (device) => {
+    const place = await realpath(`/sys/class/block/${device}`);
+    const file = (await readText(join(place, 'loop/backing_file'))).trim();
+    if (file !== '') return (await read(file, above)).devices ?? [];
+    const isPart = (await readText(join(place, 'partition'))) !== '';
+    const lower = isPart ? [basename(dirname(place))] : await listDirectory(join(place, 'slaves'));
+    return lower.length === 0 ? [`/dev/${device}`] : findDisks(lower, above);
+  });
+  return [...new Set((await Promise.all(below)).flat())];
+}

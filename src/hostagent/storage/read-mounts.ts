@@ -1,0 +1,22 @@
+import { readFile } from 'node:fs/promises';
+
+interface Mount {
+  readonly source: string;
+  readonly folder: string;
+  readonly type: string;
+}
+
+/** Oldest first. The kernel tells them without asking any disk. */
+export async function readMounts(): Promise<readonly Mount[]> {
+  return (await readFile('/proc/self/mounts', 'utf8'))
+    .trim()
+    .split('\n')
+    .map((line) => {
+      const [source = '', folder = '', type = ''] = line.split(' ', 3).map(unescapeWord);
+      return { source, folder, type };
+    });
+}
+
+function unescapeWord(word: string): string {
+  return word.replaceAll(/\\(\d{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
+}
