@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isTrue } from '../../../src/api/conditions.ts';
-import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
+import { instances, snapshots, storageVolumes } from '../../../src/api/generated/resources.ts';
 import { buildPlacedInstance, createSurroundings, getInstance } from '../../support/host/host-objects.ts';
 import { createTestHost, eventually, type TestAgent, type TestHost } from '../../support/host/test-host.ts';
 
@@ -77,6 +77,23 @@ describe('host: a container whose volumes are disks', function () {
     await resize('16MiB');
     await change({ running: false });
     await until('Stopped');
+    await resize('48MiB');
+  });
+
+  it('goes back only once to a snapshot that its size is too small for', async () => {
+    const { uid = '' } = (await until('Stopped'))?.metadata ?? {};
+    const { apiVersion, kind } = snapshots;
+    const of = { kind: 'Instance', name: 'web' };
+    const metadata = {
+      ...web,
+      name: 'large',
+      ownerReferences: [{ ...of, apiVersion, uid, controller: true }],
+    };
+    const object = { apiVersion, kind, metadata, spec: { of }, status: { member: 'm1' } };
+    await agent.ask({ verb: 'create', resource: snapshots, object });
+    await resize('16MiB');
+    await change({ restore: { snapshot: 'large' } });
+    assert.deepEqual((await until('Stopped'))?.status?.restored, { snapshot: 'large' });
     await resize('48MiB');
   });
 

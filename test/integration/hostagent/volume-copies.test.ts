@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { toCarried } from '../../../src/api/move.ts';
+import { systemClock as clock } from '../../../src/base/clock.ts';
+import { silentLogger as logger } from '../../../src/base/logger.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/instance-disks.ts';
+import { createJobs } from '../../../src/hostagent/jobs.ts';
+import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
+import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
+import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
+import { VolumeCopies } from '../../../src/hostagent/volume/volume-copies.ts';
+import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
+import type { VolumeRecord } from '../../../src/hostagent/volume/volume-record.ts';
+import { buildInstance, buildVolume, neverAborted as signal } from '../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
+
+describe('hostagent/volume/volume-copies', () => {
+  it('lets no move overwrite the volume of a stray, until that is discarded', async () => {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'muster-copies-'));
+    // It was healed away from b with web, and another instance brings it back.
+    const volume = buildVolume('data', {
+      epoch: 2,
+      healed: { instance: 'web', serial: 1, epoch: 2 },
+      move: { to: 'b', instance: 'db' },
+    });
+    const carrier = buildInstance('db', {
+      status: { move: { to: 'b', reason: 'Requested', volumes: [toCarried(volume)] } },
+    });
+    const name = volumeIdOf(volume);
+    const driver = createSimStorageDriver('dir', openSimStore(join(folder.path, 'sim.json')), clock);
+    const pool = { name: 'local', uid: 'p1', source: join(folder.path, 'local') };
+    const pools = createRecordStore<PoolRecord>(join(folder.path, 'pools'));
+    const records = createRecordStore<VolumeRecord>(join(folder.path, 'volumes'));
+    await pools.put('local', { ...pool, driver: 'dir' });
+    await records.put(name, { pool: 'local', isMade: true, epoch: 1 });
+    await driver.apply(pool, { action: 'createPool' }, signal);
+    await driver.apply(pool, { action: 'createVolume', volume: { name, from: { kind: 'nothing' } } }, signal);
+    const disks = createInstanceDisks({
+      drivers: { dir: driver, btrfs: driver },
+      records: pools,
+      store: { find: () => Promise.resolve(undefined) },
+      jobs: createJobs({ mostAtOnce: 1, signal }),
+    });
+    const strays = new Set(['default_web']);
+    const ignore = () => undefined;
+    const copies = new VolumeCopies({
+      ...{ clock, disks, logger, random: Math.random, records, memberName: 'b', events: { record: ignore }, wake: ignore },
+      clusterApi: new MemoryClusterApi([volume]),
+      knowsInstance: (hostName) => Promise.resolve(strays.has(hostName)),
+      openRemoteSource: () => ({
+        source: () => Readable.from([Buffer.from('{"snapshots":[]}')]),
+        machine: () => assert.fail(),
+        [Symbol.dispose]: ignore,
+      }),
+    });
+    const receive = () => copies.receive({ carrier, isLast: false, tell: ignore }, signal);
+
+    await assert.rejects(receive(), /may be newer than the volume/);
+    assert.notEqual(await disks.find('local', name, signal), undefined);
+    strays.clear();
+    await receive();
+    assert.equal(await disks.find('local', name, signal), undefined);
+  });
+});
