@@ -8,6 +8,19 @@ export function findRootDisk(devices: Devices): InstanceDevice['disk'] {
   return [...devices.values()].find(({ type, disk }) => type === 'disk' && disk?.path === '/')?.disk;
 }
 
+/** Of two disks with one path, one would be hidden or ignored. */
+export function sayPathTwice(devices: Devices): string | undefined {
+  const names = new Map<string, string>();
+  for (const [name, { disk: { path } = {} }] of devices) {
+    if (path === undefined) continue;
+    const other = names.get(path);
+    if (other !== undefined)
+      return `the disks ${other} and ${name} both have the path "${path}": remove one, or give both one name so that the later replaces the earlier`;
+    names.set(path, name);
+  }
+  return undefined;
+}
+
 export function poolsOf(devices: Devices): readonly string[] {
   return unique([...devices.values()].map(({ type, disk }) => (type === 'disk' ? disk?.pool : undefined)));
 }

@@ -12,7 +12,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
-import { findRootDisk, networksOf, poolsOf, reservationsOf, volumesOf } from './devices.ts';
+import { findRootDisk, networksOf, poolsOf, reservationsOf, sayPathTwice, volumesOf } from './devices.ts';
 import { findTakenAddress, type Claimants } from './taken-address.ts';
 import { sayUnserved } from '../../api/machines.ts';
 
@@ -112,6 +112,8 @@ function checkExpanded(
   if (unserved !== undefined) return blocked('NotServed', unserved);
   const denied = findDenied(expanded, hostAccess);
   if (denied.length > 0) return blocked('NotAllowed', sayDenied(denied, instance.metadata));
+  const twice = sayPathTwice(devices);
+  if (twice !== undefined) return blocked('PathTaken', twice);
   const root = findRootDisk(devices);
   if (root === undefined) {
     return blocked(

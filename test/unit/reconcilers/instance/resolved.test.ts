@@ -99,6 +99,11 @@ describe('reconcilers/instance/resolved', () => {
         'and underscores, no digit first',
     },
     {
+      name: 'refuses two root disks',
+      spec: { devices: { other: root } },
+      want: 'PathTaken: the disks root and other both have the path "/": remove one, or give both one name so that the later replaces the earlier',
+    },
+    {
       name: 'needs a root disk',
       profiles: [buildProfile('default')],
       want: 'NoRootDisk: no disk has the path "/": add one to the instance or to one of its profiles',
