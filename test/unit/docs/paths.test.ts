@@ -3,6 +3,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 const root = path.join(import.meta.dirname, '../../..');
+const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
 
 describe('docs', () => {
   for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: root })) {
@@ -19,9 +20,8 @@ describe('docs', () => {
     });
   }
 
-  for (const page of ['docs/instance-tests.md', 'docs/maintenance.md']) {
+  for (const page of ['docs/instance-tests.md', 'docs/maintenance.md', 'docs/storage-cases.md']) {
     it(`${page} quotes tests that are there`, () => {
-      const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
       const quoted = [...read(page).matchAll(/\[([^\]]+)\]\(\.\.\/(test\/[^)]+)\)/g)];
       const missing = quoted.filter(([, words = '', file = '']) => !read(file).includes(words));
       assert.notEqual(quoted.length, 0);
@@ -31,4 +31,13 @@ describe('docs', () => {
       );
     });
   }
+
+  it('docs/machine-cases.md quotes tests that are there', () => {
+    const rows = [...read('docs/machine-cases.md').matchAll(/`(\S+\.ts)` +\| (.+?) +\|$/gm)];
+    assert.notEqual(rows.length, 0);
+    assert.deepEqual(
+      rows.filter(([, file = '', words = '']) => !read(`test/${file}`).includes(words)).map(([row]) => row),
+      [],
+    );
+  });
 });
