@@ -46,7 +46,10 @@ export function readLineage({ rebuilt, restored }: Pick<InstanceStatus, 'rebuilt
   string | undefined {
   return (rebuilt ?? restored) === undefined
     ? undefined
-    : createHash('sha256').update(JSON.stringify([rebuilt, restored?.snapshot, restored?.request])).digest('hex').slice(0, 16);
+    : createHash('sha256')
+        .update(JSON.stringify([rebuilt, restored?.snapshot, restored?.request]))
+        .digest('hex')
+        .slice(0, 16);
 }
 
 /** Whether it holds what a restore or a rebuild has thrown away since, of the root disk or of one of these volumes. */

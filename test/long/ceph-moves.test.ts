@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { storagePools } from '../../src/api/generated/resources.ts';
+import { instances, storagePools } from '../../src/api/generated/resources.ts';
 import { useCephCluster } from '../support/ceph-cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage } from '../support/instances.ts';
-import { waitUntilSettled } from '../support/moves.ts';
+import { findTraces } from '../support/moves.ts';
 import { usePrompt } from '../support/prompt.ts';
 
 describe('long: moves into Ceph and out of it', function () {
@@ -24,7 +24,10 @@ describe('long: moves into Ceph and out of it', function () {
     it(`brings a running instance into pool ${pool} with its last write`, async () => {
       await inside('web', `echo ${pool} >/note`);
       await muster(`move web --target ${member} --storage ${pool}`);
-      const { status } = await waitUntilSettled(cluster(), 'web', member);
+      await eventually('end of the former disk', 120_000, async () =>
+        assert((await findTraces(cluster(), 'web')).every((trace) => trace.startsWith(`${member}/`))),
+      );
+      const { status } = await cluster().get(instances, 'web');
       assert.deepEqual([status?.sharedPool, await inside('web', 'cat /note')], [sharedPool, pool]);
     });
   }

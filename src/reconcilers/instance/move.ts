@@ -222,7 +222,11 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
 }
 
 /** What cannot move live. A disk in a shared pool is never attached to two members. */
-export function findBurden({ status = {} }: Instance, volumes: readonly string[], newPool?: string): string | undefined {
+export function findBurden(
+  { status = {} }: Instance,
+  volumes: readonly string[],
+  newPool?: string,
+): string | undefined {
   const pool = status.sharedPool ?? newPool;
   if (pool !== undefined) return `its disk in the shared pool ${pool}`;
   return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;

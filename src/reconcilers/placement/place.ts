@@ -87,7 +87,11 @@ export function place(instance: Instance, wish: PlaceWish, situation: Situation)
   );
 }
 
-function refusePoolChange(instance: Instance, { member, reason }: PlaceWish, { demand, isPoolShared }: Situation): string | undefined {
+function refusePoolChange(
+  instance: Instance,
+  { member, reason }: PlaceWish,
+  { demand, isPoolShared }: Situation,
+): string | undefined {
   if (findPoolChange(instance, demand.pool, isPoolShared) === undefined) return undefined;
   if (reason === 'rebalance') return `its root disk would have to be copied into pool ${demand.pool}`;
   // A shared pool has one name for the disk, so one member at a time may have a spare copy.
@@ -154,7 +158,11 @@ function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: 
   return present === undefined ? [] : [buildNoWorseFilter(present, scores)];
 }
 
-function listRoomFilters({ status }: Instance, { reason }: PlaceWish, situation: Situation): readonly Filter[] {
+function listRoomFilters(
+  { status }: Instance,
+  { reason }: PlaceWish,
+  situation: Situation,
+): readonly Filter[] {
   const { isPoolShared, ledger, luggage, settings, partsOf } = situation;
   const isStaying =
     status?.sharedPool !== undefined && (reason === 'healing' || status.sharedPool === situation.demand.pool);
