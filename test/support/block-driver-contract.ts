@@ -99,8 +99,18 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       await apply({ action: 'growDisk', name, sizeBytes: 100 * mib });
       await run('fallocate -l 100M root.img');
       assert.match(await fill(200), /No space/);
-      await open().driver.makeRoom?.(open().pool, name, { diskBytes: mib, spareBytes: 200 * mib }, signal);
+      await open().driver.makeRoom?.(open().pool, name, { diskBytes: 100 * mib, spareBytes: 200 * mib }, signal);
       assert.equal(await fill(290), '');
+    });
+
+    it('gets no larger than was asked for, whatever disk an image has brought', async () => {
+      const measure = 'stat -f -c %b .';
+      const blocks = await run(`rm large; truncate -s 600M root.img; ${measure}`);
+      await assert.rejects(
+        async () => open().driver.makeRoom?.(open().pool, name, { diskBytes: 100 * mib }, signal),
+        /it has 600.*give it at least that size/,
+      );
+      assert.equal(await run(measure), blocks);
     });
 
     after(() => apply({ action: 'deleteVolume', name }));

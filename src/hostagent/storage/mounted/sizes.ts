@@ -71,7 +71,7 @@ async function resize(
   }
 }
 
-/** Answers its folder. An image may have brought a larger disk than is asked for. */
+/** Answers its folder. A larger disk than is asked for, as an image may bring, gets no room: nobody has counted that. */
 export async function makeRoom(turn: Turn, name: string, wanted: DiskRoom): Promise<string> {
   const {
     files,
@@ -82,8 +82,14 @@ export async function makeRoom(turn: Turn, name: string, wanted: DiskRoom): Prom
   const folder = await attach(turn, name);
   if (room.kind === 'quotas') return folder;
   const search = [join(folder, 'rootfs'), '-maxdepth', '1', '-name', machineDiskFile, '-printf', '%s'];
-  const diskBytes = Math.max(wanted.diskBytes, Number(await files.run('find', search, signal)));
-  const least = room.choose(pool, roomForDisk({ ...wanted, diskBytes }));
-  await resize(turn, room, requireDisk(turn, name), (had) => Math.max(had, least));
+  const diskBytes = Number(await files.run('find', search, signal));
+  await resize(turn, room, requireDisk(turn, name), (had) => {
+    const sizeBytes = Math.max(had, room.choose(pool, roomForDisk(wanted)));
+    if (roomForDisk({ diskBytes }) <= sizeBytes) return sizeBytes;
+    throw new HostError(
+      'NoSpace',
+      `making room for a disk of ${sayBytes(wanted.diskBytes)}: it has ${sayBytes(diskBytes)} and cannot shrink; give it at least that size`,
+    );
+  });
   return folder;
 }
