@@ -151,8 +151,8 @@ spec:
                 size:
                   description: >-
                     For btrfs, lvm and zfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a
-                    fifth of what is free there, at least 5 and at most 30 GiB. A change does not reach files that are
-                    made. LXD: size.
+                    fifth of what is free there, at least 5 and at most 30 GiB. A larger size grows the file and the pool,
+                    also in use; none shrinks. LXD: size.
                   type: string
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$

@@ -32,6 +32,9 @@ export interface StorageDriver {
   /** The root file system of a snapshot as a gzipped tarball. Absent where there are no files. */
   readonly pack?: (pool: PoolRef, snapshot: SnapshotRef, signal: AbortSignal) => Promise<Readable>;
 
+  /** Enlarges the file that a pool lies in, and the pool with it, also in use. Any other pool stays as it is. */
+  readonly grow?: (pool: PoolRef, sizeBytes: number, signal: AbortSignal) => Promise<void>;
+
   /** Lets a volume hold the disk of a machine. Asked again, it costs nothing. Absent where volumes take what they need. */
   readonly makeRoom?: (pool: PoolRef, volume: string, room: DiskRoom, signal: AbortSignal) => Promise<void>;
 }

@@ -73,6 +73,7 @@ export function guardStorageDriver(driver: StorageDriver, clock: Clock): Storage
       await driver.receive(pool, reception, work.signal, tell);
     },
     ...(driver.pack === undefined ? {} : { pack: driver.pack }),
+    ...(driver.grow === undefined ? {} : { grow: driver.grow }),
     ...(driver.makeRoom === undefined ? {} : { makeRoom: driver.makeRoom }),
   };
 }

@@ -2,6 +2,7 @@ import { storagePools as resource } from '../../api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
 import { isSharedDriver } from '../../api/is-shared-driver.ts';
 import { parseBytes } from '../../api/quantity.ts';
+import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
@@ -19,6 +20,8 @@ export interface PoolRecord extends Omit<PoolRef, 'name'> {
   readonly driver: StorageDriver['name'];
   /** Until it is made. Without it, a pool that is not there is missing: it must not be made anew over its own data. */
   readonly isBeingMade?: true;
+  /** The last `spec.size` that was carried out. */
+  readonly sizeBytes?: number | undefined;
 }
 
 export interface PoolAgentDeps extends AgentTools, HealthDeps {
@@ -97,8 +100,11 @@ async function keepPool(
     // Before the first step: a crash after it must not leave a directory that nobody remembers.
     await records.put(name, { ...record, isBeingMade: true });
   }
-  const { usage, ...observed } = await converge(driver, { pool, isMade, ...sizeOf(stored) }, signal);
-  if (JSON.stringify(known) !== JSON.stringify(record)) await records.put(name, record);
+  const { usage: measured, ...observed } = await converge(driver, { pool, isMade, ...sizeOf(stored) }, signal);
+  const had = known ?? (observed.exists ? {} : sizeOf(stored));
+  const { sizeBytes, usage = measured, ...ofSize } = await resize({ driver, pool }, had, stored, signal);
+  const sized = { ...record, sizeBytes };
+  if (JSON.stringify(known) !== JSON.stringify(sized)) await records.put(name, sized);
   await tidy(deps, stored, { driver, pool, ...observed }, signal);
   const told = stored.status?.members?.find((part) => part.name === memberName);
   return {
@@ -107,8 +113,27 @@ async function keepPool(
     source,
     ...roundUsage(usage, told),
     ...(await reportHealth(deps, stored, usage, signal)),
+    ...ofSize,
     ...sayMoved(source, wanted),
   };
+}
+
+/** A pool that cannot have its new size works on, and says why. */
+async function resize(
+  { driver, pool }: LocatedPool,
+  had: Pick<PoolRecord, 'sizeBytes'>,
+  stored: StoragePool,
+  signal: AbortSignal,
+): Promise<Pick<PoolRecord, 'sizeBytes'> & { readonly usage?: PoolUsage; readonly message?: string }> {
+  const { sizeBytes } = sizeOf(stored);
+  if (sizeBytes === undefined || sizeBytes === had.sizeBytes) return { sizeBytes };
+  try {
+    await driver.grow?.(pool, sizeBytes, signal);
+    return { sizeBytes, usage: await driver.measure(pool, signal) };
+  } catch (error) {
+    signal.throwIfAborted();
+    return { message: describeError(error) };
+  }
 }
 
 async function tidy(

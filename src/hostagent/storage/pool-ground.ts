@@ -1,3 +1,4 @@
+import { sayBytes } from '../../api/quantity.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { PoolRef } from './driver.ts';
 import type { PoolFiles } from './pool-files.ts';
@@ -21,6 +22,15 @@ path=$1
 while [ ! -e "$path" ]; do path=$(dirname -- "$path"); done
 exec stat --file-system --format="$2" -- "$path"
 `;
+
+// The new length is on the disk before anything counts on it.
+const growFileScript = `
+stat --dereference --format=%s -- "$1"
+truncate --no-create --size=">$2" -- "$1"
+sync -- "$1"
+losetup --noheadings --output NAME --associated "$1" | xargs -r -n 1 losetup --set-capacity
+`;
+export const growMs = 5 * 60_000;
 
 /** What `blkid` finds in a disk or a file; nothing when it is not there or holds nothing that is known. */
 export async function identify(
@@ -88,6 +98,13 @@ export async function chooseFileSize(
   }
   const size = Math.min(mostBytes, Math.max(leastBytes, freeBytes / 5));
   return Math.floor(size / gibibyte) * gibibyte;
+}
+
+/** With its loop device, if it has one. */
+export async function growFile(files: PoolFiles, { source }: PoolRef, sizeBytes: number, signal: AbortSignal): Promise<void> {
+  const had = Number(await files.run('sh', ['-ec', growFileScript, 'grow', source, `${sizeBytes}`], signal, growMs));
+  if (had > sizeBytes)
+    throw new HostError('NotSupported', `sizing ${source}: it has ${sayBytes(had)} and cannot shrink; give spec.size at least that`);
 }
 
 export function occupied({ name, source }: PoolRef, why: string): HostError {

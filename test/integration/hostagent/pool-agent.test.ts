@@ -40,14 +40,14 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
   });
 
   /** A member with one pool, whose object the test may change. */
-  const open = async (source: string) => {
+  const open = async (source: string, spec: StoragePool['spec'] = { driver: 'dir' }) => {
     const clusterApi = new MemoryClusterApi();
     const records = createRecordStore<PoolRecord>(at('records'));
     const cache: { pool: StoragePool | undefined } = { pool: undefined };
     const wish = (wanted: string): object => ({ spec: { members: [{ name: 'm1', source: wanted }] } });
     await clusterApi.create(storagePools, {
       ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name } },
-      spec: { driver: 'dir', members: [{ name: 'm1', source }] },
+      spec: { ...spec, members: [{ name: 'm1', source }] },
     });
     const clock = new FakeClock();
     const ids = createIdBook(idMap, createRecordStore(at('ids')));
@@ -90,6 +90,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
         return (await read())?.status?.members?.[0];
       },
       change: (wanted: string) => clusterApi.mergePatch(storagePools, { name }, wish(wanted), {}),
+      resize: (size: string) => clusterApi.mergePatch(storagePools, { name }, { spec: { size } }, {}),
       async forget() {
         await clusterApi.delete(storagePools, { name }, {});
         cache.pool = undefined;
@@ -107,6 +108,20 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.deepEqual(await world.records.list(), [name]);
     await world.forget();
     assert.deepEqual([readdirSync(at('closed')), await world.records.list()], [[], []]);
+  });
+
+  it('grows a pool in a file, and keeps it in use when it is told to shrink', async () => {
+    const world = await open(at('fast.img'), { driver: 'btrfs', size: '256MiB' });
+    await using _ = { [Symbol.asyncDispose]: () => world.forget() };
+    assert.equal((await world.run())?.totalBytes, 256 * 1024 ** 2);
+    await world.resize('512MiB');
+    assert.equal((await world.run())?.totalBytes, 512 * 1024 ** 2);
+    await world.resize('300MiB');
+    const part = await world.run();
+    assert.deepEqual([part?.state, part?.totalBytes], ['Created', 512 * 1024 ** 2]);
+    assert.match(part?.message ?? '', /has 512.* and cannot shrink/);
+    await world.resize('512MiB');
+    assert.equal((await world.run())?.message, undefined);
   });
 
   it('finishes what is half made when nothing is in the way any more', async () => {

@@ -1,7 +1,7 @@
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { chooseFileSize, describeGround, identify, lieOn, occupied, requireBlank } from '../pool-ground.ts';
+import { chooseFileSize, describeGround, growFile, growMs, identify, lieOn, occupied, requireBlank } from '../pool-ground.ts';
 
 /** Brings a pool's file system to its place. The uid of the pool is that of the file system, which says whose it is. */
 export interface BtrfsDisks {
@@ -9,6 +9,7 @@ export interface BtrfsDisks {
   make(pool: PoolRef, directory: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
   /** Nothing happens when the pool's own file system is not there. */
   mount(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
+  grow(pool: PoolRef, directory: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
   /** Of a pool that holds nothing any more. */
   remove(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
 }
@@ -106,6 +107,12 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
         await (ground === 'file' ? makeFile(pool, sizeBytes, signal) : formatDisk(pool, signal));
       }
       await mount(pool, directory, signal);
+    },
+
+    async grow(pool, directory, sizeBytes, signal) {
+      if (lieOn(pool.source) !== 'file') return;
+      await growFile(files, pool, sizeBytes, signal);
+      await files.run('btrfs', ['filesystem', 'resize', 'max', directory], signal, growMs);
     },
 
     async remove(pool, directory, signal) {

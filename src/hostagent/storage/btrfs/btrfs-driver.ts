@@ -52,6 +52,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
     defaultSource: (own, name) => join(own, `${name}.img`),
     observe: (pool, signal) => volumes.observe(mounted(pool), signal),
     measure: (pool, signal) => volumes.measure(mounted(pool), signal),
+    grow: (pool, sizeBytes, signal) => disks.grow(pool, mounted(pool).source, sizeBytes, signal),
     pack: (pool, snapshot, signal) => volumes.pack(mounted(pool), snapshot, signal),
     send: (pool, sending, signal) => sendTree(tools, mounted(pool), sending, signal),
     receive: (pool, reception, signal, tell) => receiveTree(tools, mounted(pool), reception, signal, tell),

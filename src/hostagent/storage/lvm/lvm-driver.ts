@@ -4,6 +4,7 @@ import type { BlockDevices, DiskListing, PoolStep } from '../block/block-devices
 import { createBlockDriver } from '../block/block-driver.ts';
 import type { PoolRef, PoolUsage, StorageDriver } from '../driver.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
+import { growGroup } from './grow-group.ts';
 import { change, describeGroup, report, type Group } from './lvm-commands.ts';
 import { createPool, deletePool, openPool } from './lvm-pool.ts';
 import { poolTag, readDisks, readTag, readUsage, scratchTag, type Row } from './lvm-report.ts';
@@ -41,12 +42,13 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
     map: (pool, disk, _how, signal) => activate(at(pool, signal), disk),
     unmap: (pool, disk, signal) => deactivate(at(pool, signal), disk),
   };
-  return createBlockDriver({
+  const driver = createBlockDriver({
     ...deps,
     devices,
     name: 'lvm',
     defaultSource: (own, name) => join(own, `${name}.img`),
   });
+  return { ...driver, grow: (pool, sizeBytes, signal) => growGroup(at(pool, signal), sizeBytes) };
 }
 
 /** A member that lacks the tools says so when it is to make a pool, and must not keep that from being deleted. */

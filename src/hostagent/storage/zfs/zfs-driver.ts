@@ -16,7 +16,7 @@ import {
   sweep,
   type DiskWork,
 } from './zfs-disks.ts';
-import { createPool, deletePool, measurePool, openPool } from './zfs-pools.ts';
+import { createPool, deletePool, growPool, measurePool, openPool } from './zfs-pools.ts';
 import { describeSending, receiveStream } from './zfs-streams.ts';
 import { changeMs } from './zfs-tools.ts';
 
@@ -32,6 +32,7 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
   });
   return {
     ...driver,
+    grow: (pool, sizeBytes, signal) => growPool({ files: deps.files, pool, signal }, sizeBytes),
     apply: (pool, step, signal, tell) =>
       driver.apply(pool, step, signal, tell).catch((error: unknown) => {
         // A member without ZFS has nothing that it could delete, and must not keep the object for ever.

@@ -1,7 +1,7 @@
 import { parseBytes } from '../../../api/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolHealth, PoolRef, PoolUsage } from '../driver.ts';
-import { chooseFileSize, lieOn, occupied, requireBlank } from '../pool-ground.ts';
+import { chooseFileSize, growFile, lieOn, occupied, requireBlank } from '../pool-ground.ts';
 import { listDatasets, markProperty } from './datasets.ts';
 import {
   ask,
@@ -111,6 +111,13 @@ export async function openPool(work: ZfsWork): Promise<void> {
   const id = findImportable(offered, pool.uid);
   if (id !== undefined)
     await ask(work, 'zpool', [...search, '-N', '-o', 'cachefile=none', id, zpoolOf(pool)], changeMs);
+}
+
+export async function growPool(work: ZfsWork, sizeBytes: number): Promise<void> {
+  const { files, pool, signal } = work;
+  if (!isInFile(pool)) return;
+  await growFile(files, pool, sizeBytes, signal);
+  await ask(work, 'zpool', ['online', '-e', zpoolOf(pool), pool.source], changeMs);
 }
 
 export async function deletePool(work: ZfsWork): Promise<void> {
