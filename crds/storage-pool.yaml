@@ -79,9 +79,9 @@ spec:
                 - rule: self.driver in ['btrfs', 'lvm', 'zfs'] || !has(self.size)
                   fieldPath: .size
                   message: only a pool with the driver btrfs, lvm or zfs can be made in a file of a given size
-                - rule: self.driver in ['lvm', 'ceph'] || !has(self.volumeSize)
+                - rule: self.driver in ['lvm', 'ceph'] || !has(self.volumeSize) || (has(self.zfs) && has(self.zfs.blockMode) && self.zfs.blockMode)
                   fieldPath: .volumeSize
-                  message: only with the drivers lvm and ceph does every volume have a size
+                  message: only with the drivers lvm and ceph, and with zfs.blockMode, does every volume have a size
                 - rule: has(self.volumeSize) == has(oldSelf.volumeSize) && (!has(self.volumeSize) || self.volumeSize == oldSelf.volumeSize)
                   fieldPath: .volumeSize
                   message: cannot be changed; give the root disk of a profile a size
@@ -158,7 +158,7 @@ spec:
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                 volumeSize:
                   description: >-
-                    For lvm and ceph, where each volume is a disk: the size of one that names none. Default: 10GiB. Cannot be
+                    For lvm, ceph and zfs.blockMode, where each volume is a disk: the size of one that names none. Default: 10GiB. Cannot be
                     changed. LXD: volume.size.
                   type: string
                   maxLength: 32
@@ -202,10 +202,15 @@ spec:
                       type: string
                       maxLength: 64
                       pattern: ^[A-Za-z][A-Za-z0-9_.-]*$
+                    blockMode:
+                      description: >-
+                        Each volume is a zvol with ext4 and has a size, for programs that do not run well on ZFS itself.
+                        LXD: volume.zfs.block_mode.
+                      type: boolean
                     recordSize:
                       description: >-
                         The largest block of a file. Small ones suit databases and virtual machines. Default: that of
-                        ZFS, 128KiB. LXD: volume.zfs.blocksize.
+                        ZFS, 128KiB. With blockMode the block of a zvol, by default 16KiB. LXD: volume.zfs.blocksize.
                       type: string
                       enum: [4KiB, 8KiB, 16KiB, 32KiB, 64KiB, 128KiB, 256KiB, 512KiB, 1MiB]
                 ceph:

@@ -21,6 +21,7 @@ const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
   ['lvm.thinpool_metadata_size', ['lvm.metadataSize']],
   ['lvm.vg.force_reuse', ['takeOver', readSwitch]],
   ['zfs.pool_name', ['zfs.poolName']],
+  ['volume.zfs.block_mode', ['zfs.blockMode', readSwitch]],
   ['volume.zfs.blocksize', ['zfs.recordSize']],
   ['source.take_over', ['takeOver', readSwitch]],
 ]);

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { diskProgram } from '../disk-program.ts';
+import { requireIdle } from '../block/require-idle.ts';
 import { change, report, type Group } from './lvm-commands.ts';
 import { scratchTag, tagDisk } from './lvm-report.ts';
 
@@ -99,11 +99,7 @@ export async function activate(group: Group, { id }: Disk): Promise<string> {
 export async function deactivate(group: Group, { id, name }: Disk): Promise<void> {
   const device = deviceOf(group, id);
   if (!existsSync(device)) return;
-  if ((await group.files.run(diskProgram, ['idle', device], group.signal)) !== '')
-    throw new HostError(
-      'Busy',
-      `letting go of ${name} in pool ${group.pool.name}: it is still mounted somewhere`,
-    );
+  await requireIdle(group, name, device);
   await change(group, 'lvchange', '--yes', '--activate=n', pathOf(group, id));
 }
 

@@ -1,7 +1,7 @@
 import { withRevert } from '../../exec/revert.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
-import { flushMs, listMounted, unmount } from './mounts.ts';
+import { flush, unmount } from './mounts.ts';
 import { findDisk, folderOf, look, regardless, type PoolWork, type Turn } from './pool-work.ts';
 
 /** One task at a time works on a volume or an image, and none finds it half replaced. */
@@ -59,8 +59,6 @@ export async function discard(turn: Turn, name: string): Promise<void> {
 
 /** With all that was written to it. It is not frozen for that: nobody would thaw it if this process ended. */
 export async function clone(work: PoolWork, from: Disk, name: string): Promise<Disk> {
-  const { files, fileSystems, pool, signal } = work;
-  if ((await listMounted(work)).has(from.name))
-    await files.run('sync', ['-f', '--', folderOf(work, from.name)], signal, flushMs);
-  return fileSystems.clone(pool, from, name, signal);
+  await flush(work, from.name);
+  return work.fileSystems.clone(work.pool, from, name, work.signal);
 }

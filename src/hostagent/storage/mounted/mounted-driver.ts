@@ -12,9 +12,10 @@ import { makeRoom } from './sizes.ts';
 import { applyVolumeStep } from './volume-steps.ts';
 
 export type MountedDriverDeps = MountedTools & Pick<StorageDriver, 'defaultSource' | 'name'>;
+export type MountedDriver = Required<Pick<StorageDriver, 'makeRoom' | 'pack'>> & StorageDriver;
 
 /** Each volume and each snapshot is a file system. Mounted, it looks as the folder of a volume on btrfs does. */
-export function createMountedDriver({ name, defaultSource, ...tools }: MountedDriverDeps): StorageDriver {
+export function createMountedDriver({ name, defaultSource, ...tools }: MountedDriverDeps): MountedDriver {
   const known: Pick<PoolWork, 'attached' | 'readers' | 'turns'> = {
     attached: new Map(),
     readers: new Map(),

@@ -57,6 +57,12 @@ export async function attach(
   return folder;
 }
 
+/** Its disk then has all that was written to its files. */
+export async function flush(work: PoolWork, name: string): Promise<void> {
+  if ((await listMounted(work)).has(name))
+    await work.files.run('sync', ['-f', '--', folderOf(work, name)], work.signal, flushMs);
+}
+
 /** Also of what is not mounted, or not in the pool any more. */
 export async function unmount(turn: Turn, name: string, disk = findDisk(turn, name)): Promise<void> {
   const { attached, files, fileSystems, pool, signal } = turn;

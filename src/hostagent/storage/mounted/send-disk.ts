@@ -10,7 +10,7 @@ import { readOwned } from '../tree-owners.ts';
 import { subjectOf } from './disk-names.ts';
 import type { StreamCall } from './disk-streams.ts';
 import { discard, inTurn } from './drafts.ts';
-import { listMounted, mountAsOwn, unmount } from './mounts.ts';
+import { flush, listMounted, mountAsOwn, unmount } from './mounts.ts';
 import { folderOf, regardless, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { readShape } from './sizes.ts';
 
@@ -39,9 +39,10 @@ function describeStream(work: PoolWork, name: string, call: StreamCall): Promise
   const { streams } = fileSystems;
   if (streams === undefined)
     throw new HostError('NotSupported', `sending ${name}: pool ${pool.name} makes no streams`);
-  return inTurn(work, subjectOf(name), (turn) =>
-    streams.describeSending(pool, requireDisk(turn, name), call, signal),
-  );
+  return inTurn(work, subjectOf(name), async (turn) => {
+    await flush(turn, name);
+    return streams.describeSending(pool, requireDisk(turn, name), call, signal);
+  });
 }
 
 async function dropSent(work: PoolWork, volume: string, tag: string): Promise<void> {

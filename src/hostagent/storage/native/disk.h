@@ -19,4 +19,7 @@ void give(const char *folder, unsigned owner, const char *name);
 /* snapshot.c */
 void snapshot(const char *from, const char *folder, const char *name);
 
+/* zvol.c */
+void find_zvol(const char *dataset, int seconds);
+
 #endif

@@ -19,6 +19,8 @@
  *       Makes a sparse file, or makes it larger; a link is refused. Prints the size that it had.
  *   muster-disk idle DEVICE
  *       Prints "busy" if the device stays mounted for a second, in whatever namespace.
+ *   muster-disk zvol DATASET SECONDS
+ *       Prints the device of a ZFS volume; nothing if it has none within that time.
  *   muster-disk map FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
  *       Runs the program. To it, and to nobody else, what belongs to the ids from FROM on in the directory belongs to
  *       those from TO on; what it makes there is stored the same way back.
@@ -170,6 +172,10 @@ int main(int argc, char **argv)
 	}
 	if (argc == 3 && strcmp(argv[1], "idle") == 0) {
 		await_idle(argv[2]);
+		return 0;
+	}
+	if (argc == 4 && strcmp(argv[1], "zvol") == 0) {
+		find_zvol(argv[2], atoi(argv[3]));
 		return 0;
 	}
 	if (argc > 6 && (strcmp(argv[1], "map") == 0 || strcmp(argv[1], "confine") == 0)) {

@@ -33,9 +33,9 @@ export async function listDisks(work: DiskWork): Promise<DiskListing> {
   return { ...marked, disks, hasLeftovers: planSweep(datasets, work.clock.now()).length > 0 };
 }
 
-export async function createDisk(work: ZfsWork, name: string): Promise<Disk> {
+export async function createDisk(work: ZfsWork, name: string, how: readonly string[] = []): Promise<Disk> {
   const id = `${topOf(work.pool)}/${drawId()}`;
-  await change(work, 'create', '-o', `${nameProperty}=${name}`, id);
+  await change(work, 'create', ...how, '-o', `${nameProperty}=${name}`, id);
   return { name, id };
 }
 

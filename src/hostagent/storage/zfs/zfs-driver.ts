@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { Turns } from '../../../base/turns.ts';
 import { isHostError } from '../../exec/host-error.ts';
+import type { BlockDevices } from '../block/block-devices.ts';
+import { createBlockDriver } from '../block/block-driver.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
 import type { FileSystems } from '../mounted/file-systems.ts';
 import { createMountedDriver } from '../mounted/mounted-driver.ts';
@@ -18,30 +20,67 @@ import {
 } from './zfs-disks.ts';
 import { createPool, deletePool, growPool, measurePool, openPool } from './zfs-pools.ts';
 import { describeSending, receiveStream } from './zfs-streams.ts';
-import { changeMs } from './zfs-tools.ts';
+import { change, changeMs } from './zfs-tools.ts';
+import { createZvol, requireDevice, requireZvolUnused } from './zvols.ts';
 
 type ZfsDriverDeps = Omit<MountedTools, 'fileSystems'>;
 
 /** Each volume, snapshot and image is a dataset, and copies are clones. So any snapshot can be restored, and none is lost by it. */
 export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
-  const driver = createMountedDriver({
-    ...deps,
-    name: 'zfs',
-    defaultSource: (own, name) => join(own, `${name}.img`),
-    fileSystems: createDatasets(deps),
-  });
+  const named = { name: 'zfs', defaultSource: (own: string, name: string) => join(own, `${name}.img`) } as const;
+  const datasets = createMountedDriver({ ...deps, ...named, fileSystems: createDatasets(deps) });
+  const zvols = createBlockDriver({ ...deps, ...named, devices: createZvols(deps) });
+  const of = ({ settings }: PoolRef) => (settings?.zfs?.blockMode === true ? zvols : datasets);
   return {
-    ...driver,
+    ...named,
+    observe: (pool, signal) => of(pool).observe(pool, signal),
+    measure: (pool, signal) => of(pool).measure(pool, signal),
+    send: (pool, ...rest) => of(pool).send(pool, ...rest),
+    receive: (pool, ...rest) => of(pool).receive(pool, ...rest),
+    pack: (pool, ...rest) => of(pool).pack(pool, ...rest),
+    makeRoom: (pool, ...rest) => of(pool).makeRoom(pool, ...rest),
     grow: (pool, sizeBytes, signal) => growPool({ files: deps.files, pool, signal }, sizeBytes),
     apply: (pool, step, signal, tell) =>
-      driver.apply(pool, step, signal, tell).catch((error: unknown) => {
+      of(pool).apply(pool, step, signal, tell).catch((error: unknown) => {
         // A member without ZFS has nothing that it could delete, and must not keep the object for ever.
         if (step.action !== 'deletePool' || !isHostError(error, 'NotSupported')) throw error;
       }),
   };
 }
 
-function createDatasets({ clock, files, sessions }: ZfsDriverDeps): FileSystems {
+function createDatasets(deps: ZfsDriverDeps): FileSystems {
+  const { files } = deps;
+  return {
+    ...createCommon(deps, 'zfs'),
+    create: (pool, name, _sizeBytes, signal) => createDisk({ files, pool, signal }, name),
+    async mount(_pool, { id }, { folder }, signal) {
+      await files.run(
+        'mount',
+        ['--internal-only', '--no-canonicalize', '-t', 'zfs', '--', id, folder],
+        signal,
+        changeMs,
+      );
+    },
+    unmap: (pool, disk, signal) => requireUnused({ files, pool, signal }, disk),
+    room: {
+      kind: 'quotas',
+      limit: (pool, disk, sizeBytes, signal) => limitDisk({ files, pool, signal }, disk, sizeBytes),
+    },
+  };
+}
+
+function createZvols(deps: ZfsDriverDeps): BlockDevices & Pick<FileSystems, 'streams'> {
+  const { files } = deps;
+  return {
+    ...createCommon(deps, 'zfs-volume'),
+    create: (pool, name, sizeBytes, signal) => createZvol({ files, pool, signal }, name, sizeBytes),
+    resize: (pool, { id }, sizeBytes, signal) => change({ files, pool, signal }, 'set', `volsize=${sizeBytes}`, id),
+    map: (pool, disk, _how, signal) => requireDevice({ files, pool, signal }, disk),
+    unmap: (pool, disk, signal) => requireZvolUnused({ files, pool, signal }, disk),
+  };
+}
+
+function createCommon({ clock, files, sessions }: ZfsDriverDeps, format: string): Omit<FileSystems, 'create' | 'mount' | 'room' | 'unmap'> {
   const turns = new Turns();
   const on = (pool: PoolRef, signal: AbortSignal): DiskWork => ({ clock, files, turns, pool, signal });
   return {
@@ -55,25 +94,11 @@ function createDatasets({ clock, files, sessions }: ZfsDriverDeps): FileSystems 
       if (step.action === 'removeLeftovers' || step.action === 'deletePool') await sweep(work);
       if (step.action === 'deletePool') await deletePool(work);
     },
-    create: (pool, name, _sizeBytes, signal) => createDisk(on(pool, signal), name),
     clone: (pool, from, name, signal) => cloneDisk(on(pool, signal), from, name),
     rename: (pool, disk, name, signal) => renameDisk(on(pool, signal), disk, name),
     remove: (pool, disk, signal) => removeDisk(on(pool, signal), disk),
-    async mount(_pool, { id }, { folder }, signal) {
-      await files.run(
-        'mount',
-        ['--internal-only', '--no-canonicalize', '-t', 'zfs', '--', id, folder],
-        signal,
-        changeMs,
-      );
-    },
-    unmap: (pool, disk, signal) => requireUnused(on(pool, signal), disk),
-    room: {
-      kind: 'quotas',
-      limit: (pool, disk, sizeBytes, signal) => limitDisk(on(pool, signal), disk, sizeBytes),
-    },
     streams: {
-      format: 'zfs',
+      format,
       describeSending: (pool, disk, call, signal) =>
         turns.take(pool.uid, signal, () => describeSending(on(pool, signal), disk, call)),
       receive: (pool, name, part, signal) => receiveStream(on(pool, signal), sessions, name, part),

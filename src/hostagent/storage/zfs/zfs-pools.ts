@@ -94,6 +94,7 @@ function describeTop({ settings, uid }: PoolRef): readonly string[] {
   const recordSize = settings?.zfs?.recordSize;
   return [
     ...[`${markProperty}=${uid}`, 'mountpoint=legacy', 'acltype=posix', 'xattr=sa', 'snapdir=hidden'],
+    ...(settings?.zfs?.blockMode === true ? ['volmode=dev', 'snapdev=hidden'] : []),
     ...(recordSize === undefined ? [] : [`recordsize=${parseBytes(recordSize)}`]),
   ];
 }

@@ -1,0 +1,33 @@
+import { parseBytes } from '../../../api/quantity.ts';
+import { HostError } from '../../exec/host-error.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { requireIdle } from '../block/require-idle.ts';
+import { diskProgram } from '../disk-program.ts';
+import { createDisk } from './zfs-disks.ts';
+import { changeMs, type ZfsWork } from './zfs-tools.ts';
+
+// After an import or a stream, ZFS makes devices in the background.
+const appearSeconds = 30;
+
+/** It reserves nothing, as its clones cannot either. */
+export function createZvol(work: ZfsWork, name: string, sizeBytes: number): Promise<Disk> {
+  const recordSize = work.pool.settings?.zfs?.recordSize;
+  const blocks = recordSize === undefined ? [] : ['-b', `${parseBytes(recordSize)}`];
+  return createDisk(work, name, ['-s', '-V', `${sizeBytes}`, ...blocks]);
+}
+
+/** Each has its device for as long as it exists. */
+export async function requireDevice(work: ZfsWork, { id, name }: Disk): Promise<string> {
+  const device = await findDevice(work, id, appearSeconds);
+  if (device !== '') return device;
+  throw new HostError('Unavailable', `opening ${name}: ZFS has made no device for ${id}; "zfs get volmode" has to say dev`);
+}
+
+export async function requireZvolUnused(work: ZfsWork, { id, name }: Disk): Promise<void> {
+  const device = await findDevice(work, id, 0);
+  if (device !== '') await requireIdle(work, name, device);
+}
+
+async function findDevice({ files, signal }: ZfsWork, id: string, seconds: number): Promise<string> {
+  return (await files.run(diskProgram, ['zvol', id, `${seconds}`], signal, changeMs)).trim();
+}
