@@ -4,6 +4,7 @@ import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-e
 import type { PoolSettings, StorageStep } from '../../src/hostagent/storage/driver.ts';
 import { describeBlockDriver } from '../support/block-driver-contract.ts';
 import { blankDisks, useGuestHost } from '../support/guest/guest-host.ts';
+import { describeMachineDisk } from '../support/machine-disk-contract.ts';
 import { describeStorageDriver } from '../support/storage-driver-contract.ts';
 import { describeTransfer, runInVolume } from '../support/transfer-contract.ts';
 
@@ -47,6 +48,7 @@ for (const [name, settings, source] of [
     describe('sizes:', () => {
       before(() => world().apply(createPool()));
       describeBlockDriver('lvm', world);
+      describeMachineDisk('lvm', world);
       after(() => world().apply(deletePool));
     });
   });

@@ -5,9 +5,11 @@ import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-e
 import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/storage/driver.ts';
 import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check.ts';
 import { aboutSnapshot, readOffer, type VolumeSource } from '../../src/hostagent/transfer/volume-transfer.ts';
+import { describeBlockDriver } from '../support/block-driver-contract.ts';
 import { blankDisks, useGuestHost, wornDisk } from '../support/guest/guest-host.ts';
 import { installZfs, zfsOf } from '../support/guest/zfs-host.ts';
 import { eventually } from '../support/host/test-host.ts';
+import { describeMachineDisk } from '../support/machine-disk-contract.ts';
 import { describeStorageDriver } from '../support/storage-driver-contract.ts';
 import { describeTransfer, received, runInVolume, sent, transferOnce } from '../support/transfer-contract.ts';
 
@@ -59,7 +61,36 @@ describe('a host with zfs:', () => {
   describe('transfers:', describeTransfers);
   describe('volumes:', describeVolumes);
   describe('pools:', describePools);
+  describe('zvols:', describeZvols);
 });
+
+function describeZvols(): void {
+  const settings = { volumeSize: '64MiB', zfs: { blockMode: true, recordSize: '32KiB' } } as const;
+  const [here, there] = [() => open('zvols', { settings }), () => open('more-zvols', { settings })];
+  describeStorageDriver('zfs', () => ({ ...here(), image: guest.image }));
+  describe('in use:', () => {
+    before(async () => {
+      for (const end of [here(), there(), open('datasets')]) await end.apply(createPool);
+    });
+    describeBlockDriver('zfs', here);
+    describeMachineDisk('zfs', here);
+    describeTransfer('zvols to zvols', here, there);
+
+    it('finds them after an import, and sends them to datasets as files', async () => {
+      await here().apply(create(sent));
+      await here().inside(sent, 'echo kept >letter');
+      await here().apply({ action: 'detachVolume', name: sent });
+      run('zpool export muster-zvols');
+      await here().apply({ action: 'openPool' });
+      for (const end of [there(), open('datasets')]) {
+        await transferOnce(here(), end, false);
+        assert.equal(await end.inside(received, 'cat letter'), 'kept\n');
+      }
+      const list = 'zfs list -H -r -t volume -o volsize,volblocksize,refreservation';
+      assert.equal(run(`${list} muster-more-zvols muster-datasets`), '64M\t32K\tnone\n');
+    });
+  });
+}
 
 function describeTransfers(): void {
   const [here, there] = [() => open('here'), () => open('there')];
@@ -67,6 +98,7 @@ function describeTransfers(): void {
   before(async () => {
     for (const end of [here, there, folder]) await end().apply(createPool);
   });
+  describeMachineDisk('zfs', here);
   describeTransfer('zfs to zfs', here, there);
   describeTransfer('zfs to dir', here, folder);
   describeTransfer('dir to zfs', folder, there);
@@ -246,6 +278,18 @@ function describePools(): void {
     assert((await renamed.observe()).exists);
     await renamed.apply(deletePool);
     await open('next', { source: disk }).apply(createPool);
+  });
+
+  it('wipes only its partition, also one that an earlier ZFS has named', async () => {
+    const whole = run(`modprobe loop; truncate -s 160M /tmp/parted
+      printf 'label: gpt\\nsize=128M,name=zfs-0123456789abcdef\\nname=theirs\\n' | sfdisk -q /tmp/parted
+      losetup --find --partscan --show /tmp/parted`).trim();
+    const takeStock = () => run(`sfdisk --dump ${whole}; blkid -p ${whole}p2`);
+    run(`mkswap -q ${whole}p2; grep -q PARTNAME=zfs- /sys/class/block/$(basename ${whole})p1/uevent`);
+    const before = takeStock();
+    // The second finds it blank.
+    for (const name of ['part', 'again']) await open(name, { source: `${whole}p1` }).apply(createPool, deletePool);
+    assert.equal(takeStock(), before);
   });
 
   it('formats no disk that holds something', async () => {

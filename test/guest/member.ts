@@ -1,27 +1,35 @@
 import assert from 'node:assert/strict';
 import { useGuestHost } from '../support/guest/guest-host.ts';
+import { installZfs } from '../support/guest/zfs-host.ts';
 
-const { image, run } = useGuestHost();
+const guest = useGuestHost();
+const { image, run } = guest;
 const dataDir = '/tmp/member';
 const muster = (line: string): string =>
   run(`KUBECONFIG=${dataDir}/admin.kubeconfig /mnt/build/bin/muster ${line}`);
 
-describe('a member with a pool on LVM', function () {
-  this.bail(true);
-
-  before(() => {
+before(() => {
+installZfs(guest);
     run(`modprobe -a loop dm-mod veth bridge
       /mnt/build/bin/musterd init --data-dir ${dataDir} --name n1 --address 127.0.0.1:8443 --manifests /mnt/manifests/default >/tmp/log 2>&1 &
       timeout 300 sh -c 'until [ -d ${dataDir}/pools/local ]; do sleep 2; done' || { cat /tmp/log >&2; exit 1; }`);
-  });
+muster(`image import ${image.path} --alias busybox`);
+});
+
+for (const [pool, words, root] of [
+['thin', 'lvm', /^\/dev\/mapper\/muster_\S+ \/ ext4/m],
+['datasets', 'zfs', /^muster-datasets\/\S+ \/ zfs/m],
+['zvols', 'zfs volume.zfs.block_mode=true volume.size=1GiB', /^\/dev\/zd\d+ \/ ext4/m],
+] as const) {
+describe(`a member with a pool on ${words}`, function () {
+  this.bail(true);
 
   it('runs a container', () => {
-    muster('storage create thin lvm size=2GiB');
-    muster(`image import ${image.path} --alias busybox`);
-    muster('launch busybox web --storage thin');
+    muster(`storage create ${pool} ${words} size=2GiB`);
+    muster(`launch busybox web --storage ${pool}`);
     assert.match(
       muster('exec web -- sh -c "echo before >/letter; cat /proc/mounts"'),
-      /^\/dev\/mapper\/muster_\S+ \/ ext4/m,
+root,
     );
   });
 
@@ -34,8 +42,9 @@ describe('a member with a pool on LVM', function () {
 
   it('leaves nothing', () => {
     muster('delete web --force');
-    muster('storage delete thin');
-    run(`timeout 120 sh -c 'while [ -e ${dataDir}/pools/thin.img ]; do sleep 1; done'`);
-    assert.equal(run('losetup; ls /dev/mapper'), 'control\n');
+    muster(`storage delete ${pool}`);
+    run(`timeout 120 sh -c 'while [ -e ${dataDir}/pools/${pool}.img ]; do sleep 1; done'`);
+    assert.equal(run('losetup; zpool list -H; ls /dev/mapper'), 'control\n');
   });
 });
+}
