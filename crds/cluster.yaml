@@ -309,6 +309,16 @@ spec:
                           type: string
                           maxLength: 4096
                           pattern: ^/dev/.
+                      datasets:
+                        description: ZFS datasets of the members that may be delegated to them, with everything below.
+                        type: array
+                        maxItems: 100
+                        x-kubernetes-list-type: set
+                        items:
+                          description: The name of a dataset, such as tank/blue.
+                          type: string
+                          maxLength: 255
+                          pattern: ^[A-Za-z][A-Za-z0-9_./-]*$
                       gpus:
                         description: Graphics cards of the members that they may use.
                         type: array

@@ -558,7 +558,17 @@ spec:
                         description: For the types unix-char and unix-block.
                         type: object
                         required: [source]
+                        x-kubernetes-validations:
+                          - rule: "!has(self.dataset) || self.source == '/dev/zfs' && self.?required.orValue(true)"
+                            message: a dataset needs the source /dev/zfs, and is always required
                         properties:
+                          dataset:
+                            description: >-
+                              With the source /dev/zfs: a ZFS dataset of its member, in which root inside may make, mount and
+                              snapshot datasets. The hostAccess of the Cluster has to name it. LXD: zfs.delegate.
+                            type: string
+                            maxLength: 255
+                            pattern: ^[A-Za-z][A-Za-z0-9_./-]*$
                           source:
                             description: >-
                               The device of its member, such as /dev/ttyUSB0. The hostAccess of the Cluster has to name it.

@@ -8,6 +8,7 @@ import type { ObjectName } from './resource.ts';
 export interface HostAccess {
   readonly paths: readonly string[];
   readonly nodes: readonly string[];
+  readonly datasets: readonly string[];
   readonly addresses: readonly string[];
   readonly gpus: readonly string[];
   readonly pci: readonly string[];
@@ -24,6 +25,7 @@ export function findHostAccess(cluster: Cluster | undefined, instance: ObjectNam
   return {
     paths: own.flatMap(({ paths = [] }) => paths),
     nodes: own.flatMap(({ nodes = [] }) => nodes),
+    datasets: own.flatMap(({ datasets = [] }) => datasets),
     addresses: own.flatMap(({ addresses = [] }) => addresses),
     gpus: own.flatMap(({ gpus = [] }) => gpus),
     pci: own.flatMap(({ pci = [] }) => pci),
@@ -78,13 +80,20 @@ function findDeniedHardware(
   return type === 'tpm' && !access.tpm ? ['a TPM'] : [];
 }
 
+function findDeniedNode({ source, dataset }: NonNullable<InstanceDevice['unixDevice']>, { nodes, datasets }: HostAccess): readonly string[] {
+  return [
+    ...(nodes.includes(source) ? [] : [`the node ${source}`]),
+    ...(dataset === undefined || datasets.some((granted) => `${dataset}/`.startsWith(`${granted}/`)) ? [] : [`the dataset ${dataset}`]),
+  ];
+}
+
 function hostAddressOf({ bind, connect, listen }: InstanceDeviceProxy): string {
   return bind === 'instance' ? connect : listen;
 }
 
 /** What an instance asks for and may not have, in words that say what would have to be allowed. */
 export function findDenied(
-  { devices, isMachine, resources, security }: ExpandedInstance,
+  { devices, isMachine, resources, security }: Pick<ExpandedInstance, 'devices' | 'isMachine' | 'resources' | 'security'>,
   access: HostAccess,
 ): readonly string[] {
   const ofDevices = [...devices.values()].flatMap(({ disk, pci, proxy, unixDevice }) => {
@@ -94,9 +103,7 @@ export function findDenied(
       ...(source?.startsWith('/') === true && findGrantedPath(access, source) === undefined
         ? [`the path ${source}`]
         : []),
-      ...(unixDevice === undefined || access.nodes.includes(unixDevice.source)
-        ? []
-        : [`the node ${unixDevice.source}`]),
+      ...(unixDevice === undefined ? [] : findDeniedNode(unixDevice, access)),
       ...(pci === undefined || access.pci.includes(pci.address) ? [] : [`the PCI device ${pci.address}`]),
       ...(address === undefined || access.addresses.some((granted) => coversAddress(granted, address))
         ? []

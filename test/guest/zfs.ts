@@ -6,6 +6,7 @@ import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/sto
 import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check.ts';
 import { aboutSnapshot, readOffer, type VolumeSource } from '../../src/hostagent/transfer/volume-transfer.ts';
 import { describeBlockDriver } from '../support/block-driver-contract.ts';
+import { describeDelegation } from '../support/guest/describe-delegation.ts';
 import { blankDisks, useGuestHost, wornDisk } from '../support/guest/guest-host.ts';
 import { installZfs, zfsOf } from '../support/guest/zfs-host.ts';
 import { eventually } from '../support/host/test-host.ts';
@@ -61,6 +62,7 @@ describe('a host with zfs:', () => {
   describe('transfers:', describeTransfers);
   describe('volumes:', describeVolumes);
   describe('pools:', describePools);
+  describe('delegation:', () => describeDelegation(guest));
   describe('zvols:', describeZvols);
 });
 

@@ -62,7 +62,7 @@ const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
   ],
   ['tpm', { path: 'path', pathrm: 'resourceManagerPath' }],
   ['unix-block', unixFields],
-  ['unix-char', unixFields],
+  ['unix-char', { ...unixFields, dataset: 'dataset' }],
   ['usb', { ...hardwareFields, required: 'required', serial: 'serial' }],
 ]);
 const numbers: ReadonlySet<string> = new Set([

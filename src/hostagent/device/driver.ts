@@ -104,6 +104,8 @@ export interface NodeSpec {
   readonly mode: string;
   readonly uid: number;
   readonly gid: number;
+  /** Of ZFS, which is managed through this node. */
+  readonly dataset?: string;
 }
 
 /** Addresses as the API has them: `tcp:127.0.0.1:80`. */
@@ -178,7 +180,7 @@ export interface Card {
 
 /** What a device has become on this host. A container and a virtual machine each have their own way to take it. */
 export type Attachment =
-  DirectoryAttachment | NicAttachment | NodeAttachment | ProxyAttachment | TmpfsAttachment | TpmAttachment;
+  DatasetAttachment | DirectoryAttachment | NicAttachment | NodeAttachment | ProxyAttachment | TmpfsAttachment | TpmAttachment;
 
 export interface TpmAttachment extends Omit<TpmSpec, 'type'> {
   readonly kind: 'tpm';
@@ -195,6 +197,11 @@ export interface DirectoryAttachment extends Pick<
   readonly target: string;
   readonly isReadOnly: boolean;
   readonly isShifted: boolean;
+}
+
+export interface DatasetAttachment {
+  readonly kind: 'dataset';
+  readonly dataset: string;
 }
 
 export interface TmpfsAttachment {

@@ -6,17 +6,17 @@ import type { DeviceDriver, ResolvedNode } from './driver.ts';
 export function resolveNode(
   id: string,
   type: InstanceDevice['type'],
-  { source, path, mode, uid, gid }: NonNullable<InstanceDevice['unixDevice']>,
+  { source, path, mode, uid, gid, dataset }: NonNullable<InstanceDevice['unixDevice']>,
 ): ResolvedNode {
   const kind = type === 'unix-block' ? 'block' : 'char';
   const owner = { mode: mode ?? '0660', uid: uid ?? 0, gid: gid ?? 0 };
-  return { type: 'node', spec: { type: 'node', id, kind, source, path: path ?? source, ...owner } };
+  return { type: 'node', spec: { type: 'node', id, kind, source, path: path ?? source, ...owner, ...(dataset === undefined ? {} : { dataset }) } };
 }
 
 /** The node inside is one of its own, with the numbers that the host's has now: they may be others after it was replugged. */
 export function createNodeDriver(): DeviceDriver<ResolvedNode> {
   return {
-    async attach({ spec: { kind, source, path: target, mode, uid, gid } }) {
+    async attach({ spec: { kind, source, path: target, mode, uid, gid, dataset } }) {
       const found = await stat(source).catch((error: unknown) => {
         if (systemCodeOf(error) !== 'ENOENT') throw error;
         return undefined;
@@ -26,7 +26,7 @@ export function createNodeDriver(): DeviceDriver<ResolvedNode> {
         const message = `this member has no ${kind} device ${source}`;
         return { reason: 'DeviceNotHere', message };
       }
-      return [{ kind: 'node', isBlock, target, mode, uid, gid, ...parseDeviceNumber(found.rdev) }];
+      return [...(dataset === undefined ? [] : [{ kind: 'dataset', dataset } as const]), { kind: 'node', isBlock, target, mode, uid, gid, ...parseDeviceNumber(found.rdev) }];
     },
   };
 }

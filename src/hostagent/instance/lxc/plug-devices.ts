@@ -5,6 +5,7 @@ import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { buildLeaseCheck, leaseFolderOf } from '../../lease/lease-folder.ts';
 import { countBootsLines } from './count-boots.ts';
+import { delegateCommand, takeBackCommand } from './delegate-dataset.ts';
 import { formatFlags } from '../../exec/format-flags.ts';
 
 /** The compiled `muster-plug`; `device/native/muster-plug.c` describes it. */
@@ -26,6 +27,8 @@ export function plugCommand(
   { ports, own, volume }: PlugPlaces,
 ): Command {
   switch (attachment.kind) {
+    case 'dataset':
+      return delegateCommand(attachment, pid);
     case 'nic':
       return { program: plugProgram, args: ['nic', pid, ...listNicWords(attachment, ports)] };
     case 'directory': {
@@ -83,6 +86,7 @@ export function unplugCommand(
   pid: string,
   { own }: PlugPlaces,
 ): Command {
+  if (attachment.kind === 'dataset') return takeBackCommand(attachment, pid);
   if (attachment.kind === 'proxy')
     return { program: plugProgram, args: ['unproxy', lockOf(attachment, own)] };
   if (attachment.kind === 'tpm') {

@@ -194,6 +194,7 @@ describe('reconcilers/instance/resolved', () => {
         hostAccess: {
           paths: [],
           nodes: [],
+datasets: [],
           addresses: [],
           gpus: [],
           pci: [],
