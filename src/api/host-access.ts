@@ -80,10 +80,15 @@ function findDeniedHardware(
   return type === 'tpm' && !access.tpm ? ['a TPM'] : [];
 }
 
-function findDeniedNode({ source, dataset }: NonNullable<InstanceDevice['unixDevice']>, { nodes, datasets }: HostAccess): readonly string[] {
+function findDeniedNode(
+  { source, dataset }: NonNullable<InstanceDevice['unixDevice']>,
+  { nodes, datasets }: HostAccess,
+): readonly string[] {
   return [
     ...(nodes.includes(source) ? [] : [`the node ${source}`]),
-    ...(dataset === undefined || datasets.some((granted) => `${dataset}/`.startsWith(`${granted}/`)) ? [] : [`the dataset ${dataset}`]),
+    ...(dataset === undefined || datasets.some((granted) => `${dataset}/`.startsWith(`${granted}/`))
+      ? []
+      : [`the dataset ${dataset}`]),
   ];
 }
 
@@ -93,7 +98,12 @@ function hostAddressOf({ bind, connect, listen }: InstanceDeviceProxy): string {
 
 /** What an instance asks for and may not have, in words that say what would have to be allowed. */
 export function findDenied(
-  { devices, isMachine, resources, security }: Pick<ExpandedInstance, 'devices' | 'isMachine' | 'resources' | 'security'>,
+  {
+    devices,
+    isMachine,
+    resources,
+    security,
+  }: Pick<ExpandedInstance, 'devices' | 'isMachine' | 'resources' | 'security'>,
   access: HostAccess,
 ): readonly string[] {
   const ofDevices = [...devices.values()].flatMap(({ disk, pci, proxy, unixDevice }) => {

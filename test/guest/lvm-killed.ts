@@ -11,22 +11,31 @@ before(() => guest.run('modprobe -a loop dm-mod'));
 // Mounting, formatting and unpacking are cut off without emulation, by test/long/killed-storage-steps.test.ts.
 const changes = /setsid|losetup|truncate|e2image/;
 
-const open = (name: string, settings: PoolSettings = {}) => (): KilledWorld => {
-  const { commands, places } = guest.host;
-  return {
-    commands,
-    openDriver: async (cut) => (await guest.reopen(cut)).storage.lvm ?? assert.fail(),
-    pool: { name, uid: name, source: `${places.pools}/${name}.img`, settings: { volumeSize: '48MiB', ...settings } },
-    isStep: (line) => changes.test(line),
-    image: guest.image,
-    takeStock: () =>
-      guest.run(
-        `lvs -o lv_tags,lv_size,lv_attr -O lv_tags; losetup -O BACK-FILE; find ${places.pools} -maxdepth 3 | sort`,
-      ),
+const open =
+  (name: string, settings: PoolSettings = {}) =>
+  (): KilledWorld => {
+    const { commands, places } = guest.host;
+    return {
+      commands,
+      openDriver: async (cut) => (await guest.reopen(cut)).storage.lvm ?? assert.fail(),
+      pool: {
+        name,
+        uid: name,
+        source: `${places.pools}/${name}.img`,
+        settings: { volumeSize: '48MiB', ...settings },
+      },
+      isStep: (line) => changes.test(line),
+      image: guest.image,
+      takeStock: () =>
+        guest.run(
+          `lvs -o lv_tags,lv_size,lv_attr -O lv_tags; losetup -O BACK-FILE; find ${places.pools} -maxdepth 3 | sort`,
+        ),
+    };
   };
-};
 
 describeKilledSteps('thin lvm', open('thin'));
 describeKilledGrowth('thin lvm', open('grown'));
 // All else is as in a thin pool.
-describeKilledSteps('thick lvm', open('thick', { lvm: { provisioning: 'Thick' } }), { only: /taking a snapshot/ });
+describeKilledSteps('thick lvm', open('thick', { lvm: { provisioning: 'Thick' } }), {
+  only: /taking a snapshot/,
+});

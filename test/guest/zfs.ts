@@ -290,7 +290,8 @@ function describePools(): void {
     run(`mkswap -q ${whole}p2; grep -q PARTNAME=zfs- /sys/class/block/$(basename ${whole})p1/uevent`);
     const before = takeStock();
     // The second finds it blank.
-    for (const name of ['part', 'again']) await open(name, { source: `${whole}p1` }).apply(createPool, deletePool);
+    for (const name of ['part', 'again'])
+      await open(name, { source: `${whole}p1` }).apply(createPool, deletePool);
     assert.equal(takeStock(), before);
   });
 

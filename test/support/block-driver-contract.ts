@@ -99,7 +99,12 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       await apply({ action: 'growDisk', name, sizeBytes: 100 * mib });
       await run('fallocate -l 100M root.img');
       assert.match(await fill(200), /No space/);
-      await open().driver.makeRoom?.(open().pool, name, { diskBytes: 100 * mib, spareBytes: 200 * mib }, signal);
+      await open().driver.makeRoom?.(
+        open().pool,
+        name,
+        { diskBytes: 100 * mib, spareBytes: 200 * mib },
+        signal,
+      );
       assert.equal(await fill(290), '');
     });
 

@@ -19,7 +19,11 @@ export function describeMachineDisk(title: string, open: () => TransferEnd): voi
     const apply = (step: StorageStep) => open().driver.apply(open().pool, step, signal);
     // It fails where a read finds another pattern, or lies beyond the end.
     const use = (...orders: readonly string[]) =>
-      runInVolume(open(), name, `qemu-io -f raw -d unmap ${orders.map((one) => `-c '${one}'`).join(' ')} root.img`);
+      runInVolume(
+        open(),
+        name,
+        `qemu-io -f raw -d unmap ${orders.map((one) => `-c '${one}'`).join(' ')} root.img`,
+      );
 
     it('is made from a qcow2', async () => {
       const folder = mkdtempSync(join(tmpdir(), 'muster-image-'));
@@ -28,7 +32,10 @@ export function describeMachineDisk(title: string, open: () => TransferEnd): voi
       execFileSync('qemu-img', ['create', '-f', 'qcow2', image.path, '8M']);
       execFileSync('qemu-io', ['-c', 'write -P 1 1M 64k', image.path]);
       const sizeBytes = roomForDisk({ diskBytes: 8 * mib });
-      await apply({ action: 'createVolume', volume: { name, from: { kind: 'image', digest, image }, sizeBytes } });
+      await apply({
+        action: 'createVolume',
+        volume: { name, from: { kind: 'image', digest, image }, sizeBytes },
+      });
       assert.match(await use('read -P 1 1M 64k', 'length'), /^8 MiB$/m);
     });
 

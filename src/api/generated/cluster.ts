@@ -190,6 +190,12 @@ export interface ClusterHostAcces {
    */
   nodes?: string[] | undefined;
   /**
+   * ZFS datasets of the members that may be delegated to them, with everything below.
+   *
+   * @maxItems 100
+   */
+  datasets?: string[] | undefined;
+  /**
    * Graphics cards of the members that they may use.
    *
    * @maxItems 100

@@ -385,6 +385,10 @@ export interface ProfileDeviceTpm {
  */
 export interface ProfileDeviceUnixDevice {
   /**
+   * With the source /dev/zfs: a ZFS dataset of its member, in which root inside may make, mount and snapshot datasets. The hostAccess of the Cluster has to name it. LXD: zfs.delegate.
+   */
+  dataset?: string | undefined;
+  /**
    * The device of its member, such as /dev/ttyUSB0. The hostAccess of the Cluster has to name it. LXD: source.
    */
   source: string;

@@ -33,11 +33,11 @@ export interface StoragePoolSpec {
     | 'alletra'
     | 'truenas';
   /**
-   * For btrfs, lvm and zfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a fifth of what is free there, at least 5 and at most 30 GiB. A change does not reach files that are made. LXD: size.
+   * For btrfs, lvm and zfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a fifth of what is free there, at least 5 and at most 30 GiB. A larger size grows the file and the pool, also in use; none shrinks. LXD: size.
    */
   size?: string | undefined;
   /**
-   * For lvm and ceph, where each volume is a disk: the size of one that names none. Default: 10GiB. Cannot be changed. LXD: volume.size.
+   * For lvm, ceph and zfs.blockMode, where each volume is a disk: the size of one that names none. Default: 10GiB. Cannot be changed. LXD: volume.size.
    */
   volumeSize?: string | undefined;
   /**
@@ -93,7 +93,11 @@ export interface StoragePoolZfs {
    */
   poolName?: string | undefined;
   /**
-   * The largest block of a file. Small ones suit databases and virtual machines. Default: that of ZFS, 128KiB. LXD: volume.zfs.blocksize.
+   * Each volume is a zvol with ext4 and has a size, for programs that do not run well on ZFS itself. LXD: volume.zfs.block_mode.
+   */
+  blockMode?: boolean | undefined;
+  /**
+   * The largest block of a file. Small ones suit databases and virtual machines. Default: that of ZFS, 128KiB. With blockMode the block of a zvol, by default 16KiB. LXD: volume.zfs.blocksize.
    */
   recordSize?:
     ('4KiB' | '8KiB' | '16KiB' | '32KiB' | '64KiB' | '128KiB' | '256KiB' | '512KiB' | '1MiB') | undefined;

@@ -180,7 +180,13 @@ export interface Card {
 
 /** What a device has become on this host. A container and a virtual machine each have their own way to take it. */
 export type Attachment =
-  DatasetAttachment | DirectoryAttachment | NicAttachment | NodeAttachment | ProxyAttachment | TmpfsAttachment | TpmAttachment;
+  | DatasetAttachment
+  | DirectoryAttachment
+  | NicAttachment
+  | NodeAttachment
+  | ProxyAttachment
+  | TmpfsAttachment
+  | TpmAttachment;
 
 export interface TpmAttachment extends Omit<TpmSpec, 'type'> {
   readonly kind: 'tpm';

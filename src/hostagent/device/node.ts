@@ -10,7 +10,18 @@ export function resolveNode(
 ): ResolvedNode {
   const kind = type === 'unix-block' ? 'block' : 'char';
   const owner = { mode: mode ?? '0660', uid: uid ?? 0, gid: gid ?? 0 };
-  return { type: 'node', spec: { type: 'node', id, kind, source, path: path ?? source, ...owner, ...(dataset === undefined ? {} : { dataset }) } };
+  return {
+    type: 'node',
+    spec: {
+      type: 'node',
+      id,
+      kind,
+      source,
+      path: path ?? source,
+      ...owner,
+      ...(dataset === undefined ? {} : { dataset }),
+    },
+  };
 }
 
 /** The node inside is one of its own, with the numbers that the host's has now: they may be others after it was replugged. */
@@ -26,7 +37,10 @@ export function createNodeDriver(): DeviceDriver<ResolvedNode> {
         const message = `this member has no ${kind} device ${source}`;
         return { reason: 'DeviceNotHere', message };
       }
-      return [...(dataset === undefined ? [] : [{ kind: 'dataset', dataset } as const]), { kind: 'node', isBlock, target, mode, uid, gid, ...parseDeviceNumber(found.rdev) }];
+      return [
+        ...(dataset === undefined ? [] : [{ kind: 'dataset', dataset } as const]),
+        { kind: 'node', isBlock, target, mode, uid, gid, ...parseDeviceNumber(found.rdev) },
+      ];
     },
   };
 }

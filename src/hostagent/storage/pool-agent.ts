@@ -100,7 +100,11 @@ async function keepPool(
     // Before the first step: a crash after it must not leave a directory that nobody remembers.
     await records.put(name, { ...record, isBeingMade: true });
   }
-  const { usage: measured, ...observed } = await converge(driver, { pool, isMade, ...sizeOf(stored) }, signal);
+  const { usage: measured, ...observed } = await converge(
+    driver,
+    { pool, isMade, ...sizeOf(stored) },
+    signal,
+  );
   const had = known ?? (observed.exists ? {} : sizeOf(stored));
   const { sizeBytes, usage = measured, ...ofSize } = await resize({ driver, pool }, had, stored, signal);
   const sized = { ...record, sizeBytes };

@@ -101,10 +101,20 @@ export async function chooseFileSize(
 }
 
 /** With its loop device, if it has one. */
-export async function growFile(files: PoolFiles, { source }: PoolRef, sizeBytes: number, signal: AbortSignal): Promise<void> {
-  const had = Number(await files.run('sh', ['-ec', growFileScript, 'grow', source, `${sizeBytes}`], signal, growMs));
+export async function growFile(
+  files: PoolFiles,
+  { source }: PoolRef,
+  sizeBytes: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const had = Number(
+    await files.run('sh', ['-ec', growFileScript, 'grow', source, `${sizeBytes}`], signal, growMs),
+  );
   if (had > sizeBytes)
-    throw new HostError('NotSupported', `sizing ${source}: it has ${sayBytes(had)} and cannot shrink; give spec.size at least that`);
+    throw new HostError(
+      'NotSupported',
+      `sizing ${source}: it has ${sayBytes(had)} and cannot shrink; give spec.size at least that`,
+    );
 }
 
 export function occupied({ name, source }: PoolRef, why: string): HostError {

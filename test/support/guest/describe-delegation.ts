@@ -16,7 +16,10 @@ export function describeDelegation(guest: GuestHost): void {
   }
   async function plug(dataset: string): Promise<void> {
     const attachments = await attach(dataset);
-    await guest.host.instances.apply({ action: 'plug', name, device: deviceOf(dataset).spec, attachments }, signal);
+    await guest.host.instances.apply(
+      { action: 'plug', name, device: deviceOf(dataset).spec, attachments },
+      signal,
+    );
   }
   async function inside(script: string): Promise<string> {
     const { pid = 0 } = (await guest.host.instances.observe(name, signal)) ?? {};
@@ -35,9 +38,21 @@ export function describeDelegation(guest: GuestHost): void {
     const { rootfs = '' } = (await driver.observe(pool, signal)).volumes[0] ?? {};
     run(`cp -L --parents /usr/sbin/zfs $(ldd /usr/sbin/zfs | grep -o '/[^ ]*') ${rootfs}`);
     const devices = [deviceOf('lent/blue').spec];
-    const spec = { name, uid: 'i2', epoch: 1, hostname: 'tenant', rootfs, environment: {}, limits: {}, devices };
+    const spec = {
+      name,
+      uid: 'i2',
+      epoch: 1,
+      hostname: 'tenant',
+      rootfs,
+      environment: {},
+      limits: {},
+      devices,
+    };
     await guest.host.instances.apply({ action: 'define', spec }, signal);
-    await guest.host.instances.apply({ action: 'start', name, attachments: { own: await attach('lent/blue') } }, signal);
+    await guest.host.instances.apply(
+      { action: 'start', name, attachments: { own: await attach('lent/blue') } },
+      signal,
+    );
   });
   after(() => guest.host.instances.apply({ action: 'kill', name }, signal));
 
@@ -49,7 +64,12 @@ export function describeDelegation(guest: GuestHost): void {
 
   it('shows it no other, and holds it to its quota', async () => {
     assert.equal(await inside('zfs list -H -o name'), 'lent\nlent/blue\nlent/blue/data\n');
-    for (const line of ['set quota=none lent/blue', 'set zoned=off lent/blue', 'create lent/more', 'destroy lent/green'])
+    for (const line of [
+      'set quota=none lent/blue',
+      'set zoned=off lent/blue',
+      'create lent/more',
+      'destroy lent/green',
+    ])
       assert.match(await inside(`zfs ${line}`), /^cannot .*failed\n$/s);
   });
 

@@ -3,11 +3,25 @@ import type { ExpandedInstance } from '../../../src/api/expand-instance.ts';
 import { findDenied, findHostAccess } from '../../../src/api/host-access.ts';
 
 describe('api/host-access', () => {
-  const access = { ...findHostAccess(undefined, { name: 'web' }), nodes: ['/dev/zfs'], datasets: ['tank/blue'] };
-  for (const [dataset, isGranted] of [['tank/blue', true], ['tank/blue/web', true], ['tank/blueberry', false], ['tank', false]] as const) {
+  const access = {
+    ...findHostAccess(undefined, { name: 'web' }),
+    nodes: ['/dev/zfs'],
+    datasets: ['tank/blue'],
+  };
+  for (const [dataset, isGranted] of [
+    ['tank/blue', true],
+    ['tank/blue/web', true],
+    ['tank/blueberry', false],
+    ['tank', false],
+  ] as const) {
     it(`${isGranted ? 'allows' : 'denies'} the dataset ${dataset} to who has tank/blue`, () => {
-      const devices: ExpandedInstance['devices'] = new Map([['own', { type: 'unix-char', unixDevice: { source: '/dev/zfs', dataset } }]]);
-      assert.deepEqual(findDenied({ devices, resources: {}, security: {} }, access), isGranted ? [] : [`the dataset ${dataset}`]);
+      const devices: ExpandedInstance['devices'] = new Map([
+        ['own', { type: 'unix-char', unixDevice: { source: '/dev/zfs', dataset } }],
+      ]);
+      assert.deepEqual(
+        findDenied({ devices, resources: {}, security: {} }, access),
+        isGranted ? [] : [`the dataset ${dataset}`],
+      );
     });
   }
 });

@@ -3,7 +3,11 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { DiskStreams } from '../mounted/disk-streams.ts';
 import type { FileSystems, FixedSizes } from '../mounted/file-systems.ts';
-import { createMountedDriver, type MountedDriver, type MountedDriverDeps } from '../mounted/mounted-driver.ts';
+import {
+  createMountedDriver,
+  type MountedDriver,
+  type MountedDriverDeps,
+} from '../mounted/mounted-driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { BlockDevices, Disk } from './block-devices.ts';
 
@@ -29,7 +33,9 @@ const resizeScript = 'e2fsck -f -p -- "$1" >&2 || [ $? = 1 ] && exec resize2fs -
 export function createBlockDriver({
   devices,
   ...deps
-}: Omit<MountedDriverDeps, 'fileSystems'> & { readonly devices: BlockDevices & { readonly streams?: DiskStreams } }): MountedDriver {
+}: Omit<MountedDriverDeps, 'fileSystems'> & {
+  readonly devices: BlockDevices & { readonly streams?: DiskStreams };
+}): MountedDriver {
   const { files } = deps;
   const fileSystems: FileSystems = {
     ...devices,

@@ -3,7 +3,11 @@ import { diskProgram } from '../disk-program.ts';
 import type { PoolWork } from '../mounted/pool-work.ts';
 
 /** A container has its mount in a namespace of its own. */
-export async function requireIdle({ files, pool, signal }: Pick<PoolWork, 'files' | 'pool' | 'signal'>, name: string, device: string): Promise<void> {
+export async function requireIdle(
+  { files, pool, signal }: Pick<PoolWork, 'files' | 'pool' | 'signal'>,
+  name: string,
+  device: string,
+): Promise<void> {
   if ((await files.run(diskProgram, ['idle', device], signal)) !== '')
     throw new HostError('Busy', `letting go of ${name} in pool ${pool.name}: it is still mounted somewhere`);
 }

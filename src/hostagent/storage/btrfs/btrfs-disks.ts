@@ -1,7 +1,16 @@
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { chooseFileSize, describeGround, growFile, growMs, identify, lieOn, occupied, requireBlank } from '../pool-ground.ts';
+import {
+  chooseFileSize,
+  describeGround,
+  growFile,
+  growMs,
+  identify,
+  lieOn,
+  occupied,
+  requireBlank,
+} from '../pool-ground.ts';
 
 /** Brings a pool's file system to its place. The uid of the pool is that of the file system, which says whose it is. */
 export interface BtrfsDisks {

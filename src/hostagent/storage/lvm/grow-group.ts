@@ -15,7 +15,8 @@ export async function growGroup(group: Group, sizeBytes: number): Promise<void> 
   await change(group, 'pvresize', device);
   if (thinPool === undefined) return;
   await growMetadata(group, thinPool);
-  if ((await readOwnDisk(group)).freeBytes > 0) await change(group, 'lvextend', `${name}/${thinPool}`, device);
+  if ((await readOwnDisk(group)).freeBytes > 0)
+    await change(group, 'lvextend', `${name}/${thinPool}`, device);
 }
 
 /** First: the data takes all that is left. */
@@ -35,5 +36,8 @@ async function readOwnDisk(group: Group): Promise<{ readonly device: string; rea
   const rows = await report(group, 'pvs', 'pv_name,pv_uuid,pv_free');
   const { pv_name: device, pv_free: free } = rows.find((row) => row['pv_uuid'] === group.uuid) ?? {};
   if (device !== undefined) return { device, freeBytes: Number(free) };
-  throw new HostError('NotFound', `growing pool ${group.pool.name}: ${group.pool.source} is not in volume group ${group.name}`);
+  throw new HostError(
+    'NotFound',
+    `growing pool ${group.pool.name}: ${group.pool.source} is not in volume group ${group.name}`,
+  );
 }

@@ -27,7 +27,10 @@ type ZfsDriverDeps = Omit<MountedTools, 'fileSystems'>;
 
 /** Each volume, snapshot and image is a dataset, and copies are clones. So any snapshot can be restored, and none is lost by it. */
 export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
-  const named = { name: 'zfs', defaultSource: (own: string, name: string) => join(own, `${name}.img`) } as const;
+  const named = {
+    name: 'zfs',
+    defaultSource: (own: string, name: string) => join(own, `${name}.img`),
+  } as const;
   const datasets = createMountedDriver({ ...deps, ...named, fileSystems: createDatasets(deps) });
   const zvols = createBlockDriver({ ...deps, ...named, devices: createZvols(deps) });
   const of = ({ settings }: PoolRef) => (settings?.zfs?.blockMode === true ? zvols : datasets);
@@ -41,10 +44,12 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
     makeRoom: (pool, ...rest) => of(pool).makeRoom(pool, ...rest),
     grow: (pool, sizeBytes, signal) => growPool({ files: deps.files, pool, signal }, sizeBytes),
     apply: (pool, step, signal, tell) =>
-      of(pool).apply(pool, step, signal, tell).catch((error: unknown) => {
-        // A member without ZFS has nothing that it could delete, and must not keep the object for ever.
-        if (step.action !== 'deletePool' || !isHostError(error, 'NotSupported')) throw error;
-      }),
+      of(pool)
+        .apply(pool, step, signal, tell)
+        .catch((error: unknown) => {
+          // A member without ZFS has nothing that it could delete, and must not keep the object for ever.
+          if (step.action !== 'deletePool' || !isHostError(error, 'NotSupported')) throw error;
+        }),
   };
 }
 
@@ -74,13 +79,17 @@ function createZvols(deps: ZfsDriverDeps): BlockDevices & Pick<FileSystems, 'str
   return {
     ...createCommon(deps, 'zfs-volume'),
     create: (pool, name, sizeBytes, signal) => createZvol({ files, pool, signal }, name, sizeBytes),
-    resize: (pool, { id }, sizeBytes, signal) => change({ files, pool, signal }, 'set', `volsize=${sizeBytes}`, id),
+    resize: (pool, { id }, sizeBytes, signal) =>
+      change({ files, pool, signal }, 'set', `volsize=${sizeBytes}`, id),
     map: (pool, disk, _how, signal) => requireDevice({ files, pool, signal }, disk),
     unmap: (pool, disk, signal) => requireZvolUnused({ files, pool, signal }, disk),
   };
 }
 
-function createCommon({ clock, files, sessions }: ZfsDriverDeps, format: string): Omit<FileSystems, 'create' | 'mount' | 'room' | 'unmap'> {
+function createCommon(
+  { clock, files, sessions }: ZfsDriverDeps,
+  format: string,
+): Omit<FileSystems, 'create' | 'mount' | 'room' | 'unmap'> {
   const turns = new Turns();
   const on = (pool: PoolRef, signal: AbortSignal): DiskWork => ({ clock, files, turns, pool, signal });
   return {

@@ -20,7 +20,10 @@ export function createZvol(work: ZfsWork, name: string, sizeBytes: number): Prom
 export async function requireDevice(work: ZfsWork, { id, name }: Disk): Promise<string> {
   const device = await findDevice(work, id, appearSeconds);
   if (device !== '') return device;
-  throw new HostError('Unavailable', `opening ${name}: ZFS has made no device for ${id}; "zfs get volmode" has to say dev`);
+  throw new HostError(
+    'Unavailable',
+    `opening ${name}: ZFS has made no device for ${id}; "zfs get volmode" has to say dev`,
+  );
 }
 
 export async function requireZvolUnused(work: ZfsWork, { id, name }: Disk): Promise<void> {

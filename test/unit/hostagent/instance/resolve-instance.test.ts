@@ -66,7 +66,7 @@ function world(more: Partial<InstanceWorld> = {}): InstanceWorld {
     hostAccess: {
       paths: ['/srv'],
       nodes: ['/dev/null'],
-datasets: [],
+      datasets: [],
       addresses: [],
       gpus: [],
       pci: [],

@@ -194,7 +194,7 @@ describe('reconcilers/instance/resolved', () => {
         hostAccess: {
           paths: [],
           nodes: [],
-datasets: [],
+          datasets: [],
           addresses: [],
           gpus: [],
           pci: [],
