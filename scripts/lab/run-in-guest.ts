@@ -72,7 +72,7 @@ async function prepare(work: string, { file, pattern }: GuestRun): Promise<void>
     `import Mocha from 'mocha';
     const mocha = new Mocha(${JSON.stringify(options)}).addFile('cases.mjs');
     await mocha.loadFilesAsync();
-    mocha.run((failures) => process.exit(failures === 0 ? 0 : 1));`,
+    mocha.run((failures) => process.exit(failures === 0 ? 0 : 1)).on('fail', (_, error) => console.log(error));`,
   );
   await buildBusyboxImage(path.join(work, 'busybox.tar.xz'));
   await writeGuestKernel(work, { flavour: 'cloud-amd64', modules, script: describeBoot(work) });

@@ -6,7 +6,13 @@ import type { KilledWorld } from '../support/killed-member.ts';
 import { describeKilledSteps } from '../support/killed-steps-contract.ts';
 
 const guest = useGuestHost();
-before(() => guest.run('modprobe -a loop dm-mod'));
+// Each of some thousand commands would search all disks, and set up and lock many megabytes.
+const frugal = `
+devices { global_filter = ["a|^/dev/loop|", "r|.*|"] scan_lvs = 0 md_component_detection = 0 multipath_component_detection = 0 }
+global { use_aio = 0 io_memory_size = 4096 }
+activation { reserved_memory = 0 reserved_stack = 0 mlock_filter = ["/"] monitoring = 0 }
+backup { backup = 0 }`;
+before(() => guest.run(`modprobe -a loop dm-mod; echo '${frugal}' >/etc/lvm/lvmlocal.conf`));
 
 // Mounting, formatting and unpacking are cut off without emulation, by test/long/killed-storage-steps.test.ts.
 const changes = /setsid|losetup|truncate|e2image/;

@@ -28,7 +28,7 @@ export function describeMachineDisk(title: string, open: () => TransferEnd): voi
     it('is made from a qcow2', async () => {
       const folder = mkdtempSync(join(tmpdir(), 'muster-image-'));
       using _ = { [Symbol.dispose]: () => rmSync(folder, { recursive: true }) };
-      const image = { path: join(folder, 'disk'), compression: 'disk' } as const;
+      const image = { path: join(folder, 'image.qcow2'), compression: 'disk' } as const;
       execFileSync('qemu-img', ['create', '-f', 'qcow2', image.path, '8M']);
       execFileSync('qemu-io', ['-c', 'write -P 1 1M 64k', image.path]);
       const sizeBytes = roomForDisk({ diskBytes: 8 * mib });

@@ -11,6 +11,7 @@ import { nameDraft } from '../../../src/hostagent/storage/mounted/disk-names.ts'
 import { describeBlockDriver } from '../../support/block-driver-contract.ts';
 import { createLoopDriver } from '../../support/host/loop-driver.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
+import { describeMachineDisk } from '../../support/machine-disk-contract.ts';
 import { describeStorageDriver } from '../../support/storage-driver-contract.ts';
 import {
   describeTransfer,
@@ -65,6 +66,7 @@ describe('host: hostagent: volumes that are disks', function () {
     image: { path: test.image, compression: 'xz' },
   }));
   describeBlockDriver('loop files', disks);
+  describeMachineDisk('loop files', disks);
   describeTransfer('disks to dir', disks, folders);
   describeTransfer('dir to disks', folders, disks);
 
