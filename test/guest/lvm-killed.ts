@@ -31,7 +31,7 @@ const open =
         settings: { volumeSize: '48MiB', ...settings },
       },
       isStep: (line) => changes.test(line),
-      image: guest.image,
+      image: guest.smallImage,
       takeStock: () =>
         guest.run(
           `lvs -o lv_tags,lv_size,lv_attr -O lv_tags; losetup -O BACK-FILE; find ${places.pools} -maxdepth 3 | sort`,

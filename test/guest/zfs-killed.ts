@@ -26,7 +26,7 @@ const open =
         settings: { volumeSize: '48MiB', ...settings },
       },
       isStep: (line) => changes.test(line),
-      image: guest.image,
+      image: guest.smallImage,
       takeStock: () =>
         guest
           .run(`zfs list -H -t all -o type,muster:name,refquota,volsize; find ${places.pools} -maxdepth 3`)

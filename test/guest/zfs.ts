@@ -58,7 +58,7 @@ describe('a host without zfs', () => {
 
 describe('a host with zfs:', () => {
   before(() => installZfs(guest));
-  describeStorageDriver('zfs', () => ({ ...open('contract'), image: guest.image }));
+  describeStorageDriver('zfs', () => ({ ...open('contract'), image: guest.smallImage }));
   describe('transfers:', describeTransfers);
   describe('volumes:', describeVolumes);
   describe('pools:', describePools);
@@ -69,7 +69,7 @@ describe('a host with zfs:', () => {
 function describeZvols(): void {
   const settings = { volumeSize: '64MiB', zfs: { blockMode: true, recordSize: '32KiB' } } as const;
   const [here, there] = [() => open('zvols', { settings }), () => open('more-zvols', { settings })];
-  describeStorageDriver('zfs', () => ({ ...here(), image: guest.image }));
+  describeStorageDriver('zfs', () => ({ ...here(), image: guest.smallImage }));
   describe('in use:', () => {
     before(async () => {
       for (const end of [here(), there(), open('datasets')]) await end.apply(createPool);
@@ -90,6 +90,8 @@ function describeZvols(): void {
       }
       const list = 'zfs list -H -r -t volume -o volsize,volblocksize,refreservation';
       assert.equal(run(`${list} muster-more-zvols muster-datasets`), '64M\t32K\tnone\n');
+      await here().apply(remove(sent));
+      await there().apply(remove(received));
     });
   });
 }

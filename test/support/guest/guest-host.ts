@@ -18,6 +18,8 @@ export const wornDisk = '/dev/nvme0n1';
 export interface GuestHost {
   readonly host: Host;
   readonly image: VolumeImage;
+  /** Its `/bin/busybox` is no program. Unpacked and sent at a fraction of the cost. */
+  readonly smallImage: VolumeImage;
   /** The same data directory, as a musterd that has just started sees it. */
   readonly reopen: (commands?: CommandRunner) => Promise<Host>;
   readonly run: (script: string) => string;
@@ -37,6 +39,7 @@ export function useGuestHost(): GuestHost {
     createHost({ commands, clock: systemClock, dataDir, parseYaml: (text) => load(text) });
   let host: Host | undefined;
   before(async () => {
+    execFileSync('sh', ['-ec', 'cd /tmp; mkdir -p rootfs/bin rootfs/etc; seq 20000 >rootfs/bin/busybox; tar -cf small.tar rootfs']);
     host = await reopen();
   });
   return {
@@ -44,6 +47,7 @@ export function useGuestHost(): GuestHost {
       return host ?? assert.fail('there is no host before the first case');
     },
     image: { path: resolve('busybox.tar.xz'), compression: 'xz' },
+    smallImage: { path: '/tmp/small.tar', compression: 'none' },
     reopen,
     run: (script) => execFileSync('sh', ['-ec', script], { encoding: 'utf8' }),
   };
