@@ -44,6 +44,8 @@ describe('long: storage drivers that are cut off', () => {
 
   describeKilledSteps('the driver of disks', () => ({
     commands: broker,
+    // These change nothing that the next run could see.
+    isStep: (line) => !/^(stat|sync|dumpe2fs|blockdev) /.test(line),
     openDriver: (commands) => createLoopDriver({ commands, places: host.places }),
     pool: {
       name: 'disks',

@@ -120,7 +120,7 @@ export function describeKilledSteps(
   });
 }
 
-/** The run after a cut is itself cut at the next command, for as long as it comes by that. Only then is all set back. */
+/** The run after a cut is itself cut, at the first command that has not had its turn. All is set back only when one comes by none. */
 async function cutEverywhere(member: KilledMember, { step, undo, letter, makes }: Operation): Promise<void> {
   const prepare = async (): Promise<void> => {
     for (const one of undo) await member.apply(one);
@@ -133,43 +133,52 @@ async function cutEverywhere(member: KilledMember, { step, undo, letter, makes }
   const want = await member.settle();
   assert(steps.length > 0, 'it has started no command');
   for (const victim of ['musterd', 'tool'] as const) {
-    for (let index = 0; index < steps.length;) {
-      const begin = index;
+    const toCut = new Set(steps.keys());
+    for (const earliest of toCut) {
+      const done: number[] = [];
       try {
         await prepare();
-        while (await member.cutOff(step, { victim, ...aimAt(steps, index, index === begin) })) {
-          index++;
+        for (let cut = aim(victim, steps, earliest); await member.cutOff(step, cut); cut = aim(victim, steps, toCut)) {
+          toCut.delete(cut.index);
+          done.push(cut.index);
           const meanwhile = await member.listVolumes();
-          assert(
-            [before, Object.keys(want.volumes).join()].includes(meanwhile),
-            `meanwhile it has "${meanwhile}"`,
-          );
+          assert([before, Object.keys(want.volumes).join()].includes(meanwhile), `meanwhile it has "${meanwhile}"`);
         }
         assert.deepEqual(await member.settle(), want);
         if (makes !== undefined) assert.equal(await member.readLetter(makes), 'before');
       } catch (cause) {
-        const last = steps[index - 1]?.line ?? '';
-        throw new Error(`${victim} killed at commands ${begin + 1} to ${index} of ${steps.length}: ${last}`, {
-          cause,
-        });
+        const lines = done.map((index) => `${index + 1}: ${steps[index]?.line.slice(-200) ?? ''}`);
+        throw new Error([`${victim} killed at these of ${steps.length} commands`, ...lines].join('\n'), { cause });
       }
-      assert(index > 0, 'nothing was cut');
-      // This run has needed fewer commands than the first.
-      if (index === begin) break;
     }
+    // A later run may need a few commands less than the first.
+    assert(toCut.size <= steps.length / 4, `${toCut.size} of ${steps.length} commands were never reached`);
   }
 }
 
-/** A run that goes on after a cut has other commands before that one, which is then known by as many before it as make it unique. */
-function aimAt(steps: readonly Started[], index: number, isFresh: boolean): Omit<Cut, 'victim'> {
-  const afterMs = Math.ceil((steps[index]?.tookMs ?? 0) * partOfRun);
-  if (isFresh) return { afterMs, isDue: ({ length }) => length === index + 1 };
-  const countAlike = (some: readonly Started[]): number => {
-    const differing = some.toReversed().findIndex(({ line }, back) => line !== steps[index - back]?.line);
-    return differing === -1 ? some.length : differing;
+/** At one command of a fresh run, by its number; or at any of several in a run that goes on after a cut. */
+function aim(victim: Cut['victim'], steps: readonly Started[], at: ReadonlySet<number> | number) {
+  return {
+    victim,
+    index: -1,
+    afterMs: 0,
+    isDue(started: readonly Started[]): boolean {
+      this.index = typeof at === 'number' ? started.length - 1 : recognize(steps, started);
+      this.afterMs = Math.ceil((steps[this.index]?.tookMs ?? 0) * partOfRun);
+      return typeof at === 'number' ? this.index === at : at.has(this.index);
+    },
   };
-  const ofEarlier = steps.slice(0, index).map((_, at) => countAlike(steps.slice(0, at + 1)));
-  return { afterMs, isDue: (started) => countAlike(started) > Math.max(1, ...ofEarlier) };
+}
+
+/** Which of the steps the last one started is: the only one that has the most of the same commands before it, else -1. */
+function recognize(steps: readonly Started[], started: readonly Started[]): number {
+  const alike = steps.map((_, index) => {
+    const differing = started.toReversed().findIndex(({ line }, back) => line !== steps[index - back]?.line);
+    return differing === -1 ? started.length : differing;
+  });
+  const most = Math.max(...alike);
+  const isSure = most > 1 && alike.indexOf(most) === alike.lastIndexOf(most);
+  return isSure ? alike.indexOf(most) : -1;
 }
 
 async function writeLetter(member: KilledMember, letter: string | undefined): Promise<void> {
