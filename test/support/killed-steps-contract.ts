@@ -138,17 +138,26 @@ async function cutEverywhere(member: KilledMember, { step, undo, letter, makes }
       const done: number[] = [];
       try {
         await prepare();
-        for (let cut = aim(victim, steps, earliest); await member.cutOff(step, cut); cut = aim(victim, steps, toCut)) {
+        for (
+          let cut = aim(victim, steps, earliest);
+          await member.cutOff(step, cut);
+          cut = aim(victim, steps, toCut)
+        ) {
           toCut.delete(cut.index);
           done.push(cut.index);
           const meanwhile = await member.listVolumes();
-          assert([before, Object.keys(want.volumes).join()].includes(meanwhile), `meanwhile it has "${meanwhile}"`);
+          assert(
+            [before, Object.keys(want.volumes).join()].includes(meanwhile),
+            `meanwhile it has "${meanwhile}"`,
+          );
         }
         assert.deepEqual(await member.settle(), want);
         if (makes !== undefined) assert.equal(await member.readLetter(makes), 'before');
       } catch (cause) {
         const lines = done.map((index) => `${index + 1}: ${steps[index]?.line.slice(-200) ?? ''}`);
-        throw new Error([`${victim} killed at these of ${steps.length} commands`, ...lines].join('\n'), { cause });
+        throw new Error([`${victim} killed at these of ${steps.length} commands`, ...lines].join('\n'), {
+          cause,
+        });
       }
     }
     // A later run may need a few commands less than the first.

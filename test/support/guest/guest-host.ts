@@ -39,7 +39,10 @@ export function useGuestHost(): GuestHost {
     createHost({ commands, clock: systemClock, dataDir, parseYaml: (text) => load(text) });
   let host: Host | undefined;
   before(async () => {
-    execFileSync('sh', ['-ec', 'cd /tmp; mkdir -p rootfs/bin rootfs/etc; seq 20000 >rootfs/bin/busybox; tar -cf small.tar rootfs']);
+    execFileSync('sh', [
+      '-ec',
+      'cd /tmp; mkdir -p rootfs/bin rootfs/etc; seq 20000 >rootfs/bin/busybox; tar -cf small.tar rootfs',
+    ]);
     host = await reopen();
   });
   return {
