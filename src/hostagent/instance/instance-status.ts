@@ -9,6 +9,7 @@ import type { InstanceWait } from './plan.ts';
 /** What is known at the end of one look, and how it came about. */
 export interface InstanceFacts {
   readonly wantsRunning: boolean;
+  readonly wantsFrozen?: boolean;
   readonly prepared: Saying;
   readonly observed: InstanceObservation | undefined;
   readonly addresses: readonly InstanceAddress[];
@@ -131,10 +132,11 @@ function restingState({ observed, wantsRunning }: InstanceFacts): InstanceReport
   return observed?.state === 'Changing' ? 'Stopping' : 'Stopped';
 }
 
-function sayRunning({ failure, observed, wait, wantsRunning }: InstanceFacts): Saying {
+function sayRunning({ failure, observed, wait, wantsFrozen, wantsRunning }: InstanceFacts): Saying {
   if (observed?.state === 'Running') {
     if (wait?.reason === 'Stopping') return { status: 'True', reason: 'Stopping', message: wait.message };
-    if (observed.isFrozen) return { status: 'True', reason: 'Frozen', message: 'frozen as wanted' };
+    const message = wantsFrozen === true ? 'frozen as wanted' : 'paused by its host: is its pool full?';
+    if (observed.isFrozen) return { status: 'True', reason: 'Frozen', message };
     return { status: 'True', reason: 'Running', message: '' };
   }
   if (failure !== undefined) return { status: 'False', reason: 'Failed', message: failure };
@@ -148,7 +150,7 @@ function sayReady(facts: InstanceFacts, running: Saying): Saying {
   if (facts.failure !== undefined) return { status: 'False', reason: 'Failed', message: facts.failure };
   if (prepared.status !== 'True') return prepared;
   // It may have been frozen before it had an address, and gets none as long as it is.
-  if (wantsRunning && running.reason === 'Frozen') return running;
+  if (wantsRunning && facts.wantsFrozen === true && running.reason === 'Frozen') return running;
   const isUp = running.status === 'True' && running.reason === 'Running';
   if (!wantsRunning) {
     if (running.reason === 'Stopped')

@@ -1,5 +1,5 @@
 import { findCondition, type Saying } from '../../api/conditions.ts';
-import { wantsRunning } from '../../api/defaults.ts';
+import { wantsFrozen, wantsRunning } from '../../api/defaults.ts';
 import { isHeld } from '../../api/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { recheckStalledMs } from '../../api/report-condition.ts';
@@ -89,6 +89,7 @@ async function gatherFacts(
   const isUp = observed?.state === 'Running';
   return {
     wantsRunning: wantsRunning(pass.stored.spec) && !isHeld(pass.stored),
+    wantsFrozen: wantsFrozen(pass.stored.spec),
     prepared: sayPrepared(pass, failure),
     observed,
     addresses: isUp ? await deps.driver.readAddresses(pass.hostName, signal) : [],

@@ -63,8 +63,13 @@ describe('hostagent/instance/instance-status', () => {
     },
     {
       name: 'is frozen as wanted, perhaps before it got an address',
-      facts: facts({ observed: { ...observe('Running'), isFrozen: true } }),
+      facts: facts({ wantsFrozen: true, observed: { ...observe('Running'), isFrozen: true } }),
       want: ['Frozen', 'True Frozen', 'True Frozen'],
+    },
+    {
+      name: 'is paused although nobody wants that',
+      facts: facts({ observed: { ...observe('Running'), isFrozen: true } }),
+      want: ['Frozen', 'True Frozen', 'False Frozen'],
     },
     {
       name: 'is being stopped',
