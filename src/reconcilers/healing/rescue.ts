@@ -7,7 +7,7 @@ import { locateCopy } from '../../api/standby.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { exchangeDisks } from '../instance/pool-change.ts';
-import type { FindPlace, Place } from '../placement/place.ts';
+import type { FindPlace, Place, PlaceWish } from '../placement/place.ts';
 
 type Disk = NonNullable<InstanceStatusHealed['disk']>;
 
@@ -24,7 +24,7 @@ export function findRescue(
 ): Place & Pick<Rescue, 'disk'> {
   const { move, sharedPool, standby } = instance.status ?? {};
   const ask = (disk: Disk, member?: string) => ({
-    ...findPlace(instance, { reason: 'healing', member, hasCopies: disk === 'Standby' }),
+    ...findPlace(instance, wishFor(instance, disk, member)),
     disk,
   });
   if (sharedPool !== undefined) return ask('Shared');
@@ -63,4 +63,12 @@ export function healOn(
     reportCondition(metadata, status, type, { status: 'False', reason: 'Healing', message }, nowMs);
   }
   return message;
+}
+
+/** Strict rules hold on the member that keeps a copy too, unless the owner has named it. */
+function wishFor({ spec }: Instance, disk: Disk, member: string | undefined): PlaceWish {
+  const hasCopies = disk === 'Standby';
+  return hasCopies && member !== undefined && member !== spec.standby?.member
+    ? { reason: 'healing', among: [member], hasCopies }
+    : { reason: 'healing', member, hasCopies };
 }

@@ -64,9 +64,9 @@ describe('controllers/healing/healer', () => {
     assert.match(await lead(60), /^bbb/);
   });
 
-  it('heals the one with the highest priority first', async () => {
-    const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 1 }) }, {}, '3');
-    assert.match(await lead(45), /^aab/);
+  it('heals the one with the highest priority in a namespace first', async () => {
+    const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 1 }) }, {}, '2');
+    assert.match(await lead(45), /^aba/);
   });
 
   it('does not wait for ever behind a member whose leases never end', async () => {

@@ -6,8 +6,10 @@ import { findRescue, healOn } from '../../../../src/reconcilers/healing/rescue.t
 import type { FindPlace } from '../../../../src/reconcilers/placement/place.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
-const findPlace: FindPlace = (_instance, { member = 'any' }) =>
-  member === 'off' ? { kind: 'none', reason: '', message: '' } : { kind: 'found', member, message: '' };
+const findPlace: FindPlace = (_instance, { among, member = among?.[0] ?? 'any' }) =>
+  member === 'off' || among?.[0] === 'ruled-out'
+    ? { kind: 'none', reason: '', message: '' }
+    : { kind: 'found', member, message: '' };
 const cameFrom = (from: string): InstanceStatus => ({
   move: { from, to: 'a', reason: 'Requested', phase: 'Starting' },
 });
@@ -19,6 +21,7 @@ describe('reconcilers/healing/rescue', () => {
     ['keeps a shared disk', 'SharedDisk', { sharedPool: 'common' }, 'any,Shared,made'],
     ['goes where the copy is', 'HasStandby', copiedTo('b'), 'b,Standby,made'],
     ['waits for the member that has the copy', 'HasStandby', copiedTo('off'), 'a,,made'],
+    ['breaks no strict rule for a copy', 'HasStandby', copiedTo('ruled-out'), 'a,,made'],
     ['prefers the source of a move', 'HasStandby', { ...copiedTo('b'), ...cameFrom('c') }, 'c,Source,made'],
     ['does without a source that is away', 'Recreatable', cameFrom('off'), 'any,Image,'],
     ['waits for it when nothing else is allowed', 'Moving', cameFrom('off'), 'a,,made'],
