@@ -35,3 +35,6 @@ export function isHealedSince({ status }: Pick<Instance, 'status'>, epoch: numbe
 export function isSetBackSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
   return epoch !== undefined && epoch < (status?.setBackEpoch ?? 0);
 }
+
+/** True while an instance would go on elsewhere after a failure of its member. */
+export const healableCondition = 'Healable';

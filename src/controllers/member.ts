@@ -1,8 +1,8 @@
 import { isTrue } from '../api/conditions.ts';
-import type { Image } from '../api/generated/image.ts';
 import type { Member } from '../api/generated/member.ts';
 import { instances as instanceResource, members as resource } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
+import { listImagesOnlyOn, listVolumesOnlyOn } from '../api/only-on-member.ts';
 import { keyOf, parseKey } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
@@ -53,7 +53,7 @@ export function createMemberController(
   tools: ControllerTools,
 ): Controller {
   const { informers, database, ledger, settings } = world;
-  const { clusters, members, instances, images } = informers;
+  const { clusters, members, instances, images, storagePools, storageVolumes } = informers;
   const { clock } = tools;
   const maintenance = viewMaintenance(world, clock);
   const deps: MemberDeps = {
@@ -67,7 +67,8 @@ export function createMemberController(
     offerToken: control.offerJoinToken,
     isInDatabase: (member) => database.nodes() && database.nodeOf(member) !== undefined,
     instancesOn: (member) => ledger.keysOn(member),
-    imagesOnlyOn: (member) => images.list().filter(isOnlyOn(member)).map(keyOf),
+    imagesOnlyOn: (member) => listImagesOnlyOn(member, images.list()),
+    volumesOnlyOn: (member) => listVolumesOnlyOn(member, storageVolumes.list(), storagePools.list()),
     // A Member that was applied for a host to come is none yet.
     countMembers: () => (database.nodes() ?? members.list()).length,
     countOtherVoters: (member) => countOtherVoters(database, member),
@@ -147,11 +148,4 @@ function isRecent({ metadata, status }: Member, nowMs: number): boolean {
 
 function isUnsettled({ metadata, status }: Member): boolean {
   return isDeleting(metadata) || status?.state !== 'Online' || !isTrue(status, 'Online');
-}
-
-function isOnlyOn(member: string) {
-  return ({ status }: Image): boolean => {
-    const holders = status?.members?.filter(({ state }) => state === 'Ready') ?? [];
-    return holders.length === 1 && holders[0]?.name === member;
-  };
 }

@@ -173,6 +173,10 @@ describe('cluster: membership', function () {
     assert.equal(refused.code, 2, refused.stderr);
     assert.match(refused.stderr, /still has the instances default\/stays.*--force/);
     await cluster.kubectl(['delete', 'instance', 'stays', '--timeout=30s'], { member: asked });
+    await runMuster(leader, ['volume', 'create', 'meanwhile', 'unused', '--target', leaving.name]);
+    const kept = await runMuster(leader, ['cluster', 'remove', leaving.name]);
+    assert.match(kept.stderr, /still has the volumes default\/unused/);
+    await cluster.kubectl(['delete', 'storagevolume', 'unused', '--timeout=30s'], { member: asked });
     const removed = await runMuster(leader, ['cluster', 'remove', leaving.name]);
     assert.equal(removed.code, 0, removed.stderr);
     assert.equal((await listMembers(cluster, asked)).length, 5);

@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
-import { findCondition } from '../../api/conditions.ts';
-import type { Image } from '../../api/generated/image.ts';
-import { images, instances, members } from '../../api/generated/resources.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { images, instances, members, storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import { forceRemovalAnnotation } from '../../api/names.ts';
+import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/only-on-member.ts';
 import { keyOf } from '../../api/resource.ts';
+import { healableCondition } from '../../api/run-lease.ts';
 import { confirm } from '../ask.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import { getMember } from '../member-access.ts';
@@ -66,21 +67,19 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
 async function findLosses({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
   const placed = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
   const stored = await clusterApi.list(images, {}, signal);
+  const volumes = await clusterApi.list(storageVolumes, {}, signal);
+  const pools = await clusterApi.list(storagePools, {}, signal);
+  const healable = placed.items.filter(({ status }) => isTrue(status, healableCondition)).map(keyOf);
+  const advice = ` (if its host is off, "muster cluster fenced ${name}" saves ${healable.join(', ')})`;
   return [
-    ...describe('the instances', placed.items.map(keyOf)),
-    ...describe('the only copies of the images', stored.items.filter(isOnlyOn(name)).map(keyOf)),
+    ...describe('the instances', placed.items.map(keyOf), healable.length > 0 ? advice : ''),
+    ...describe('the volumes', listVolumesOnlyOn(name, volumes.items, pools.items)),
+    ...describe('the only copies of the images', listImagesOnlyOn(name, stored.items)),
   ];
 }
 
-function describe(what: string, names: readonly string[]): string[] {
-  return names.length === 0 ? [] : [`${what} ${names.join(', ')}`];
-}
-
-function isOnlyOn(member: string) {
-  return ({ status }: Image): boolean => {
-    const holders = (status?.members ?? []).filter(({ state }) => state === 'Ready');
-    return holders.length === 1 && holders[0]?.name === member;
-  };
+function describe(what: string, names: readonly string[], advice = ''): string[] {
+  return names.length === 0 ? [] : [`${what} ${names.join(', ')}${advice}`];
 }
 
 /** Each look may go to another member: the one that was asked first may be the one that leaves. */

@@ -10,7 +10,7 @@ import { isUnheard } from '../../api/is-unheard.ts';
 import { controllerComponent as fieldManager } from '../../api/names.ts';
 import { isDeclaredOff } from '../../api/outage.ts';
 import { keyOf } from '../../api/resource.ts';
-import { findRunLease } from '../../api/run-lease.ts';
+import { findRunLease, healableCondition } from '../../api/run-lease.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { decideLease, judgeTakeover } from '../../reconcilers/healing/lease.ts';
@@ -44,8 +44,6 @@ interface Case {
   /** Undefined when it is not to be healed. */
   readonly takeover: ReturnType<typeof judgeTakeover> | undefined;
 }
-
-const healableCondition = 'Healable';
 
 /** Offers and revokes run leases, and gives away the instances whose leases have ended. One for each term, one look at a time. */
 export class Healer {

@@ -25,6 +25,7 @@ export interface RemovalDeps {
   readonly instancesOn: (member: string) => readonly string[];
   /** `namespace/name` of the images that no other member has. */
   readonly imagesOnlyOn: (member: string) => readonly string[];
+  readonly volumesOnlyOn: (member: string) => readonly string[];
   readonly countMembers: () => number;
   /** Voters besides the member; `online` counts those that certainly are. */
   readonly countOtherVoters: (member: string) => { readonly all: number; readonly online: number };
@@ -82,6 +83,9 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
   if (isForced) await deleteAll(instances, deps, signal);
   else if (instances.length > 0)
     return blocked('HasInstances', `it leaves when its instances are gone: ${list(instances)}`);
+  const volumes = deps.volumesOnlyOn(name);
+  if (volumes.length > 0 && !isForced)
+    return blocked('HasVolumes', `it leaves when its volumes are gone: ${list(volumes)}`);
   const images = deps.imagesOnlyOn(name);
   if (images.length > 0 && !isForced)
     return blocked('HasImages', `no other member has the images ${list(images)}`);

@@ -24,6 +24,12 @@ describe('reconcilers/member/removal', () => {
       removed: [],
     },
     {
+      name: 'keeps a member that has a volume',
+      volumes: ['d/data'],
+      want: 'blocked: HasVolumes: it leaves when its volumes are gone: d/data',
+      removed: [],
+    },
+    {
       name: 'keeps the only holder of an image',
       images: ['d/busybox'],
       want: 'blocked: HasImages: no other member has the images d/busybox',
@@ -32,6 +38,7 @@ describe('reconcilers/member/removal', () => {
     {
       name: 'lets go of a member with all it has when somebody has said so',
       instances: ['d/1', 'd/2'],
+      volumes: ['d/data'],
       images: ['d/busybox'],
       force: true,
       want: 'settled False: Leaving: it is leaving the cluster',
@@ -84,6 +91,7 @@ describe('reconcilers/member/removal', () => {
     name,
     instances = [],
     images = [],
+    volumes = [],
     members = 3,
     force,
     compromised,
@@ -100,6 +108,7 @@ describe('reconcilers/member/removal', () => {
       const outcome = await runStep(removal, buildMember('a', { annotations }), {
         instancesOn: () => instances,
         imagesOnlyOn: () => images,
+        volumesOnlyOn: () => volumes,
         deleteInstance: (key: string) => {
           seen.push(`instance ${key}`);
           return Promise.resolve();
@@ -124,7 +133,12 @@ describe('reconcilers/member/removal', () => {
     const deleted: string[] = [];
     const atOnce = { now: 0, most: 0 };
     await runStep(removal, buildMember('a', { annotations: { 'muster.dev/force-removal': 'true' } }), {
-      ...{ instancesOn: () => instances, imagesOnlyOn: () => [], countMembers: () => 3 },
+      ...{
+        instancesOn: () => instances,
+        imagesOnlyOn: () => [],
+        volumesOnlyOn: () => [],
+        countMembers: () => 3,
+      },
       countOtherVoters: () => ({ all: 2, online: 2 }),
       ...{ voidJoinTokens: () => Promise.resolve(), removeFromDatabase: () => Promise.resolve() },
       async deleteInstance(key: string) {
