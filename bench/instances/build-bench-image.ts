@@ -13,11 +13,10 @@ trap 'exit 0' PWR INT TERM
 /sbin/udhcpc -f -i eth0 -T 1 -s /usr/share/udhcpc/default.script &
 wait
 `;
-const fillerBytes = 50_000;
 const busyboxBytes = 2e6;
 
 /** Busybox, filled up to a size with files that cannot be compressed. Answers the path of the tarball. */
-export async function buildBenchImage(directory: string, megabytes: number): Promise<string> {
+export async function buildBenchImage(directory: string, megabytes: number, fillerBytes = 50_000): Promise<string> {
   const work = path.join(directory, 'image');
   const busybox = path.join(directory, 'busybox.tar.xz');
   await buildBusyboxImage(busybox);

@@ -13,7 +13,7 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { PromptAgent, type ApiEndpoint } from '../../src/runtime/api-connection.ts';
 import { lxdPrograms } from './lxd-daemons.ts';
 import { sendRequest } from './send-request.ts';
-import { patienceMs, pools, type DiskSystem, type Launch } from './system.ts';
+import { patienceMs, pools, type Disks, type DiskSystem, type Launch } from './system.ts';
 
 /** As far as it is read here. */
 interface Answer {
@@ -85,10 +85,6 @@ export async function formLxdCluster(
     members,
     ...disks,
     client: [path.join(lxdPrograms, 'lxc'), '--help'],
-    async addImage(name, file) {
-      const { metadata } = await call('POST', '/1.0/images', await readFile(file));
-      await call('POST', '/1.0/images/aliases', { name, target: metadata?.fingerprint });
-    },
     async launch(name, { image, pool, member = '' }) {
       await disks.create(name, { image, pool, member });
       await setState(name, 'start');
@@ -103,9 +99,6 @@ export async function formLxdCluster(
     },
     start: (name) => setState(name, 'start'),
     stop: (name) => setState(name, 'stop'),
-    async delete(name) {
-      await call('DELETE', `/1.0/instances/${name}`);
-    },
     async setEvacuated(member, isEvacuated) {
       await call('POST', `/1.0/cluster/members/${member}/state`, {
         action: isEvacuated ? 'evacuate' : 'restore',
@@ -135,14 +128,21 @@ export async function formLxdCluster(
   };
 }
 
-function askForDisks(
-  call: ReturnType<typeof callAt>,
-): Pick<DiskSystem, 'copy' | 'create' | 'restore' | 'snapshot'> {
+export type LxdCall = ReturnType<typeof callAt>;
+
+export function askForDisks(call: LxdCall): Disks & Pick<DiskSystem, 'addImage'> {
   const make = async (name: string, { member, pool }: Required<Launch>, source: object): Promise<void> => {
     const devices = { root: { type: 'disk', path: '/', pool } };
     await call('POST', `/1.0/instances?target=${member}`, { name, source, devices, architecture: machine() });
   };
   return {
+    async addImage(name, file) {
+      const { metadata } = await call('POST', '/1.0/images', await readFile(file));
+      await call('POST', '/1.0/images/aliases', { name, target: metadata?.fingerprint });
+    },
+    async delete(name) {
+      await call('DELETE', `/1.0/instances/${name}`);
+    },
     create: (name, launch) => make(name, launch, { type: 'image', alias: launch.image }),
     copy: (from, name, launch) => make(name, launch, { type: 'copy', source: `${from}/kept` }),
     async snapshot(name) {
@@ -154,7 +154,7 @@ function askForDisks(
   };
 }
 
-function callAt({ dataDirectory }: LabMember) {
+export function callAt({ dataDirectory }: Pick<LabMember, 'dataDirectory'>) {
   return createClient({ socketPath: path.join(dataDirectory, 'unix.socket') }).call;
 }
 

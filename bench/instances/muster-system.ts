@@ -41,16 +41,18 @@ export class MusterSystem implements DiskSystem {
   readonly members;
   readonly endpoint;
   readonly #cluster;
+  readonly #first;
   readonly #api;
   readonly #agent;
   readonly #instances;
   readonly #changes = new EventEmitter().setMaxListeners(0);
   readonly #over = new AbortController();
 
-  constructor(cluster: BenchCluster) {
+  constructor(cluster: Omit<BenchCluster, 'lab' | 'usage'>) {
     this.#cluster = cluster;
     this.members = cluster.members;
-    this.endpoint = cluster.endpoint(cluster.lab.member(1));
+    this.#first = cluster.members[0] ?? assert.fail('the cluster has no member');
+    this.endpoint = cluster.endpoint(this.#first);
     this.#api = createClusterApi(this.endpoint);
     this.#agent = chooseAgent(this.endpoint);
     const logger = createLogger({ level: 'silent', name: 'bench' });
@@ -90,7 +92,7 @@ export class MusterSystem implements DiskSystem {
   }
 
   async addImage(name: string, file: string, type?: 'virtual-machine'): Promise<void> {
-    const first = this.#cluster.lab.member(1);
+    const first = this.#first;
     await link(file, path.join(first.dataDirectory, 'import', namespace, name));
     const spec = { type, source: { file: name, member: first.name } };
     await this.#api.create(
@@ -129,9 +131,9 @@ export class MusterSystem implements DiskSystem {
     return this.launch(name, launch, { running: false, from: { kind: 'Snapshot', name: from } });
   }
 
-  async snapshot(name: string): Promise<void> {
+  async snapshot(name: string, kind: 'Instance' | 'StorageVolume' = 'Instance'): Promise<void> {
     const signal = AbortSignal.timeout(patienceMs);
-    const spec = { of: { kind: 'Instance', name } } as const;
+    const spec = { of: { kind, name } };
     const {
       metadata: { resourceVersion = '' },
     } = await this.#api.create(

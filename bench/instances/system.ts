@@ -5,7 +5,7 @@ export const pools = ['btrfs', 'dir'] as const;
 
 export interface Launch {
   readonly image: string;
-  readonly pool: (typeof pools)[number];
+  readonly pool: string;
   /** Else the cluster chooses. */
   readonly member?: string;
 }
@@ -32,13 +32,15 @@ export interface System {
 }
 
 /** What a system does with the disk of an instance that is stopped. Each has one snapshot at most. */
-export interface DiskSystem extends System {
+export interface Disks extends Pick<System, 'delete'> {
   create(name: string, launch: Required<Launch>): Promise<void>;
   snapshot(name: string): Promise<void>;
   restore(name: string): Promise<void>;
   /** A new instance from the snapshot of another. */
   copy(from: string, name: string, launch: Required<Launch>): Promise<void>;
 }
+
+export type DiskSystem = Disks & System;
 
 /** For whatever one call waits for, also on a busy machine. */
 export const patienceMs = 300_000;

@@ -20,6 +20,8 @@ export interface GuestRun {
   readonly tap?: string;
   /** Texts by the names that they have in the guest's current folder. */
   readonly files?: Readonly<Record<string, string>>;
+  /** By default 2. */
+  readonly memoryGib?: number;
   readonly onOutput: (text: string) => void;
 }
 
@@ -111,14 +113,14 @@ exec switch_root . /bin/sh -c 'cd /mnt/${path.relative(root, work)}
 `;
 }
 
-function describeMachine(socket: string, { tap }: GuestRun): readonly string[] {
+function describeMachine(socket: string, { tap, memoryGib = 2 }: GuestRun): readonly string[] {
   const drive = (file: string, how: string) => [
     '-drive',
     `file=${file},format=raw,cache=unsafe,discard=on,${how}`,
   ];
   return [
-    ...['-machine', 'q35,memory-backend=all', '-object', 'memory-backend-memfd,id=all,size=2G,share=on'],
-    ...['-m', '2G', '-nodefaults', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
+    ...['-machine', 'q35,memory-backend=all', '-object', `memory-backend-memfd,id=all,size=${memoryGib}G,share=on`],
+    ...['-m', `${memoryGib}G`, '-nodefaults', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
     ...['-kernel', 'vmlinuz', '-initrd', 'initrd', '-append', kernelFlags],
     ...['-chardev', `socket,id=files,path=${socket}`, '-device', 'vhost-user-fs-pci,chardev=files,tag=host'],
     ...['scratch', 'first', 'second'].flatMap((file) => drive(file, 'if=virtio')),

@@ -27,6 +27,8 @@ export interface TestCephOptions {
   /** Each has a copy of everything. */
   readonly osds: 1 | 3;
   readonly hasFileSystem?: boolean;
+  /** Also speaks the first protocol, and listens at Ceph's usual ports: for an address of its own. */
+  readonly servesOldClients?: boolean;
 }
 
 export const testFileSystem = 'files';
@@ -62,7 +64,7 @@ export async function startCeph(options: TestCephOptions): Promise<TestCeph> {
   try {
     await rm(directory, { recursive: true, force: true });
     await mkdir(join(directory, 'no-modules'), { recursive: true });
-    await startMonitor(ceph, address, osds);
+    await startMonitor(ceph, address, options);
     ceph.start('mgr', 'a');
     await Promise.all([
       startOsds(ceph, osds),
@@ -76,10 +78,10 @@ export async function startCeph(options: TestCephOptions): Promise<TestCeph> {
   return ceph;
 }
 
-async function startMonitor(ceph: Starting, address: string, osds: number): Promise<void> {
+async function startMonitor(ceph: Starting, address: string, { osds, servesOldClients = false }: TestCephOptions): Promise<void> {
   const { configFile, directory } = ceph;
   const fsid = randomUUID();
-  const monitor = `[v2:${address}:${await findFreePort()}]`;
+  const monitor = servesOldClients ? `[v2:${address}:3300,v1:${address}:6789]` : `[v2:${address}:${await findFreePort()}]`;
   await writeFile(configFile, formatConfig({ directory, fsid, address, monitor }, osds));
   const key = (await ceph.run('ceph-authtool', '--gen-print-key')).trim();
   const rights = ['mon', 'mgr', 'osd', 'mds'].map((kind) => `caps ${kind} = "allow *"\n`).join('');
@@ -135,7 +137,7 @@ run_dir = ${directory}
 crash_dir = ${directory}
 log_file = ${directory}/$name.log
 admin_socket =
-ms_bind_msgr1 = false
+ms_bind_msgr1 = ${monitor.includes('v1:')}
 ms_async_op_threads = 1
 osd_crush_chooseleaf_type = 0
 osd_pool_default_size = ${osds}

@@ -1,0 +1,32 @@
+import { mkdir, rm } from 'node:fs/promises';
+
+import { describeTestFolder } from '../../scripts/lab/checkout.ts';
+import { runCommand } from '../../scripts/lab/run-command.ts';
+import { buildBenchImage } from '../instances/build-bench-image.ts';
+import { startLxdDaemons } from '../instances/lxd-daemons.ts';
+import { formLxdCluster } from '../instances/lxd-system.ts';
+import { startMuster } from '../instances/muster-system.ts';
+import { patienceMs } from '../instances/system.ts';
+import { measureDriver } from './measure-driver.ts';
+import { image, type Order, type Row } from './order.ts';
+
+/** Two clusters of two members, on this machine's own kernel. */
+export async function measureHere({ drivers, megabytes, samples }: Order, keep: (rows: readonly Row[]) => void): Promise<void> {
+  await using cleanUp = new AsyncDisposableStack();
+  const directory = describeTestFolder('bench-images');
+  await rm(directory, { recursive: true, force: true });
+  await mkdir(directory);
+  cleanUp.defer(() => rm(directory, { recursive: true }));
+  const ours = cleanUp.use(await startMuster(2));
+  await ours.addPools();
+  const theirs = await formLxdCluster(cleanUp.use(await startLxdDaemons(2)).members, ours.endpoint);
+  const imageFile = await buildBenchImage(directory, megabytes);
+  for (const system of [ours, theirs]) await system.addImage(image, imageFile);
+  const trial = {
+    ...{ ours, theirs, samples, transfers: samples },
+    prepareTransfers: () => Promise.resolve({ member: 'n2' }),
+    // Of all file systems: LXD's btrfs is mounted where only LXD sees it.
+    settle: () => runCommand('sync', [], { timeoutMs: patienceMs }),
+  };
+  for (const driver of drivers) keep(await measureDriver({ ...trial, driver }));
+}
