@@ -5,10 +5,13 @@ import type { PoolRef, Sending } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { findEntry, lookInto, nameSnapshot, parseSnapshot } from '../storage/tree-entries.ts';
 import { readOwned, type OwnerTools } from '../storage/tree-owners.ts';
+import { describeSendingBlocks, findDiskScript } from './sync-blocks.ts';
 import { describeIndexing, describePackingState, describeSending } from './sync-files.ts';
 import { nameSent } from './transfer-entries.ts';
 import type { TreeTransferDeps } from './tree-streams.ts';
 import type { TransferCall, VolumeOffer } from './volume-transfer.ts';
+
+const offerScript = `${findDiskScript}; exec find "$@" -maxdepth 1 -printf '%d%y %U %C@\\n'`;
 
 interface Sent {
   readonly pool: PoolRef;
@@ -43,7 +46,7 @@ async function makeOffer(
     .filter((one) => one.volume === volume);
   const folders = [folder, ...snapshots.map((one) => join(volumesOf(pool), nameSnapshot(one)))];
   // A folder last changed when it got its name. The order saves bytes, and nothing else depends on it.
-  const answer = await files.run('find', [...folders, '-maxdepth', '1', '-printf', '%d%y %U %C@\\n'], signal);
+  const answer = await files.run('sh', ['-c', offerScript, 'offer', ...folders], signal);
   const lines = answer.split('\n').map((line) => line.split(' '));
   const [own, ...others] = lines.filter(([what]) => what === '0d').map((words) => words.slice(1).map(Number));
   return {
@@ -53,6 +56,7 @@ async function makeOffer(
       .map(({ snapshot }) => snapshot),
     isShared: own?.[0] === 0,
     hasState: lines.some(([what]) => what === '1f'),
+    hasDisk: lines.some(([what]) => what === 'disk'),
     format: streams !== undefined && (await streams.canSend(folder, signal)) ? streams.format : undefined,
   };
 }
@@ -81,10 +85,11 @@ async function describeCall(
 export async function describeFilesCall(
   deps: OwnerTools,
   folder: string,
-  call: Extract<TransferCall, { kind: 'files' | 'index' | 'state' }>,
+  call: Extract<TransferCall, { kind: 'blocks' | 'files' | 'index' | 'state' }>,
   signal: AbortSignal,
 ): Promise<StreamedCommand> {
   if (call.kind === 'index') return describeIndexing(await readOwned(deps, folder, signal), call.isChanging);
+  if (call.kind === 'blocks') return describeSendingBlocks(folder);
   if (call.kind === 'state') return describePackingState(folder);
   return describeSending(await readOwned(deps, folder, signal), call);
 }

@@ -1,7 +1,9 @@
 import type { SessionRunner } from '../exec/session.ts';
 import { feedCommand, type StreamedCommand } from '../exec/stream-command.ts';
 import { asRootOf, type OwnedTree } from '../storage/as-root-of.ts';
-import type { TransferCall, VolumeSource } from './volume-transfer.ts';
+import { machineDiskFile } from '../storage/unpack-disk.ts';
+import { describeReceivingBlocks } from './sync-blocks.ts';
+import type { TransferCall, VolumeOffer, VolumeSource } from './volume-transfer.ts';
 
 type FilesCall = Extract<TransferCall, { kind: 'files' }>;
 
@@ -105,6 +107,7 @@ export async function receiveState(
 export interface FilesPass {
   readonly draft: OwnedTree;
   readonly source: VolumeSource;
+  readonly offer: Pick<VolumeOffer, 'hasDisk'>;
   readonly snapshot: string | undefined;
   /** The draft is empty. */
   readonly isFirst: boolean;
@@ -114,7 +117,7 @@ export interface FilesPass {
 /** Makes the draft hold what the source holds. Only what differs travels, and rsync checks each such file by its digest. */
 export async function receiveFiles(
   sessions: SessionRunner,
-  { draft, source, snapshot, isFirst, isChanging }: FilesPass,
+  { draft, source, offer: { hasDisk = false }, snapshot, isFirst, isChanging }: FilesPass,
   signal: AbortSignal,
 ): Promise<void> {
   const doing = `receiving ${draft.folder}`;
@@ -127,6 +130,10 @@ export async function receiveFiles(
       signal,
     );
   }
+  // rsync would read its holes. It finds the size and the time right, and sees to the rest.
+  if (hasDisk) {
+    await feedCommand(sessions, describeReceivingBlocks(draft), (output, until) => source({ kind: 'blocks', snapshot }, until, output), signal);
+  }
   // In place, half a file survives a kill. It would spoil names that were hard links in an earlier pass and are none now.
   const call: FilesCall = {
     kind: 'files',
@@ -137,6 +144,7 @@ export async function receiveFiles(
   const args = [
     everything,
     ...optionsOf(call),
+    ...(hasDisk && isChanging ? [`--exclude=/${machineDiskFile}`] : []),
     '--delete',
     '--modify-window=-1',
     'source:./',

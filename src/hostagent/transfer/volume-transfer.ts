@@ -26,6 +26,8 @@ export type TransferCall =
       readonly isChanging: boolean;
       readonly isInPlace: boolean;
     }
+  /** The disk of a machine, before the other files: a conversation of `muster-blocks`. */
+  | { readonly kind: 'blocks'; readonly snapshot: string | undefined }
   /** A tarball of the files that lie beside `rootfs/`, such as the state of a TPM. */
   | { readonly kind: 'state'; readonly snapshot: string | undefined }
   /** The driver's own format. The sender keeps what it sent under `tag`, and sends only what differs from `parent`. */
@@ -45,6 +47,8 @@ export interface VolumeOffer {
   readonly isShared: boolean;
   /** Whether the call `state` is worth making. */
   readonly hasState: boolean;
+  /** The same of the call `blocks`. */
+  readonly hasDisk?: boolean;
   /** Of the streams that the sender can make of this volume; absent when there are only its files. */
   readonly format?: string | undefined;
   /** Of a volume that is a disk. */
@@ -78,13 +82,14 @@ export function tagReceiver(name: string): string {
 
 export async function readOffer(source: VolumeSource, signal: AbortSignal): Promise<VolumeOffer> {
   const offer = await json(source({ kind: 'offer' }, signal));
-  const { snapshots, isShared, hasState, format, sizeBytes } = isRecord(offer) ? offer : {};
+  const { snapshots, isShared, hasState, hasDisk, format, sizeBytes } = isRecord(offer) ? offer : {};
   if (!Array.isArray(snapshots))
     throw new HostError('NotSupported', 'reading the offer of a volume: it lists no snapshots');
   return {
     snapshots: snapshots.map(readName),
     isShared: isShared === true,
     hasState: hasState === true,
+    hasDisk: hasDisk === true,
     format: readOptional(format),
     ...(typeof sizeBytes === 'number' ? { sizeBytes } : {}),
   };
@@ -115,6 +120,7 @@ export function parseCall(text: string): TransferCall {
         isChanging: isChanging === true,
         isInPlace: isInPlace === true,
       };
+    case 'blocks':
     case 'state':
       return { kind, snapshot: readOptional(snapshot) };
     case 'stream':

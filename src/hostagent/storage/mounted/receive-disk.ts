@@ -46,6 +46,7 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
     draft: { folder, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) },
     source: counted(turn, reception.source, turn.tell),
     isFirst: (begun ?? findDisk(turn, name)) === undefined,
+    offer,
     snapshot,
     isChanging,
   };

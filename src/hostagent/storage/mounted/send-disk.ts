@@ -1,6 +1,7 @@
 import { HostError } from '../../exec/host-error.ts';
 import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
 import { describeFilesCall } from '../../transfer/send-tree.ts';
+import { findDiskScript } from '../../transfer/sync-blocks.ts';
 import { nameSent } from '../../transfer/transfer-entries.ts';
 import type { VolumeOffer } from '../../transfer/volume-transfer.ts';
 import type { Sending, SnapshotRef } from '../driver.ts';
@@ -62,6 +63,7 @@ async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
     ...shape,
     snapshots: snapshots.map(({ snapshot }) => snapshot),
     hasState: true,
+    hasDisk: (await turn.files.run('sh', ['-c', findDiskScript, 'offer', folderOf(turn, volume)], turn.signal)) !== '',
     format: turn.fileSystems.streams?.format,
   };
 }
