@@ -8,11 +8,11 @@ export interface StoredTree {
   readonly root: number;
 }
 
-const copyMs = 60 * 60_000;
+export const copyMs = 60 * 60_000;
 
 // Files come and go while an instance runs: those that went meanwhile are no part of the copy.
 const copyScript = `
-problems=$(cp -a --reflink=auto --one-file-system -T -- "$1" "$2" 2>&1) || {
+problems=$(cp -a -u --reflink=auto --one-file-system -T -- "$1" "$2" 2>&1) || {
   others=$(printf '%s\\n' "$problems" |
     grep -v -e ': No such file or directory$' -e ': Too many levels of symbolic links$' \\
       -e ', as it was replaced while being copied$') &&
@@ -22,7 +22,7 @@ problems=$(cp -a --reflink=auto --one-file-system -T -- "$1" "$2" 2>&1) || {
 `;
 
 /**
- * Copies what one folder holds into another one that is there. It is done as root of a container that has the ids, and
+ * Copies what one folder holds into another one that is there, but for files that it has with the same time. It is done as root of a container that has the ids, and
  * follows no link that root inside puts in its way.
  */
 export async function copyFiles(

@@ -200,7 +200,7 @@ async function restoreSnapshot(
   const snapshot = findEntry(pool, entries, nameSnapshot(step));
   const volume = join(volumesOf(pool), step.volume);
   await withDraft(deps, pool, { name: step.volume, entries }, signal, async (draft) => {
-    await trees.copy(snapshot, draft, await readIds(deps, snapshot, signal), signal);
+    await trees.copy(snapshot, draft, await readIds(deps, snapshot, signal), signal, volume);
     if (entries.includes(step.volume)) {
       await files.exchange(draft, volume, signal);
       await trees.remove(draft, signal);

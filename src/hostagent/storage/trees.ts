@@ -13,8 +13,11 @@ export interface Trees {
   rootOf(ids: IdMap): number;
   /** A new folder that holds nothing, and that nobody else may enter. */
   make(folder: string, signal: AbortSignal): Promise<void>;
-  /** A new folder with what another one holds, which may be in use, for the container that has these ids. */
-  copy(from: string, folder: string, ids: IdMap, signal: AbortSignal): Promise<void>;
+  /**
+   * A new folder with what another one holds, which may be in use, for the container that has these ids. It may share files with
+   * `replaced`, which nothing uses and whose place it is to take.
+   */
+  copy(from: string, folder: string, ids: IdMap, signal: AbortSignal, replaced?: string): Promise<void>;
   /** Also of one that is not there. */
   remove(folder: string, signal: AbortSignal): Promise<void>;
   /** Undefined: as much as there is. */

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
-import { copyFiles } from '../copy-files.ts';
+import { copyFiles, copyMs } from '../copy-files.ts';
 import type { StorageDriver } from '../driver.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
@@ -37,9 +37,10 @@ function createFolders({
     areCopiedAtOnce: false,
     rootOf: ({ base }) => base,
     make,
-    async copy(from, folder, own, signal) {
+    async copy(from, folder, own, signal, replaced) {
       await make(folder, signal);
-      await files.run('chown', [`${own.base}:${own.base}`, '--', folder], signal);
+      if (replaced === undefined) await files.run('chown', [`${own.base}:${own.base}`, '--', folder], signal);
+      else await files.run(diskProgram, ['reuse', from, replaced, folder], signal, copyMs);
       const root = Number(await files.run('stat', ['--format=%u', '--', from], signal));
       const trees = { from: { folder: from, root }, to: { folder, root: own.base } };
       await copyFiles(commands, { ...trees, ids: workerOf(own, idMap) }, signal);

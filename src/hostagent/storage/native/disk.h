@@ -16,6 +16,9 @@ void look(const char *mark_file, const char *folder);
 void measure(const char *folder);
 void give(const char *folder, unsigned owner, const char *name);
 
+/* reuse.c */
+void reuse(const char *snapshot, const char *volume, const char *draft);
+
 /* snapshot.c */
 void snapshot(const char *from, const char *folder, const char *name);
 

@@ -11,6 +11,8 @@
  *       A becomes B and B becomes A, in one step: nobody, and no power failure, finds less than both.
  *   muster-disk snapshot FROM FOLDER NAME
  *       A copy of a btrfs subvolume, in that folder: see snapshot.c.
+ *   muster-disk reuse SNAPSHOT VOLUME DRAFT
+ *       Gives the empty draft to the snapshot's owner, and links into it what has not changed in the volume: see reuse.c.
  *   muster-disk project FOLDER
  *       Makes the folder, as a project of its own where the file system has project quotas: see project.c.
  *   muster-disk limit FOLDER BYTES
@@ -156,6 +158,10 @@ int main(int argc, char **argv)
 	}
 	if (argc == 5 && strcmp(argv[1], "snapshot") == 0) {
 		snapshot(argv[2], argv[3], argv[4]);
+		return 0;
+	}
+	if (argc == 5 && strcmp(argv[1], "reuse") == 0) {
+		reuse(argv[2], argv[3], argv[4]);
 		return 0;
 	}
 	if (argc == 3 && strcmp(argv[1], "project") == 0) {

@@ -1,0 +1,98 @@
+/*
+ * Begins the draft of a restore with hard links to those files of the volume that are as the snapshot has them, byte for byte.
+ * The volume loses nothing by that, and the snapshot shares nothing. Whatever is odd, or fails, is left to the copy that follows.
+ *
+ * Root of a container has made both trees, so no link is followed and no mount is entered.
+ */
+#define _GNU_SOURCE
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <linux/openat2.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "disk.h"
+
+#define DEPTH_MAX 100
+
+static int open_in(int folder, const char *name, int flags)
+{
+	struct open_how how = { .flags = flags | O_NONBLOCK | O_NOATIME, .resolve = RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV };
+	return syscall(SYS_openat2, folder, name, &how, sizeof how);
+}
+
+/* Not one with holes: a copy skips them. */
+static bool is_plain(int folder, const char *name, struct stat *found)
+{
+	return fstatat(folder, name, found, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(found->st_mode) && found->st_nlink == 1 &&
+	       found->st_blocks * 512 >= found->st_size;
+}
+
+static bool have_same_bytes(int one, int other, off_t left)
+{
+	static char ones[1 << 16], others[1 << 16];
+	for (ssize_t length; left > 0; left -= length) {
+		length = read(one, ones, sizeof ones);
+		if (length <= 0 || read(other, others, length) != length || memcmp(ones, others, length) != 0)
+			return false;
+	}
+	return true;
+}
+
+static void reuse_file(int snapshot, int volume, int draft, const char *name)
+{
+	struct stat was, is;
+	if (!is_plain(snapshot, name, &was) || !is_plain(volume, name, &is) || was.st_size != is.st_size ||
+	    was.st_mode != is.st_mode || was.st_uid != is.st_uid || was.st_gid != is.st_gid ||
+	    was.st_mtim.tv_sec != is.st_mtim.tv_sec || was.st_mtim.tv_nsec != is.st_mtim.tv_nsec)
+		return;
+	int kept = open_in(snapshot, name, O_RDONLY), used = open_in(volume, name, O_RDONLY);
+	bool is_same = flistxattr(kept, NULL, 0) == 0 && flistxattr(used, NULL, 0) == 0 && have_same_bytes(kept, used, was.st_size);
+	/* No file is linked from one project quota into another. */
+	if (is_same && linkat(used, "", draft, name, AT_EMPTY_PATH) < 0 && errno == EXDEV)
+		exit(0);
+	close(kept);
+	close(used);
+}
+
+static void reuse_folder(int snapshot, int volume, int draft, int depth)
+{
+	struct stat was;
+	DIR *entries = fdopendir(dup(snapshot));
+	if (entries == NULL || fstat(snapshot, &was) < 0 || fchown(draft, was.st_uid, was.st_gid) < 0)
+		fail("preparing", "a folder of the draft");
+	for (struct dirent *entry; (entry = readdir(entries)) != NULL;) {
+		const char *name = entry->d_name;
+		if (entry->d_type == DT_REG)
+			reuse_file(snapshot, volume, draft, name);
+		if (entry->d_type != DT_DIR || depth == DEPTH_MAX || strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
+			continue;
+		int kept = open_in(snapshot, name, O_DIRECTORY), used = open_in(volume, name, O_DIRECTORY);
+		if (kept >= 0 && used >= 0 && mkdirat(draft, name, 0700) == 0) {
+			int made = open_in(draft, name, O_DIRECTORY);
+			reuse_folder(kept, used, made, depth + 1);
+			close(made);
+		}
+		close(kept);
+		close(used);
+	}
+	closedir(entries);
+}
+
+void reuse(const char *snapshot, const char *volume, const char *draft)
+{
+	int kept = open(snapshot, O_DIRECTORY), made = open(draft, O_DIRECTORY);
+	if (kept < 0 || made < 0)
+		fail("opening", kept < 0 ? snapshot : draft);
+	/* Where copies share blocks, as on XFS, a copy costs less than a comparison. */
+	bool shares_blocks = ioctl(open(draft, O_TMPFILE | O_RDWR, 0600), FICLONE, open(draft, O_TMPFILE | O_RDWR, 0600)) == 0;
+	reuse_folder(kept, shares_blocks ? -1 : open(volume, O_DIRECTORY), made, 0);
+}
