@@ -64,6 +64,7 @@ export async function removeEntry(
   const doomed = join(volumesOf(pool), `${doomedPrefix}${name}`);
   if (entries.includes(`${doomedPrefix}${name}`)) await trees.remove(doomed, signal);
   if (!entries.includes(name)) return;
+  if ((await trees.removeAtOnce?.(join(volumesOf(pool), name), signal)) === true) return;
   await files.run('mv', ['-T', '--', join(volumesOf(pool), name), doomed], signal);
   await trees.remove(doomed, signal);
 }

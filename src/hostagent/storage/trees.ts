@@ -20,6 +20,8 @@ export interface Trees {
   copy(from: string, folder: string, ids: IdMap, signal: AbortSignal, replaced?: string): Promise<void>;
   /** Also of one that is not there. */
   remove(folder: string, signal: AbortSignal): Promise<void>;
+  /** In one step, or else not at all: then it answers false. */
+  removeAtOnce?(folder: string, signal: AbortSignal): Promise<boolean>;
   /** Undefined: as much as there is. */
   limit(folder: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
 }

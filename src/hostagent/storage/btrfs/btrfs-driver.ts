@@ -69,6 +69,15 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
 }
 
 function createSubvolumes(files: PoolFiles): Trees {
+  async function removeAtOnce(folder: string, signal: AbortSignal): Promise<boolean> {
+    try {
+      await files.run('btrfs', ['subvolume', 'delete', '--', folder], signal, removalMs);
+      return true;
+    } catch (error) {
+      if (isHostError(error, 'CommandFailed')) return false;
+      throw error;
+    }
+  }
   return {
     areCopiedAtOnce: true,
     rootOf: () => 0,
@@ -83,13 +92,9 @@ function createSubvolumes(files: PoolFiles): Trees {
       const size = sizeBytes === undefined ? 'none' : `${sizeBytes}`;
       await files.run('sh', ['-c', limitScript, 'limit', folder, size], signal, removalMs);
     },
+    removeAtOnce,
     async remove(folder, signal) {
-      try {
-        await files.run('btrfs', ['subvolume', 'delete', '--', folder], signal, removalMs);
-      } catch (error) {
-        if (!isHostError(error, 'CommandFailed')) throw error;
-        await files.run('sh', ['-c', removalScript, 'remove', folder], signal, removalMs);
-      }
+      if (!(await removeAtOnce(folder, signal))) await files.run('sh', ['-c', removalScript, 'remove', folder], signal, removalMs);
     },
   };
 }

@@ -57,7 +57,7 @@ function createFolders({
     },
     async remove(folder, signal) {
       // What somebody mounted below it is theirs.
-      await files.run('rm', ['-rf', '--one-file-system', '--', folder], signal, removalMs);
+      await files.run(diskProgram, ['remove', folder], signal, removalMs);
     },
   };
 }

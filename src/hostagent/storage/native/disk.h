@@ -16,6 +16,9 @@ void look(const char *mark_file, const char *folder);
 void measure(const char *folder);
 void give(const char *folder, unsigned owner, const char *name);
 
+/* remove.c */
+void remove_tree(const char *path);
+
 /* reuse.c */
 void reuse(const char *snapshot, const char *volume, const char *draft);
 
@@ -24,5 +27,11 @@ void snapshot(const char *from, const char *folder, const char *name);
 
 /* zvol.c */
 void find_zvol(const char *dataset, int seconds);
+
+/* walk.c; each level costs descriptors and stack */
+#define WALK_DEPTH_MAX 100
+struct dirent;
+int open_in(int folder, const char *name, int flags);
+int is_folder_below(const struct dirent *entry);
 
 #endif

@@ -13,6 +13,8 @@
  *       A copy of a btrfs subvolume, in that folder: see snapshot.c.
  *   muster-disk reuse SNAPSHOT VOLUME DRAFT
  *       Gives the empty draft to the snapshot's owner, and links into it what has not changed in the volume: see reuse.c.
+ *   muster-disk remove FOLDER
+ *       With all that is in it, but for what is mounted there: see remove.c.
  *   muster-disk project FOLDER
  *       Makes the folder, as a project of its own where the file system has project quotas: see project.c.
  *   muster-disk limit FOLDER BYTES
@@ -162,6 +164,10 @@ int main(int argc, char **argv)
 	}
 	if (argc == 5 && strcmp(argv[1], "reuse") == 0) {
 		reuse(argv[2], argv[3], argv[4]);
+		return 0;
+	}
+	if (argc == 3 && strcmp(argv[1], "remove") == 0) {
+		remove_tree(argv[2]);
 		return 0;
 	}
 	if (argc == 3 && strcmp(argv[1], "project") == 0) {

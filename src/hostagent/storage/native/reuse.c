@@ -1,33 +1,21 @@
 /*
  * Begins the draft of a restore with hard links to those files of the volume that are as the snapshot has them, byte for byte.
  * The volume loses nothing by that, and the snapshot shares nothing. Whatever is odd, or fails, is left to the copy that follows.
- *
- * Root of a container has made both trees, so no link is followed and no mount is entered.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <linux/openat2.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include "disk.h"
-
-#define DEPTH_MAX 100
-
-static int open_in(int folder, const char *name, int flags)
-{
-	struct open_how how = { .flags = flags | O_NONBLOCK | O_NOATIME, .resolve = RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV };
-	return syscall(SYS_openat2, folder, name, &how, sizeof how);
-}
 
 /* Not one with holes: a copy skips them. */
 static bool is_plain(int folder, const char *name, struct stat *found)
@@ -73,7 +61,7 @@ static void reuse_folder(int snapshot, int volume, int draft, int depth)
 		const char *name = entry->d_name;
 		if (entry->d_type == DT_REG)
 			reuse_file(snapshot, volume, draft, name);
-		if (entry->d_type != DT_DIR || depth == DEPTH_MAX || strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
+		if (!is_folder_below(entry) || depth == WALK_DEPTH_MAX)
 			continue;
 		int kept = open_in(snapshot, name, O_DIRECTORY), used = open_in(volume, name, O_DIRECTORY);
 		if (kept >= 0 && used >= 0 && mkdirat(draft, name, 0700) == 0) {

@@ -24,11 +24,11 @@ setcap cap_net_raw=ep capable; rm gone second; cp -p first second; ln -f joined 
 `;
 const describeFiles = `find . -printf '%p %y %m %U:%G %n %T@\\n' | sort; grep -r . | sort; getcap capable`;
 
-describe('host: hostagent: a restore on dir', function () {
+describe('host: hostagent: the files of a volume on dir', function () {
   this.timeout(60_000);
 
   for (const isShared of [false, true]) {
-    it(`keeps the files that are as they were, and no other (${isShared ? 'shared' : 'own'} ids)`, async () => {
+    it(`stay in a restore only if they are as they were, and go without those of others (${isShared ? 'shared' : 'own'} ids)`, async () => {
       using stack = new DisposableStack();
       const test = stack.adopt(await createTestHost('restore'), (one) => one.dispose());
       const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
@@ -49,6 +49,15 @@ describe('host: hostagent: a restore on dir', function () {
       await apply({ action: 'restoreSnapshot', volume, snapshot: 's' });
       assert.equal(await inside(describeFiles), held);
       assert.equal(await inside('ls -i etc/same'), inode);
+
+      const theirs = join(disk, 'theirs');
+      const mounted = (entry: string): string => join(end.pool.source, 'instances', entry, 'rootfs', 'a');
+      await inside(`ln -s ${theirs} out; mkdir -p ${'deep/'.repeat(150)}`);
+      test.run('sh', '-ec', 'mkdir "$0"; touch "$0/file"; mount -t tmpfs theirs "$1"; touch "$1/file"', theirs, mounted(volume));
+      await assert.rejects(apply({ action: 'deleteVolume', name: volume }), /different device/);
+      test.run('sh', '-ec', 'ls "$0/file" "$1/file"; umount "$1"', theirs, mounted(`.old-${volume}`));
+      await apply({ action: 'deleteVolume', name: volume });
+      assert.equal(test.run('ls', '-A', join(end.pool.source, 'instances')), '');
     });
   }
 });

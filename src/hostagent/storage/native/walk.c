@@ -1,0 +1,22 @@
+/* For walking, as root of the host, through what root of a container has made. */
+#define _GNU_SOURCE
+#include <dirent.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "disk.h"
+
+/* Follows no link, and enters no mount. */
+int open_in(int folder, const char *name, int flags)
+{
+	struct open_how how = { .flags = flags | O_NONBLOCK | O_NOATIME, .resolve = RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV };
+	return syscall(SYS_openat2, folder, name, &how, sizeof how);
+}
+
+int is_folder_below(const struct dirent *entry)
+{
+	return entry->d_type == DT_DIR && strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+}
