@@ -13,7 +13,7 @@ import type {
 } from '../storage/driver.ts';
 import type { IdBook } from '../storage/id-book.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../storage/locate-pool.ts';
-import { explainMissing, listTraces, planVolume, planVolumeRemoval } from '../storage/plan.ts';
+import { explainMissing, listTraces, planVolumeRemoval } from '../storage/plan.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
 import type { DiskRoom } from '../storage/room-for-disk.ts';
 import type { RemoteSource } from '../transfer/remote-source.ts';
@@ -117,6 +117,7 @@ export interface InstanceDisksDeps {
   readonly onTrouble?: (pool: string) => void;
 }
 
+export const making = 'making its disk';
 const removing = 'removing its disk';
 
 export function createInstanceDisks({
@@ -215,7 +216,7 @@ export function createInstanceDisks({
     findImage: (digest) => store.find(digest),
 
     create(pool, volume, from, shape) {
-      const request = { on: volume, doing: 'making its disk', wake: () => onEnd?.(volume) };
+      const request = { on: volume, doing: making, wake: () => onEnd?.(volume) };
       return jobs.ensure(request, async (tell, signal) => {
         const place = await requirePlace(pool);
         const origin = await findOrigin(pool, from);
@@ -230,9 +231,7 @@ export function createInstanceDisks({
           return;
         }
         const wanted = { name: volume, from: origin, ...shape };
-        for (const step of planVolume(wanted, await look(place, signal))) {
-          await place.driver.apply(place.pool, step, signal, tell);
-        }
+        await place.driver.apply(place.pool, { action: 'createVolume', volume: wanted }, signal, tell);
       });
     },
 

@@ -8,7 +8,7 @@ import { uidOf } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
 import type { InstanceInformers } from './instance-agent-deps.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
-import type { DiskOrigin, InstanceDisks } from './instance-disks.ts';
+import { making, type DiskOrigin, type InstanceDisks } from './instance-disks.ts';
 import {
   rememberObject,
   type DiskRecord,
@@ -74,7 +74,9 @@ export async function prepareDisk(
     };
     return restoreDisk(deps, { ...order, remember: rememberRestored }, signal);
   }
-  const rootfs = await disks.find(poolName, volume, signal);
+  // A look into some pools is dear, and would hold up the job.
+  const isBeingMade = known?.isMade === false && disks.isBusy(volume) && disks.isAtWork(volume, making);
+  const rootfs = isBeingMade ? undefined : await disks.find(poolName, volume, signal);
   const verdict = judgeDisk({ isThere: rootfs !== undefined, record, toldDigest });
   if (rootfs !== undefined) {
     const madeFrom = known?.imageDigest ?? toldDigest ?? imageDigest;

@@ -31,7 +31,7 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps {
   readonly snapshots: Informer<Snapshot>;
   readonly images: Pick<Informer<Image>, 'get'>;
   readonly store: Pick<ImageStore, 'find'>;
-  readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'find' | 'hasSnapshot' | 'isAtWork'>;
+  readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'find' | 'hasSnapshot' | 'isAtWork' | 'isBusy'>;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'memory' | 'observe' | 'whileStill'>;
@@ -89,7 +89,7 @@ async function keep(
     await tell(deps, stored, { status: 'False', reason: 'NoDisk', message }, signal);
     return { recheckMs: progressRecheckMs };
   }
-  if (await deps.disks.hasSnapshot(pool, place, signal)) {
+  if (!isBeingTaken(deps, stored, place) && (await deps.disks.hasSnapshot(pool, place, signal))) {
     await tell(deps, stored, { status: 'True', reason: 'Taken', message: '' }, signal);
     return { recheckMs: resyncMs };
   }
@@ -116,6 +116,11 @@ async function keep(
   const message = deps.disks.changeSnapshot(pool, step, { doing, wake, around });
   await tell(deps, stored, { status: 'False', reason: 'Taking', message }, signal);
   return { recheckMs: progressRecheckMs };
+}
+
+/** Then the pool is not asked: that is dear with some drivers, and would hold up the job. */
+function isBeingTaken({ disks }: SnapshotAgentDeps, stored: Snapshot, { volume }: SnapshotRef): boolean {
+  return stored.status?.takenAt === undefined && disks.isBusy(volume) && disks.isAtWork(volume, describeTaking(stored));
 }
 
 function describeTaking({ metadata }: Snapshot): string {

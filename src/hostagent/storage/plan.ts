@@ -1,4 +1,4 @@
-import type { PoolObservation, PoolRef, StorageStep, VolumeSpec } from './driver.ts';
+import type { PoolObservation, PoolRef, StorageStep } from './driver.ts';
 
 /** What the member's part of a pool needs before volumes can be made in it. */
 export function planPool(
@@ -17,11 +17,6 @@ export function explainMissing(
   if (exists) return undefined;
   const found = occupant === undefined ? 'nothing there belongs to it' : `pool ${occupant} is there instead`;
   return `pool ${name} was made at ${source}, and ${found}: is its disk mounted? Nothing is made anew; it is used again once it is there`;
-}
-
-/** Volumes of others stay: only who owns a volume may say that it is not wanted. */
-export function planVolume(wanted: VolumeSpec, observed: PoolObservation): readonly StorageStep[] {
-  return hasVolume(observed, wanted.name) ? [] : [{ action: 'createVolume', volume: wanted }];
 }
 
 export function planVolumeRemoval(name: string, observed: PoolObservation): readonly StorageStep[] {

@@ -2,7 +2,7 @@ import { isHostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import type { VolumeImage, VolumeOrigin } from '../driver.ts';
 import { nameImage, nameSnapshot } from '../tree-entries.ts';
-import { giveTo, sharedIds, workerOf } from '../tree-owners.ts';
+import { giveTo, readIds, sharedIds, workerOf } from '../tree-owners.ts';
 import { unpackImage } from '../unpack-image.ts';
 import { nameSuccessor } from './disk-names.ts';
 import { clone, inTurn, withDraft } from './drafts.ts';
@@ -29,7 +29,15 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, sha
   }
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.volume;
   const disk = await clone(turn, findDisk(turn, nameSuccessor(origin)) ?? requireDisk(turn, origin), name);
-  return markOwner(turn, disk, shape);
+  return (await isMarkedAs(turn, from.volume, shape)) ? disk : markOwner(turn, disk, shape);
+}
+
+/** Of a volume, and so of its snapshots and their clones. False where only mounting it would tell. */
+async function isMarkedAs(work: PoolWork, volume: string, { isShared }: Shape): Promise<boolean> {
+  // Root also owns a folder on which nothing is mounted, so only another owner proves anything.
+  if (isShared === true) return false;
+  const { base } = await readIds(work, folderOf(work, volume), work.signal).catch(() => sharedIds);
+  return base !== sharedIds.base;
 }
 
 /** Mounted, and closed to everybody else. */

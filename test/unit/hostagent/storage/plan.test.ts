@@ -3,13 +3,11 @@ import type { PoolObservation } from '../../../../src/hostagent/storage/driver.t
 import {
   explainMissing,
   planPool,
-  planVolume,
   planVolumeRemoval,
 } from '../../../../src/hostagent/storage/plan.ts';
 import { buildUnpackCommand } from '../../../../src/hostagent/storage/unpack-image.ts';
 
 const image = { path: '/data/images/ab/image', compression: 'xz' } as const;
-const volume = { name: 'default_web_1', from: { kind: 'image', digest: 'sha256:ab', image } } as const;
 const absent: PoolObservation = {
   exists: false,
   volumes: [],
@@ -29,8 +27,6 @@ describe('hostagent/storage/plan', () => {
       plan: planPool({ ...full, hasLeftovers: true }),
       want: [{ action: 'removeLeftovers' }],
     },
-    { name: 'makes a volume', plan: planVolume(volume, empty), want: [{ action: 'createVolume', volume }] },
-    { name: 'keeps a volume', plan: planVolume(volume, full), want: [] },
     {
       name: 'deletes a volume',
       plan: planVolumeRemoval('default_web_1', full),
