@@ -24,8 +24,15 @@ describe('beside LXD:', () => {
     await runScript('modprobe -a loop dm-thin-pool veth bridge');
     if (order.drivers.includes('zfs')) installZfs(guest);
     if (order.wire !== undefined) await reachCeph(order.wire);
+    console.log('starting LXD');
     theirs = await startLoneLxd(order.imageFile);
+    console.log('starting musterd');
     ours = await startLoneMuster(order.imageFile);
+  });
+
+  // Mocha would tell why only after the last driver.
+  afterEach(function () {
+    if (this.currentTest?.err !== undefined) console.log(this.currentTest.err);
   });
 
   for (const driver of order.drivers) {
