@@ -10,10 +10,13 @@ import { measureHere } from './storage/measure-here.ts';
 import { measureInGuest } from './storage/measure-in-guest.ts';
 import { updatePage } from './storage/update-page.ts';
 
-const { quick, only } = readFlags({
+const { quick, only, megabytes: size } = readFlags({
   quick: { type: 'boolean', default: false },
+  megabytes: { type: 'string', default: '500' },
   only: { type: 'string', default: drivers.join(',') },
 });
+const megabytes = quick ? 10 : Number(size);
+if (!(megabytes >= 10)) throw new Error(`--megabytes: "${size}" is no number from 10 on`);
 const wanted = only.split(',');
 const unknown = wanted.find((name) => !drivers.includes(name));
 if (unknown !== undefined) throw new Error(`--only: there is no driver "${unknown}"; take some of ${drivers.join(',')}`);
@@ -21,11 +24,12 @@ if (unknown !== undefined) throw new Error(`--only: there is no driver "${unknow
 const file = path.join(import.meta.dirname, '../docs/benchmarks/storage.md');
 let page = quick ? '' : await readFile(file, 'utf8');
 const keep = (rows: readonly Row[]): void => {
-  page = updatePage(page, rows, loadavg()[0] ?? NaN);
+  page = updatePage(page, rows, { megabytes, load: loadavg()[0] ?? NaN });
 };
 const orderOf = (isEmulated: boolean): Order => ({
   drivers: drivers.filter((name) => wanted.includes(name) && emulatedDrivers.includes(name) === isEmulated),
-  ...(quick ? { megabytes: 10, samples: 1 } : { megabytes: 500, samples: 3 }),
+  megabytes,
+  samples: quick || isEmulated ? 1 : 3,
 });
 
 try {

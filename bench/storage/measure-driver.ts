@@ -7,7 +7,6 @@ export interface Trial {
   readonly ours: Disks;
   readonly theirs: Disks;
   readonly samples: number;
-  readonly transfers: number;
   /** Answers where transfers go. */
   readonly prepareTransfers: () => Promise<Partial<Launch>>;
   /** What one has left undone is not to be charged to the other. */
@@ -16,9 +15,9 @@ export interface Trial {
 
 /** The systems take turns, so that whatever else the machine does hits both alike. Leaves what it has made, but for the clones. */
 export async function measureDriver(trial: Trial): Promise<readonly Row[]> {
-  const { driver, ours, theirs, settle } = trial;
+  const { driver, ours, theirs, samples, settle } = trial;
   const launch = { image, pool: driver, member: 'n1' };
-  const measure = async (what: string, work: (system: Disks, name: string) => Promise<void>, samples = trial.samples): Promise<Row> => {
+  const measure = async (what: string, work: (system: Disks, name: string) => Promise<void>): Promise<Row> => {
     const row = { driver, what, oursMs: new Array<number>(), theirsMs: new Array<number>() };
     for (const name of namesOf(driver, samples)) {
       for (const [system, ms] of [[ours, row.oursMs], [theirs, row.theirsMs]] as const) {
@@ -40,5 +39,5 @@ export async function measureDriver(trial: Trial): Promise<readonly Row[]> {
     await measure('delete', (system, name) => system.delete(`${name}-clone`)),
   ];
   const far = { ...launch, ...(await trial.prepareTransfers()) };
-  return [...rows, await measure('transfer', (system, name) => system.copy(name, `${name}-far`, far), trial.transfers)];
+  return [...rows, await measure('transfer', (system, name) => system.copy(name, `${name}-far`, far))];
 }

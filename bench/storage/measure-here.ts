@@ -23,7 +23,7 @@ export async function measureHere({ drivers, megabytes, samples }: Order, keep: 
   const imageFile = await buildBenchImage(directory, megabytes);
   for (const system of [ours, theirs]) await system.addImage(image, imageFile);
   const trial = {
-    ...{ ours, theirs, samples, transfers: samples },
+    ...{ ours, theirs, samples },
     prepareTransfers: () => Promise.resolve({ member: 'n2' }),
     // Of all file systems: LXD's btrfs is mounted where only LXD sees it.
     settle: () => runCommand('sync', [], { timeoutMs: patienceMs }),

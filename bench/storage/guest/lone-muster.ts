@@ -8,10 +8,11 @@ import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.t
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { testFileSystem } from '../../../test/support/ceph.ts';
+import { eventually } from '../../../test/support/eventually.ts';
 import { MusterSystem } from '../../instances/muster-system.ts';
 import { patienceMs, type Disks } from '../../instances/system.ts';
 import { image } from '../order.ts';
-import { poolSize, runScript, type LoneSystem } from './lone-system.ts';
+import { poolSize, runScript, settle, type LoneSystem } from './lone-system.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 const namespace = 'default';
@@ -19,6 +20,8 @@ const member = {
   ...{ name: 'n1', dataDirectory: '/tmp/member', logFile: '/tmp/member.log', pidFile: '', namespace: '' },
   ...{ ipAddress: '127.0.0.1', address: '127.0.0.1:8443' },
 };
+// Code that is compiled while it runs has to be translated by QEMU as well, which costs more than it gains.
+const musterd = `${process.execPath} --no-opt --no-maglev --no-sparkplug /mnt/build/app/musterd.js`;
 const inTime = (): AbortSignal => AbortSignal.timeout(patienceMs);
 
 export interface LoneMuster extends LoneSystem {
@@ -30,10 +33,12 @@ export async function startLoneMuster(imageFile: string): Promise<LoneMuster> {
   const { address, dataDirectory, logFile } = member;
   await runScript(`
     cp ${imageFile} /tmp/image
-    /mnt/build/bin/musterd init --data-dir ${dataDirectory} --name ${member.name} --address ${address} --manifests /mnt/manifests/default >${logFile} 2>&1 &
+    ${musterd} init --data-dir ${dataDirectory} --name ${member.name} --address ${address} --manifests /mnt/manifests/default >${logFile} 2>&1 &
     timeout 250 sh -c 'until [ -d ${dataDirectory}/pools/local ]; do sleep 2; done' || { cat ${logFile} >&2; exit 1; }`);
   const endpoint = readKubeconfig(`${dataDirectory}/admin.kubeconfig`);
   const api = createClusterApi(endpoint);
+  await eventually('member that serves', patienceMs, () => until(api, storagePools, 'local', (found) => isTrue(found?.status, 'Ready')));
+  await settle();
   const system = new MusterSystem({ members: [member], endpoint: () => endpoint, [Symbol.asyncDispose]: () => api.close() });
   await system.addImage(image, '/tmp/image');
   await until(api, images, image, (found) => isTrue(found?.status, 'Ready'));

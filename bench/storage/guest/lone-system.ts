@@ -1,3 +1,6 @@
+import { cpus } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { patienceMs, type Disks } from '../../instances/system.ts';
 
@@ -10,7 +13,20 @@ export interface LoneSystem {
 
 /** Of pools that lie in a file. */
 export const poolSize = '4GiB';
+const calmMs = 300;
+const mostSettlingMs = 10_000;
 
 export async function runScript(script: string): Promise<void> {
   await runCommand('sh', ['-ec', script], { timeoutMs: patienceMs });
+}
+
+/** There is one processor, so whatever a system does after its answer would be charged to the other. */
+export async function settle(): Promise<void> {
+  await runScript('sync');
+  const readIdleMs = (): number => cpus()[0]?.times.idle ?? 0;
+  for (const untilMs = performance.now() + mostSettlingMs; performance.now() < untilMs; ) {
+    const beforeMs = readIdleMs();
+    await delay(calmMs);
+    if (readIdleMs() - beforeMs > 0.5 * calmMs) return;
+  }
 }

@@ -1,7 +1,5 @@
 // Runs inside the guest, as cases of mocha: one for each driver.
 import { readFileSync } from 'node:fs';
-import { cpus } from 'node:os';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { useGuestHost } from '../../../test/support/guest/guest-host.ts';
 import { installZfs } from '../../../test/support/guest/zfs-host.ts';
@@ -9,12 +7,10 @@ import { measureDriver } from '../measure-driver.ts';
 import { rowsPrefix, type GuestOrder, type Row } from '../order.ts';
 import { startLoneLxd } from './lone-lxd.ts';
 import { startLoneMuster } from './lone-muster.ts';
-import { runScript } from './lone-system.ts';
+import { runScript, settle } from './lone-system.ts';
 
 const guest = useGuestHost();
 const order = JSON.parse(readFileSync('order.json', 'utf8')) as GuestOrder; // see measure-in-guest.ts
-const calmMs = 300;
-const mostSettlingMs = 20_000;
 
 describe('beside LXD:', () => {
   let ours: Awaited<ReturnType<typeof startLoneMuster>>;
@@ -46,8 +42,7 @@ describe('beside LXD:', () => {
       const kind = driver === 'cephfs' ? 'volumes' : 'instances';
       const rows = await measureDriver({
         ...{ driver, ours: ours[kind], theirs: theirs[kind], settle },
-        samples: driver.startsWith('ceph') ? 1 : order.samples,
-        transfers: 1,
+        samples: order.samples,
         prepareTransfers: () => addPool(`${driver}-far`),
       });
       console.log(rowsPrefix + JSON.stringify(rows.map(excuse)));
@@ -65,15 +60,4 @@ function reachCeph({ address, monitor, key }: NonNullable<GuestOrder['wire']>): 
     mkdir -p /etc/ceph; cd /etc/ceph
     printf '[global]\\nmon_host = ${monitor}\\n' >ceph.conf
     printf '[client.admin]\\nkey = ${key}\\n' >ceph.client.admin.keyring`);
-}
-
-/** There is one processor, so whatever a system does after its answer would be charged to the other. */
-async function settle(): Promise<void> {
-  await runScript('sync');
-  const readIdleMs = (): number => cpus()[0]?.times.idle ?? 0;
-  for (const untilMs = performance.now() + mostSettlingMs; performance.now() < untilMs; ) {
-    const beforeMs = readIdleMs();
-    await delay(calmMs);
-    if (readIdleMs() - beforeMs > 0.7 * calmMs) return;
-  }
 }
