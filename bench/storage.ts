@@ -10,7 +10,11 @@ import { measureHere } from './storage/measure-here.ts';
 import { measureInGuest } from './storage/measure-in-guest.ts';
 import { updatePage } from './storage/update-page.ts';
 
-const { quick, only, megabytes: size } = readFlags({
+const {
+  quick,
+  only,
+  megabytes: size,
+} = readFlags({
   quick: { type: 'boolean', default: false },
   megabytes: { type: 'string', default: '500' },
   only: { type: 'string', default: drivers.join(',') },
@@ -19,7 +23,8 @@ const megabytes = quick ? 10 : Number(size);
 if (!(megabytes >= 10)) throw new Error(`--megabytes: "${size}" is no number from 10 on`);
 const wanted = only.split(',');
 const unknown = wanted.find((name) => !drivers.includes(name));
-if (unknown !== undefined) throw new Error(`--only: there is no driver "${unknown}"; take some of ${drivers.join(',')}`);
+if (unknown !== undefined)
+  throw new Error(`--only: there is no driver "${unknown}"; take some of ${drivers.join(',')}`);
 
 const file = path.join(import.meta.dirname, '../docs/benchmarks/storage.md');
 let page = quick ? '' : await readFile(file, 'utf8');

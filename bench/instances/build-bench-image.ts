@@ -16,7 +16,11 @@ wait
 const busyboxBytes = 2e6;
 
 /** Busybox, filled up to a size with files that cannot be compressed. Answers the path of the tarball. */
-export async function buildBenchImage(directory: string, megabytes: number, fillerBytes = 50_000): Promise<string> {
+export async function buildBenchImage(
+  directory: string,
+  megabytes: number,
+  fillerBytes = 50_000,
+): Promise<string> {
   const work = path.join(directory, 'image');
   const busybox = path.join(directory, 'busybox.tar.xz');
   await buildBusyboxImage(busybox);

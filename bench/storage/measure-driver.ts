@@ -17,10 +17,16 @@ export interface Trial {
 export async function measureDriver(trial: Trial): Promise<readonly Row[]> {
   const { driver, ours, theirs, samples, settle } = trial;
   const launch = { image, pool: driver, member: 'n1' };
-  const measure = async (what: string, work: (system: Disks, name: string) => Promise<void>): Promise<Row> => {
+  const measure = async (
+    what: string,
+    work: (system: Disks, name: string) => Promise<void>,
+  ): Promise<Row> => {
     const row = { driver, what, oursMs: new Array<number>(), theirsMs: new Array<number>() };
     for (const name of namesOf(driver, samples)) {
-      for (const [system, ms] of [[ours, row.oursMs], [theirs, row.theirsMs]] as const) {
+      for (const [system, ms] of [
+        [ours, row.oursMs],
+        [theirs, row.theirsMs],
+      ] as const) {
         await settle();
         ms.push(Math.round(await time(() => work(system, name))));
       }
@@ -29,8 +35,7 @@ export async function measureDriver(trial: Trial): Promise<readonly Row[]> {
     return row;
   };
   // CephFS keeps nothing of an image, and each copy there is dear.
-  if (driver !== 'cephfs')
-    for (const system of [ours, theirs]) await system.create(`${driver}-warm`, launch);
+  if (driver !== 'cephfs') for (const system of [ours, theirs]) await system.create(`${driver}-warm`, launch);
   const rows = [
     await measure('create', (system, name) => system.create(name, launch)),
     await measure('snapshot', (system, name) => system.snapshot(name)),

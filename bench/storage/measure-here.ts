@@ -11,7 +11,10 @@ import { measureDriver } from './measure-driver.ts';
 import { image, type Order, type Row } from './order.ts';
 
 /** Two clusters of two members, on this machine's own kernel. */
-export async function measureHere({ drivers, megabytes, samples }: Order, keep: (rows: readonly Row[]) => void): Promise<void> {
+export async function measureHere(
+  { drivers, megabytes, samples }: Order,
+  keep: (rows: readonly Row[]) => void,
+): Promise<void> {
   await using cleanUp = new AsyncDisposableStack();
   const directory = describeTestFolder('bench-images');
   await rm(directory, { recursive: true, force: true });

@@ -25,11 +25,14 @@ export async function measureInGuest(order: Order, keep: (rows: readonly Row[]) 
   const directory = await mkdtemp(path.join(root, 'build', 'bench-'));
   cleanUp.defer(() => rm(directory, { recursive: true }));
   const imageFile = await buildBenchImage(directory, order.megabytes, fillerBytes);
-  const { wire, ...plug } = order.drivers.some((name) => name.startsWith('ceph')) ? await bringCeph(cleanUp) : { wire: undefined };
+  const { wire, ...plug } = order.drivers.some((name) => name.startsWith('ceph'))
+    ? await bringCeph(cleanUp)
+    : { wire: undefined };
   const told: GuestOrder = { ...order, wire, imageFile: path.join('/mnt', path.relative(root, imageFile)) };
   const output = new PassThrough();
   createInterface(output).on('line', (line) => {
-    if (line.startsWith(rowsPrefix)) keep(JSON.parse(line.slice(rowsPrefix.length)) as Row[]); // see guest/main.ts
+    if (line.startsWith(rowsPrefix))
+      keep(JSON.parse(line.slice(rowsPrefix.length)) as Row[]); // see guest/main.ts
     else console.log(line);
   });
   const run = {
@@ -39,10 +42,15 @@ export async function measureInGuest(order: Order, keep: (rows: readonly Row[]) 
     memoryGib: 6,
     onOutput: (text: string) => void output.write(text),
   };
-  assert(await runInGuest(run, AbortSignal.any([stopped.signal, AbortSignal.timeout(limitMs)])), 'see what the guest has printed');
+  assert(
+    await runInGuest(run, AbortSignal.any([stopped.signal, AbortSignal.timeout(limitMs)])),
+    'see what the guest has printed',
+  );
 }
 
-async function bringCeph(cleanUp: AsyncDisposableStack): Promise<Pick<GuestOrder, 'wire'> & { readonly tap: string }> {
+async function bringCeph(
+  cleanUp: AsyncDisposableStack,
+): Promise<Pick<GuestOrder, 'wire'> & { readonly tap: string }> {
   const checkout = claimCheckoutNumber();
   const [network, tap] = [describeNetwork({ checkout, subnet: 217 }), `ms${checkout}-bench`];
   const monitor = `${network}.1`;
@@ -53,10 +61,17 @@ async function bringCeph(cleanUp: AsyncDisposableStack): Promise<Pick<GuestOrder
   cleanUp.defer(() => ip(`link delete ${tap}`));
   await ip(`address replace ${monitor}/24 dev ${tap}`);
   await ip(`link set ${tap} up`);
-  const ceph = await startCeph({ name: 'bench', address: monitor, osds: 1, hasFileSystem: true, servesOldClients: true });
+  const ceph = await startCeph({
+    name: 'bench',
+    address: monitor,
+    osds: 1,
+    hasFileSystem: true,
+    servesOldClients: true,
+  });
   cleanUp.defer(() => ceph.remove());
   // The tool `ceph` is slow to start without a real processor, so the OSD pools are made here.
-  for (const name of ['muster-ceph', 'muster-ceph-far', 'lxd-ceph', 'lxd-ceph-far']) await ceph.run('ceph', 'osd', 'pool', 'create', name);
+  for (const name of ['muster-ceph', 'muster-ceph-far', 'lxd-ceph', 'lxd-ceph-far'])
+    await ceph.run('ceph', 'osd', 'pool', 'create', name);
   const key = await ceph.run('ceph', 'auth', 'get-key', 'client.admin');
   return { tap, wire: { address: `${network}.2/24`, monitor, key } };
 }

@@ -5,7 +5,11 @@ import { drivers, emulatedDrivers, type Row } from './order.ts';
 const header = ['', 'Muster', 'LXD', '% of LXD', 'samples', 'MB', 'load'];
 
 /** The page with these rows, and with those that it has of other drivers. */
-export function updatePage(page: string, rows: readonly Row[], { megabytes, load }: Readonly<Record<'load' | 'megabytes', number>>): string {
+export function updatePage(
+  page: string,
+  rows: readonly Row[],
+  { megabytes, load }: Readonly<Record<'load' | 'megabytes', number>>,
+): string {
   const cellsOf = (driver: string): readonly (readonly string[])[] => {
     const fresh = rows.filter((row) => row.driver === driver);
     if (fresh.length > 0) return fresh.map((row) => [...formatRow(row), `${megabytes}`, load.toFixed(1)]);

@@ -119,7 +119,12 @@ function describeMachine(socket: string, { tap, memoryGib = 2 }: GuestRun): read
     `file=${file},format=raw,cache=unsafe,discard=on,${how}`,
   ];
   return [
-    ...['-machine', 'q35,memory-backend=all', '-object', `memory-backend-memfd,id=all,size=${memoryGib}G,share=on`],
+    ...[
+      '-machine',
+      'q35,memory-backend=all',
+      '-object',
+      `memory-backend-memfd,id=all,size=${memoryGib}G,share=on`,
+    ],
     ...['-m', `${memoryGib}G`, '-nodefaults', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
     ...['-kernel', 'vmlinuz', '-initrd', 'initrd', '-append', kernelFlags],
     ...['-chardev', `socket,id=files,path=${socket}`, '-device', 'vhost-user-fs-pci,chardev=files,tag=host'],

@@ -78,10 +78,16 @@ export async function startCeph(options: TestCephOptions): Promise<TestCeph> {
   return ceph;
 }
 
-async function startMonitor(ceph: Starting, address: string, { osds, servesOldClients = false }: TestCephOptions): Promise<void> {
+async function startMonitor(
+  ceph: Starting,
+  address: string,
+  { osds, servesOldClients = false }: TestCephOptions,
+): Promise<void> {
   const { configFile, directory } = ceph;
   const fsid = randomUUID();
-  const monitor = servesOldClients ? `[v2:${address}:3300,v1:${address}:6789]` : `[v2:${address}:${await findFreePort()}]`;
+  const monitor = servesOldClients
+    ? `[v2:${address}:3300,v1:${address}:6789]`
+    : `[v2:${address}:${await findFreePort()}]`;
   await writeFile(configFile, formatConfig({ directory, fsid, address, monitor }, osds));
   const key = (await ceph.run('ceph-authtool', '--gen-print-key')).trim();
   const rights = ['mon', 'mgr', 'osd', 'mds'].map((kind) => `caps ${kind} = "allow *"\n`).join('');

@@ -48,11 +48,14 @@ function askForVolumes(call: LxdCall, imageFile: string): Disks {
   return {
     async create(name) {
       await ask('POST', '', { name });
-      await runScript(`tar -xf ${imageFile} --strip-components=1 -C ${dataDirectory}/storage-pools/${home}/custom/default_${name} rootfs`);
+      await runScript(
+        `tar -xf ${imageFile} --strip-components=1 -C ${dataDirectory}/storage-pools/${home}/custom/default_${name} rootfs`,
+      );
     },
     snapshot: (name) => ask('POST', `/${name}/snapshots`, { name: 'kept' }),
     restore: (name) => ask('PUT', `/${name}`, { restore: 'kept' }),
-    copy: (from, name, { pool }) => ask('POST', '', { name, source: { type: 'copy', pool: home, name: `${from}/kept` } }, pool),
+    copy: (from, name, { pool }) =>
+      ask('POST', '', { name, source: { type: 'copy', pool: home, name: `${from}/kept` } }, pool),
     delete: (name) => ask('DELETE', `/${name}`),
   };
 }

@@ -37,9 +37,15 @@ export async function startLoneMuster(imageFile: string): Promise<LoneMuster> {
     timeout 250 sh -c 'until [ -d ${dataDirectory}/pools/local ]; do sleep 2; done' || { cat ${logFile} >&2; exit 1; }`);
   const endpoint = readKubeconfig(`${dataDirectory}/admin.kubeconfig`);
   const api = createClusterApi(endpoint);
-  await eventually('member that serves', patienceMs, () => until(api, storagePools, 'local', (found) => isTrue(found?.status, 'Ready')));
+  await eventually('member that serves', patienceMs, () =>
+    until(api, storagePools, 'local', (found) => isTrue(found?.status, 'Ready')),
+  );
   await settle();
-  const system = new MusterSystem({ members: [member], endpoint: () => endpoint, [Symbol.asyncDispose]: () => api.close() });
+  const system = new MusterSystem({
+    members: [member],
+    endpoint: () => endpoint,
+    [Symbol.asyncDispose]: () => api.close(),
+  });
   await system.addImage(image, '/tmp/image');
   await until(api, images, image, (found) => isTrue(found?.status, 'Ready'));
   const added: string[] = [];
@@ -47,13 +53,18 @@ export async function startLoneMuster(imageFile: string): Promise<LoneMuster> {
     instances: system,
     volumes: askForVolumes(api, system),
     async addPool(name, driver) {
-      await api.create(storagePools, { apiVersion, kind: 'StoragePool', metadata: { name }, spec: describePool(name, driver) }, inTime());
+      await api.create(
+        storagePools,
+        { apiVersion, kind: 'StoragePool', metadata: { name }, spec: describePool(name, driver) },
+        inTime(),
+      );
       added.push(name);
       await until(api, storagePools, name, (found) => isTrue(found?.status, 'Ready'));
     },
     async clear() {
       for (const resource of [instances, storageVolumes] as Resource<KubernetesObject>[]) {
-        for (const { metadata } of (await api.list(resource, {}, inTime())).items) await remove(api, resource, metadata);
+        for (const { metadata } of (await api.list(resource, {}, inTime())).items)
+          await remove(api, resource, metadata);
       }
       for (const name of added.splice(0)) await remove(api, storagePools, { name });
     },
@@ -68,27 +79,48 @@ function describePool(name: string, driver: string): StoragePool['spec'] {
 
 function askForVolumes(api: ClusterApi, system: MusterSystem): Disks {
   const make = async (name: string, spec: StorageVolume['spec']): Promise<void> => {
-    await api.create(storageVolumes, { apiVersion, kind: 'StorageVolume', metadata: { name, namespace }, spec }, inTime());
+    await api.create(
+      storageVolumes,
+      { apiVersion, kind: 'StorageVolume', metadata: { name, namespace }, spec },
+      inTime(),
+    );
     await until(api, storageVolumes, name, (found) => isTrue(found?.status, 'Ready'));
   };
   return {
-    create: (name, { pool }) => make(name, { pool, member: member.name, from: { kind: 'Image', name: image } }),
-    copy: (from, name, { pool }) => make(name, { pool, member: member.name, from: { kind: 'Snapshot', name: from } }),
+    create: (name, { pool }) =>
+      make(name, { pool, member: member.name, from: { kind: 'Image', name: image } }),
+    copy: (from, name, { pool }) =>
+      make(name, { pool, member: member.name, from: { kind: 'Snapshot', name: from } }),
     snapshot: (name) => system.snapshot(name, 'StorageVolume'),
     async restore(name) {
-      await api.mergePatch(storageVolumes, { name, namespace }, { spec: { restore: { snapshot: name } } }, {}, inTime());
+      await api.mergePatch(
+        storageVolumes,
+        { name, namespace },
+        { spec: { restore: { snapshot: name } } },
+        {},
+        inTime(),
+      );
       await until(api, storageVolumes, name, (found) => found?.status?.restored !== undefined);
     },
     delete: (name) => remove(api, storageVolumes, { name, namespace }),
   };
 }
 
-async function remove<T extends KubernetesObject>(api: ClusterApi, resource: Resource<T>, ref: Parameters<ClusterApi['delete']>[1]): Promise<void> {
+async function remove<T extends KubernetesObject>(
+  api: ClusterApi,
+  resource: Resource<T>,
+  ref: Parameters<ClusterApi['delete']>[1],
+): Promise<void> {
   await api.delete(resource, ref, {}, inTime());
   await until(api, resource, ref.name, (found) => found === undefined);
 }
 
-async function until<T extends KubernetesObject>(api: ClusterApi, resource: Resource<T>, name: string, isDone: (found: T | undefined) => boolean): Promise<void> {
+async function until<T extends KubernetesObject>(
+  api: ClusterApi,
+  resource: Resource<T>,
+  name: string,
+  isDone: (found: T | undefined) => boolean,
+): Promise<void> {
   const fieldSelector = `metadata.name=${name}`;
   const { items, resourceVersion } = await api.list(resource, { fieldSelector }, inTime());
   let [found] = items;

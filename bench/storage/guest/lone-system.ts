@@ -24,7 +24,7 @@ export async function runScript(script: string): Promise<void> {
 export async function settle(): Promise<void> {
   await runScript('sync');
   const readIdleMs = (): number => cpus()[0]?.times.idle ?? 0;
-  for (const untilMs = performance.now() + mostSettlingMs; performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + mostSettlingMs; performance.now() < untilMs;) {
     const beforeMs = readIdleMs();
     await delay(calmMs);
     if (readIdleMs() - beforeMs > 0.5 * calmMs) return;

@@ -51,7 +51,9 @@ describe('beside LXD:', () => {
 });
 
 function excuse(row: Row): Row {
-  return row.driver === 'cephfs' && row.what === 'create' ? { ...row, theirsMs: 'makes no volume of an image' } : row;
+  return row.driver === 'cephfs' && row.what === 'create'
+    ? { ...row, theirsMs: 'makes no volume of an image' }
+    : row;
 }
 
 function reachCeph({ address, monitor, key }: NonNullable<GuestOrder['wire']>): Promise<void> {

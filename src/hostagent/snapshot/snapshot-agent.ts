@@ -120,7 +120,11 @@ async function keep(
 
 /** Then the pool is not asked: that is dear with some drivers, and would hold up the job. */
 function isBeingTaken({ disks }: SnapshotAgentDeps, stored: Snapshot, { volume }: SnapshotRef): boolean {
-  return stored.status?.takenAt === undefined && disks.isBusy(volume) && disks.isAtWork(volume, describeTaking(stored));
+  return (
+    stored.status?.takenAt === undefined &&
+    disks.isBusy(volume) &&
+    disks.isAtWork(volume, describeTaking(stored))
+  );
 }
 
 function describeTaking({ metadata }: Snapshot): string {

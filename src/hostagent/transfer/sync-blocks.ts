@@ -15,5 +15,9 @@ export function describeSendingBlocks(folder: string): StreamedCommand {
 }
 
 export function describeReceivingBlocks({ folder, storedAs }: OwnedTree): StreamedCommand {
-  return { program, args: ['receive', join(folder, 'rootfs'), machineDiskFile, `${storedAs}`], doing: `receiving ${folder}` };
+  return {
+    program,
+    args: ['receive', join(folder, 'rootfs'), machineDiskFile, `${storedAs}`],
+    doing: `receiving ${folder}`,
+  };
 }

@@ -132,7 +132,12 @@ export async function receiveFiles(
   }
   // rsync would read its holes. It finds the size and the time right, and sees to the rest.
   if (hasDisk) {
-    await feedCommand(sessions, describeReceivingBlocks(draft), (output, until) => source({ kind: 'blocks', snapshot }, until, output), signal);
+    await feedCommand(
+      sessions,
+      describeReceivingBlocks(draft),
+      (output, until) => source({ kind: 'blocks', snapshot }, until, output),
+      signal,
+    );
   }
   // In place, half a file survives a kill. It would spoil names that were hard links in an earlier pass and are none now.
   const call: FilesCall = {

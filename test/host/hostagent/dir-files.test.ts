@@ -32,7 +32,12 @@ describe('host: hostagent: the files of a volume on dir', function () {
       using stack = new DisposableStack();
       const test = stack.adopt(await createTestHost('restore'), (one) => one.dispose());
       const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
-      const { storage } = await createHost({ commands, clock, dataDir: test.dataDir, parseYaml: (text) => load(text) });
+      const { storage } = await createHost({
+        commands,
+        clock,
+        dataDir: test.dataDir,
+        parseYaml: (text) => load(text),
+      });
       // Whatever this machine has, the pool is where copies share no blocks.
       const disk = join(test.dataDir, 'disk');
       mkdirSync(disk);
@@ -41,7 +46,10 @@ describe('host: hostagent: the files of a volume on dir', function () {
       const apply = (step: StorageStep) => end.driver.apply(end.pool, step, signal);
       const inside = (script: string) => runInVolume(end, volume, script);
       await apply({ action: 'createPool' });
-      await apply({ action: 'createVolume', volume: { name: volume, from: { kind: 'nothing' }, ...(isShared ? { isShared } : {}) } });
+      await apply({
+        action: 'createVolume',
+        volume: { name: volume, from: { kind: 'nothing' }, ...(isShared ? { isShared } : {}) },
+      });
       const held = await inside(furnish + describeFiles);
       await apply({ action: 'createSnapshot', volume, snapshot: 's' });
       const inode = await inside(`${meddle} ls -i etc/same`);
@@ -53,7 +61,13 @@ describe('host: hostagent: the files of a volume on dir', function () {
       const theirs = join(disk, 'theirs');
       const mounted = (entry: string): string => join(end.pool.source, 'instances', entry, 'rootfs', 'a');
       await inside(`ln -s ${theirs} out; mkdir -p ${'deep/'.repeat(150)}`);
-      test.run('sh', '-ec', 'mkdir "$0"; touch "$0/file"; mount -t tmpfs theirs "$1"; touch "$1/file"', theirs, mounted(volume));
+      test.run(
+        'sh',
+        '-ec',
+        'mkdir "$0"; touch "$0/file"; mount -t tmpfs theirs "$1"; touch "$1/file"',
+        theirs,
+        mounted(volume),
+      );
       await assert.rejects(apply({ action: 'deleteVolume', name: volume }), /different device/);
       test.run('sh', '-ec', 'ls "$0/file" "$1/file"; umount "$1"', theirs, mounted(`.old-${volume}`));
       await apply({ action: 'deleteVolume', name: volume });

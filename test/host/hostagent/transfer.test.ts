@@ -129,7 +129,11 @@ describe('host: hostagent: transfers', function () {
       `head -c ${bytes} /dev/urandom | dd of=root.img bs=1M seek=${atMib} conv=notrunc status=none`;
     const far = 4 * mib; // 4 TiB, which nobody reads in time
     const tell = `stat -c '%s %y %a %u' root.img; head -c 9M root.img | cksum; tail -c 9M root.img | cksum`;
-    await using pair = await prepare('dir', 'btrfs', `${write(0, 4 * mib)}; ${write(far, mib + 7)}; chown 5 root.img`);
+    await using pair = await prepare(
+      'dir',
+      'btrfs',
+      `${write(0, 4 * mib)}; ${write(far, mib + 7)}; chown 5 root.img`,
+    );
     const { from, to } = pair;
     await from.driver.apply(from.pool, { action: 'createSnapshot', volume: sent, snapshot: 's' }, signal);
     const first = await runInVolume(from, sent, tell);
@@ -149,7 +153,8 @@ describe('host: hostagent: transfers', function () {
 
   it('notices a block of a disk that was changed on the way', async () => {
     await using pair = await prepare('dir', 'dir', 'echo pay 100 >root.img');
-    const forge = (chunk: Buffer): Buffer => Buffer.from(chunk.toString('latin1').replace('pay 1', 'pay 9'), 'latin1');
+    const forge = (chunk: Buffer): Buffer =>
+      Buffer.from(chunk.toString('latin1').replace('pay 1', 'pay 9'), 'latin1');
     await assert.rejects(transferOnce(pair.from, pair.to, false, forge), /a block failed verification/);
   });
 
@@ -158,11 +163,16 @@ describe('host: hostagent: transfers', function () {
     writeFileSync(secret, 'of the host');
     await using pair = await prepare('dir', 'dir', `ln -s ${secret} root.img`);
     const { from, to } = pair;
-    await transferOnce(from, to, false, (chunk) => (chunk.includes('of the host') ? assert.fail('it was read') : chunk));
+    await transferOnce(from, to, false, (chunk) =>
+      chunk.includes('of the host') ? assert.fail('it was read') : chunk,
+    );
     assert.equal(await runInVolume(to, received, 'readlink root.img'), `${secret}\n`);
     await runInVolume(from, sent, 'rm root.img; echo own >root.img');
     await transferOnce(from, to, false);
-    assert.deepEqual([await runInVolume(to, received, 'cat root.img'), readFileSync(secret, 'utf8')], ['own\n', 'of the host']);
+    assert.deepEqual(
+      [await runInVolume(to, received, 'cat root.img'), readFileSync(secret, 'utf8')],
+      ['own\n', 'of the host'],
+    );
   });
 
   it('brings the files of subvolumes that were made inside, which a stream leaves out', async () => {

@@ -94,7 +94,8 @@ function createSubvolumes(files: PoolFiles): Trees {
     },
     removeAtOnce,
     async remove(folder, signal) {
-      if (!(await removeAtOnce(folder, signal))) await files.run('sh', ['-c', removalScript, 'remove', folder], signal, removalMs);
+      if (!(await removeAtOnce(folder, signal)))
+        await files.run('sh', ['-c', removalScript, 'remove', folder], signal, removalMs);
     },
   };
 }

@@ -63,7 +63,9 @@ async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
     ...shape,
     snapshots: snapshots.map(({ snapshot }) => snapshot),
     hasState: true,
-    hasDisk: (await turn.files.run('sh', ['-c', findDiskScript, 'offer', folderOf(turn, volume)], turn.signal)) !== '',
+    hasDisk:
+      (await turn.files.run('sh', ['-c', findDiskScript, 'offer', folderOf(turn, volume)], turn.signal)) !==
+      '',
     format: turn.fileSystems.streams?.format,
   };
 }
