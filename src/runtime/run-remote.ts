@@ -5,6 +5,7 @@ import { WebSocket } from 'ws';
 import { isStatus, refusalFrom, unreachable } from './to-api-error.ts';
 import { ApiError } from '../api/api-error.ts';
 import { channelProtocols, channels, readExit } from '../api/channels.ts';
+import { systemClock } from '../base/clock.ts';
 import { chooseAgent, requestHeaders, type ApiEndpoint } from './api-connection.ts';
 
 /** A program that runs behind the API, connected with streams of ours. */
@@ -36,11 +37,19 @@ export async function runRemote(
 ): Promise<RemoteProgram> {
   const doing = `connecting to ${endpoint.server}${path.replace(/\?.*/, '')}`;
   const socket = new WebSocket(`${endpoint.server.replace(/^http/, 'ws')}${path}`, [...channelProtocols], {
-    ...{ agent, headers: requestHeaders(endpoint), perMessageDeflate: false, handshakeTimeout: handshakeMs },
+    agent,
+    headers: requestHeaders(endpoint),
+    perMessageDeflate: false,
   });
   const ended = follow(socket, streams, doing);
   ended.catch(() => undefined); // who has no use for the end is not made to wait for it
   await new Promise<void>((resolve, reject) => {
+    // Not ws's handshakeTimeout: on a kept connection that comes after the few seconds for which it may be idle.
+    const cancel = systemClock.after(handshakeMs, () => {
+      reject(unreachable(doing, new Error(`no answer within ${handshakeMs / 1_000} s`)));
+      socket.terminate();
+    });
+    for (const event of ['open', 'error', 'unexpected-response']) socket.once(event, cancel);
     socket.once('open', resolve).once('error', (error) => reject(unreachable(doing, error)));
     socket.once('unexpected-response', (_request, response: IncomingMessage) => {
       text(response).then((body) => reject(refusalFrom(response.statusCode ?? 0, body, doing)), reject);
