@@ -115,6 +115,8 @@ export interface InstanceDisksDeps {
   readonly onEnd?: (volume: string) => void;
   /** Told the name of a pool that could not be used, so that somebody looks at it and says why. */
   readonly onTrouble?: (pool: string) => void;
+  /** Of a volume that is severed, by the path of its files. */
+  readonly endUsers?: (path: string, signal: AbortSignal) => Promise<void>;
 }
 
 export const making = 'making its disk';
@@ -129,6 +131,7 @@ export function createInstanceDisks({
   isOrphan,
   onEnd,
   onTrouble,
+  endUsers,
 }: InstanceDisksDeps): InstanceDisks {
   async function placeOf(name: string): Promise<LocatedPool | undefined> {
     const record = await records.get(name);
@@ -191,8 +194,14 @@ export function createInstanceDisks({
     if (place === undefined) return undefined;
     const { volumes } = await look(place, signal);
     const found = volumes.find(({ name }) => name === volume);
-    if (found?.isDetached === true) await apply(pool, { action: 'attachVolume', name: volume }, signal);
-    return found?.rootfs;
+    if (found?.isDetached !== true) return found?.rootfs;
+    const attach = () => apply(pool, { action: 'attachVolume', name: volume }, signal);
+    await attach().catch(async (error: unknown) => {
+      if (found.isSevered !== true || !isHostError(error, 'Busy')) throw error;
+      await endUsers?.(found.rootfs, signal);
+      await attach();
+    });
+    return found.rootfs;
   }
 
   async function apply(name: string, step: StorageStep, signal: AbortSignal): Promise<void> {

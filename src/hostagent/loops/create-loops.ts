@@ -3,7 +3,8 @@ import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import { followRelations, type AgentInformers } from '../informers.ts';
 import { createInstanceDisks } from '../instance/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
-import { ownerOfVolume } from '../instance/names.ts';
+import { endDiskUsers } from '../instance/end-disk-users.ts';
+import { ownerOfVolume, parseInstanceHostName } from '../instance/names.ts';
 import { createLeaseLoop } from '../lease/lease-agent.ts';
 import { readHostFacts } from '../member/host-facts.ts';
 import { createMemberAgent } from '../member/member-agent.ts';
@@ -20,6 +21,7 @@ import { queueOf, type LoopDeps } from './loop.ts';
 import { createNetworkLoop } from './network-loop.ts';
 import { createStandbyLoop } from './standby-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
+import { keyOfVolumeId } from '../volume/volume-id.ts';
 
 /** For each kind of thing on this host: a queue, and the keys that feed it. */
 export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, importJobs: Jobs) {
@@ -38,6 +40,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       addInstance(instanceQueue, ownerOfVolume(volume));
     },
     onTrouble: (pool) => poolQueue.add(pool),
+    endUsers: (path, signal) => endDiskUsers({ ...deps, ...informers, driver: host.instances }, path, signal),
   });
   const ofVolumes = createVolumeLoop(deps, informers, disks, (): InstanceRecords => ofInstances.records);
   const ofInstances = createInstanceLoop(deps, informers, disks, ofVolumes.copies);
@@ -51,6 +54,11 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     defaultDirectory: places.pools,
     hasImage: async (digest) => (await host.imageStore.find(digest)) !== undefined,
     isImageKnown: (digest) => informers.images.list().some(({ status }) => status?.digest === digest),
+    onSevered(volume) {
+      const owner = ownerOfVolume(volume);
+      if (parseInstanceHostName(owner) === undefined) ofVolumes.queue.add(keyOfVolumeId(volume));
+      else addInstance(instanceQueue, owner);
+    },
     onVolumes(pool, names) {
       toldVolumes.set(pool, names);
       const owners = new Set(names.map(ownerOfVolume));

@@ -182,4 +182,6 @@ export interface VolumeObservation {
   readonly rootfs: string;
   /** Nothing is at that path before `attachVolume`. Any step that makes, replaces or renames a volume may leave it so. */
   readonly isDetached?: true;
+  /** Detached because the process that served it has ended. `attachVolume` is `Busy` until its former users have ended too. */
+  readonly isSevered?: true;
 }

@@ -32,6 +32,8 @@ export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly defaultDirectory: string;
   /** Told at each look: what belongs to nobody any more may have come back with its disk. Of a shared pool only the orphans. */
   readonly onVolumes: (pool: string, names: readonly string[]) => void;
+  /** Told at each look, so that its owner attaches it again. */
+  readonly onSevered?: (volume: string) => void;
   /** Whether this host still has it: otherwise no volume will be made from it any more. */
   readonly hasImage: (digest: string) => Promise<boolean>;
   /** The same of the whole cluster, for shared pools. */
@@ -101,6 +103,7 @@ async function keepPool(
     await records.put(name, { ...record, isBeingMade: true });
   }
   const { usage: measured, ...observed } = await converge(
+    deps,
     driver,
     { pool, isMade, ...sizeOf(stored) },
     signal,
@@ -146,6 +149,7 @@ async function tidy(
   { driver, pool, ...observed }: LocatedPool & PoolObservation,
   signal: AbortSignal,
 ): Promise<void> {
+  for (const { name, isSevered } of observed.volumes) if (isSevered === true) deps.onSevered?.(name);
   const duty = judgeDuty(stored, deps.memberName);
   const names = duty === 'guest' ? [] : observed.volumes.map(({ name }) => name);
   deps.onVolumes(
@@ -182,14 +186,23 @@ interface WantedPool {
 }
 
 async function converge(
+  { logger }: PoolAgentDeps,
   driver: StorageDriver,
   { pool, isMade, ...wish }: WantedPool,
   signal: AbortSignal,
 ): Promise<PoolObservation & { readonly usage: PoolUsage }> {
   try {
     const observed = await (isMade ? findMade(driver, pool, signal) : driver.observe(pool, signal));
-    for (const step of planPool(observed, wish)) await driver.apply(pool, step, signal);
-    return { ...observed, usage: await driver.measure(pool, signal) };
+    const faults: string[] = [];
+    for (const step of planPool(observed, wish)) {
+      await driver.apply(pool, step, signal).catch((error: unknown) => {
+        if (step.action !== 'removeLeftovers' || signal.aborted || isHostError(error, 'Timeout')) throw error;
+        logger.warn({ err: error, pool: pool.name }, 'leftovers stay in a pool');
+        faults.push('something half made or half deleted cannot be removed; the log of musterd says why');
+      });
+    }
+    const { health, ...usage } = await driver.measure(pool, signal);
+    return { ...observed, usage: { ...usage, health: { ...health, faults: [...(health?.faults ?? []), ...faults] } } };
   } catch (error) {
     signal.throwIfAborted();
     if (!isMade || isHostError(error, 'Unavailable')) throw error;

@@ -97,7 +97,11 @@ export async function removeImages(deps: TreeDriver, pool: PoolRef, signal: Abor
 export async function removeLeftovers(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Promise<void> {
   const { mark, entries } = await deps.files.look(pool, signal);
   if (mark !== pool.uid) return;
-  for (const path of findLeftovers(deps, pool, entries)) await deps.trees.remove(path, signal);
+  const failures: unknown[] = [];
+  // One that stays keeps no other.
+  for (const path of findLeftovers(deps, pool, entries))
+    await deps.trees.remove(path, signal).catch((error: unknown) => failures.push(error));
+  if (failures.length > 0) throw failures[0];
 }
 
 export function findLeftovers(

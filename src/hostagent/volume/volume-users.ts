@@ -15,8 +15,8 @@ export async function listVolumeUsers(
   return observed
     .filter((seen) => seen !== undefined)
     .filter(({ state, runsWith }) => {
-      const devices = state === 'Stopped' ? [] : (runsWith?.devices ?? []);
-      return devices.some((device) => 'base' in device && device.base === path);
+      if (state === 'Stopped' || runsWith === undefined) return false;
+      return runsWith.rootfs === path || runsWith.devices.some((device) => 'base' in device && device.base === path);
     })
     .map(({ name }) => name);
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -130,6 +131,18 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     await world.run();
     chmodSync(at('closed'), 0o711);
     assert.equal((await world.run())?.state, 'Created');
+  });
+
+  it('serves on and warns while a leftover cannot be removed, and removes the others', async () => {
+    const world = await open(at('pool'));
+    await world.run();
+    for (const leftover of ['.old-a', '.old-b', '.old-c']) mkdirSync(at('pool', 'instances', leftover));
+    const stuck = at('pool', 'instances', '.old-b');
+    execFileSync('mount', ['-t', 'tmpfs', 'none', stuck]);
+    const part = await world.run().finally(() => execFileSync('umount', [stuck]));
+    assert.deepEqual([part?.state, readdirSync(at('pool', 'instances'))], ['Created', ['.old-b']]);
+    assert.match(JSON.stringify(part?.warnings), /cannot be removed/);
+    assert.doesNotMatch(JSON.stringify(await world.run()), /cannot be removed/);
   });
 
   it('leaves a place where it could not be made for another one', async () => {

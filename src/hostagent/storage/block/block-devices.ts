@@ -46,4 +46,6 @@ export interface Disk {
   readonly name: string;
   /** What the backend calls it. */
   readonly id: string;
+  /** It is mapped, and nothing answers for its device any more. `map` makes a new one, once nothing has the old one open. */
+  readonly isSevered?: true;
 }

@@ -69,6 +69,19 @@ export class RbdMappings {
     await client.resize(await this.#describe(tools, disk), device, sizeBytes);
   }
 
+  /** Says it of those whose client has ended. */
+  async markSevered(tools: CephTools, disks: readonly Disk[]): Promise<readonly Disk[]> {
+    const keys = new Set(await this.#records.list());
+    const mark = async (disk: Disk): Promise<Disk> => {
+      const key = keyOf(tools, disk);
+      const known = keys.has(key) ? await this.#records.get(key) : undefined;
+      if (known?.isReady !== true) return disk;
+      const isServed = await clients[known.client].isServing(await this.#describe(tools, disk));
+      return isServed ? disk : { ...disk, isSevered: true };
+    };
+    return Promise.all(disks.map(mark));
+  }
+
   /** Those of the pool that are mapped, and not among these. */
   async listOthers(tools: CephTools, disks: readonly Disk[]): Promise<readonly Disk[]> {
     const named = new Set(disks.map((disk) => keyOf(tools, disk)));

@@ -69,13 +69,13 @@ export const userspaceClient: RbdClient = {
 
 /** Its process id, unless that is another's by now. */
 async function findServer({ place }: Mapping): Promise<string | undefined> {
-  const pid = await readFleeting(`${place}.pid`);
-  return pid !== '' && (await readFleeting(`/proc/${pid}/cmdline`)).includes(`\0${place}.pid\0`)
+  const pid = (await readText(`${place}.pid`)).trim();
+  return pid !== '' && (await readText(`/proc/${pid}/cmdline`)).includes(`\0${place}.pid\0`)
     ? pid
     : undefined;
 }
 
-/** Processes and devices may go while they are read. */
+/** Devices may go while they are read. */
 async function readFleeting(path: string): Promise<string> {
   return (await readText(path).catch(() => '')).trim();
 }

@@ -25,6 +25,7 @@ export function listHeld(work: PoolWork): Promise<readonly string[]> {
 /** Answers its folder. */
 export async function mount(work: PoolWork, disk: Disk, { isTakeover = false } = {}): Promise<string> {
   const folder = folderOf(work, disk.name);
+  if (disk.isSevered === true) await dropMount(work, disk.name);
   if ((await listMounted(work)).has(disk.name)) return folder;
   await mkdir(folder, { recursive: true, mode: 0o700 });
   // The root of each container has to pass.
@@ -65,9 +66,18 @@ export async function flush(work: PoolWork, name: string): Promise<void> {
 
 /** Also of what is not mounted, or not in the pool any more. */
 export async function unmount(turn: Turn, name: string, disk = findDisk(turn, name)): Promise<void> {
-  const { attached, files, fileSystems, pool, signal } = turn;
+  const { attached, fileSystems, pool, signal } = turn;
   const folder = folderOf(turn, name);
-  if ((await listMounted(turn)).has(name)) {
+  await dropMount(turn, name);
+  attached.delete(folder);
+  if (disk !== undefined) await fileSystems.unmap(pool, disk, signal);
+  await removeFolder(folder);
+}
+
+async function dropMount(work: PoolWork, name: string): Promise<void> {
+  const { files, signal } = work;
+  const folder = folderOf(work, name);
+  if (!(await listMounted(work)).has(name)) return;
     await files.run('umount', ['--', folder], signal, flushMs).catch((cause: unknown) => {
       const isBusy = isHostError(cause) && cause.failed?.stderrTail.includes('busy') === true;
       throw isBusy ? new HostError('Busy', `unmounting ${folder}: something uses it`, { cause }) : cause;
@@ -76,10 +86,6 @@ export async function unmount(turn: Turn, name: string, disk = findDisk(turn, na
     await rmdir(folder);
     await mkdir(folder, { mode: 0o700 });
   }
-  attached.delete(folder);
-  if (disk !== undefined) await fileSystems.unmap(pool, disk, signal);
-  await removeFolder(folder);
-}
 
 export async function removeFolder(folder: string): Promise<void> {
   await rmdir(folder).catch((error: unknown) => {

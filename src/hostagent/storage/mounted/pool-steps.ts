@@ -17,6 +17,7 @@ export async function observePool(work: PoolWork): Promise<PoolObservation> {
   const names = disks.map(({ name }) => (name === nameSuccessor(subjectOf(name)) ? subjectOf(name) : name));
   const { volumes, ...others } = describeEntries([...new Set(names)].toSorted());
   const mounted = await listMounted(work);
+  const severed = disks.filter(({ isSevered }) => isSevered === true).map(({ name }) => name);
   return {
     exists: true,
     ...others,
@@ -24,6 +25,7 @@ export async function observePool(work: PoolWork): Promise<PoolObservation> {
       name,
       rootfs: join(folderOf(work, name), 'rootfs'),
       ...(mounted.has(name) && attached.has(folderOf(work, name)) ? {} : { isDetached: true }),
+      ...(severed.includes(name) ? { isDetached: true, isSevered: true } : {}),
     })),
     hasLeftovers: hasLeftovers || (await findUntidy({ ...work, disks })).length > 0,
   };
