@@ -208,7 +208,7 @@ spec:
                   type: string
                 scope:
                   description: >-
-                    Cluster: it is on CephFS, and containers on all members can use it at once. Its member only looks after it.
+                    Cluster: it is on CephFS, and instances on all members can use it at once. Its member only looks after it.
                     Absent for other volumes.
                   type: string
                   enum: [Cluster]

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { describeContainerFuse, locateInCephfs } from '../storage/ceph/fs/ceph-fuse.ts';
+import { describeCephFuse, describeMachineFuse, locateInCephfs } from '../storage/ceph/fs/ceph-fuse.ts';
 import { volumesFolder } from '../storage/pool-files.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import type { DeviceTrouble, ResolvedDisk } from './driver.ts';
@@ -22,12 +22,13 @@ export function resolveCephfsVolume(
 ): DeviceTrouble | ResolvedDisk {
   const found = resolveVolume(id, disk, volume);
   if ('reason' in found) return found;
-  if (isMachine || found.spec.type !== 'directory')
+  if (found.spec.type !== 'directory')
     return {
       reason: 'NotServed',
-      message: `volume ${volume.metadata.name} is on CephFS: only containers can have it`,
+      message: `volume ${volume.metadata.name} is on CephFS: it holds only files, so its disk device needs a path`,
     };
   const { cephfs } = pool.spec;
   const base = join(locateInCephfs(pool.metadata.name, cephfs), volumesFolder, volumeIdOf(volume), 'rootfs');
-  return { type: 'disk', spec: { ...found.spec, base, server: describeContainerFuse(cephfs, base) } };
+  const server = (isMachine ? describeMachineFuse : describeCephFuse)(cephfs, base);
+  return { type: 'disk', spec: { ...found.spec, base, server } };
 }

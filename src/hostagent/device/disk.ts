@@ -41,8 +41,9 @@ export function createDiskDriver(): DeviceDriver<ResolvedDisk> {
     attach({ spec }) {
       if (spec.type === 'tmpfs')
         return Promise.resolve([{ kind: 'tmpfs', target: spec.path, sizeBytes: spec.sizeBytes }]);
-      const { type: kind, id: _id, path: target, isReadOnly = false, isShifted = false, ...rest } = spec;
-      return Promise.resolve([{ kind, target, isReadOnly, isShifted, ...rest }]);
+      const { type: kind, id, path: target, server, isReadOnly = false, isShifted = false, ...rest } = spec;
+      const served = server && { server: { id, words: server } };
+      return Promise.resolve([{ kind, target, isReadOnly, isShifted, ...served, ...rest }]);
     },
   };
 }

@@ -194,9 +194,11 @@ export interface TpmAttachment extends Omit<TpmSpec, 'type'> {
 
 export interface DirectoryAttachment extends Pick<
   DirectorySpec,
-  'followsMounts' | 'isOptional' | 'isRecursive' | 'server'
+  'followsMounts' | 'isOptional' | 'isRecursive'
 > {
   readonly kind: 'directory';
+  /** That of `DirectorySpec`, with the id of the device. */
+  readonly server?: { readonly id: string; readonly words: readonly string[] };
   /** Below it no link is followed on the way to `source`. */
   readonly base: string;
   readonly source: string;

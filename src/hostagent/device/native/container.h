@@ -26,10 +26,6 @@ void enter(struct container container);
  */
 void move_beside(const char *pid);
 
-/* fuse.c: answers a mount that is attached nowhere. */
-int serve_fuse(struct container container, const char *pid, unsigned attributes, char **words);
-void act_as_fusermount(void);
-
 /* nic.c */
 void plug_nic(const char *pid, char **args);
 

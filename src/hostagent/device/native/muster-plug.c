@@ -2,7 +2,7 @@
  * muster-plug: gives something of the host to a container that runs or is just about to.
  *
  *   muster-plug directory PID FLAGS BASE PATH TARGET   PATH below BASE, in which no link is followed
- *   muster-plug served    PID FLAGS TARGET PROGRAM...  a file system that the program serves: see fuse.c
+ *   muster-plug served    PID FLAGS TARGET PIDFILE PROGRAM...   a file system that the program serves: see serve-fuse.c
  *   muster-plug tmpfs     PID BYTES TARGET
  *   muster-plug node      PID c|b MAJOR MINOR MODE UID GID TARGET
  *   muster-plug unplug    PID TARGET
@@ -38,6 +38,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "../fuse/serve-fuse.h"
 #include "container.h"
 
 /* <sys/mount.h> and <linux/mount.h> do not get along in every release of glibc. */
@@ -269,11 +270,12 @@ static void plug_served(struct container container, const char *pid, char **args
 	uint64_t attributes = MOUNT_ATTR_NODEV | (container.users >= 0 ? 0 : MOUNT_ATTR_NOSUID);
 	if (strchr(args[0], 'r') != NULL)
 		attributes |= MOUNT_ATTR_RDONLY;
-	int tree = serve_fuse(container, pid, attributes, args + 2);
+	move_beside(pid);
+	int tree = serve_fuse(container.users, attributes, args[2], args + 3);
 	if (container.users >= 0)
 		tree = clone_tree(lock_attributes(tree, true, container, target), "", 0, target);
 	enter(container);
-	/* That of a step that was cut off makes way. */
+	/* That of a step that was cut off, or of a server that has ended, makes way. */
 	if (statfs(target, &there) == 0 ? there.f_type == FUSE_SUPER_MAGIC : errno == ENOTCONN)
 		umount2(target, MNT_DETACH);
 	give(tree, target);
@@ -336,10 +338,7 @@ static const struct {
 
 int main(int argc, char **argv)
 {
-	if (strncmp(basename(argv[0]), "fusermount", 10) == 0) {
-		act_as_fusermount();
-		return EXIT_SUCCESS;
-	}
+	act_as_fusermount(argv[0]);
 	if (argc == 8 && strcmp(argv[1], "tpm") == 0) {
 		plug_tpm(find_container(argv[2]), argv[2], argv + 3);
 		return EXIT_SUCCESS;
@@ -350,7 +349,7 @@ int main(int argc, char **argv)
 		plug_nic(argv[2], argv + 3);
 		return EXIT_SUCCESS;
 	}
-	if (argc > 5 && strcmp(argv[1], "served") == 0) {
+	if (argc > 6 && strcmp(argv[1], "served") == 0) {
 		plug_served(find_container(argv[2]), argv[2], argv + 3);
 		return EXIT_SUCCESS;
 	}

@@ -5,8 +5,11 @@
  *
  * Flags: r read-only; i files belong inside to the same ids as on disk; b with the mounts below it; o where PATH is not there,
  * "missing" is printed and nothing started.
+ *
+ * With --fuse, /disk is what that program serves: see serve-fuse.c.
  */
 #include "vm.h"
+#include "../../device/fuse/serve-fuse.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -74,9 +77,33 @@ static int take_tree(const struct options *options, int users)
 	return tree;
 }
 
+static int make_tree(const struct options *options, int users)
+{
+	unsigned attributes = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID | (has_flag(options, 'r') ? MOUNT_ATTR_RDONLY : 0);
+	int tree = serve_fuse(users, attributes, options->file, options->fuse.items);
+
+	must(fcntl(tree, F_SETFD, FD_CLOEXEC), "preparing", "/disk");
+	return tree;
+}
+
+/* A descriptor of its process; -1 where the folder needs none. */
+int open_fuse_server(const struct options *options)
+{
+	char pid[16] = "";
+
+	if (options->fuse.count == 0)
+		return -1;
+	int file = must(open(options->file, O_RDONLY | O_CLOEXEC), "opening", options->file);
+	must(read(file, pid, sizeof pid - 1), "reading", options->file);
+	close(file);
+	return must(syscall(SYS_pidfd_open, atoi(pid), 0), "looking at", options->fuse.items[0]);
+}
+
 pid_t serve_folder(const struct options *options, char **words, int complaints)
 {
-	int users = make_users(options->user), tree = take_tree(options, users), listener = listen_at(options->name);
+	int users = make_users(options->user);
+	int tree = options->fuse.count > 0 ? make_tree(options, users) : take_tree(options, users);
+	int listener = listen_at(options->name);
 	struct rlimit files;
 
 	must(unshare(CLONE_NEWPID), "making", "a jail");
@@ -95,7 +122,7 @@ pid_t serve_folder(const struct options *options, char **words, int complaints)
 	getrlimit(RLIMIT_NOFILE, &files);
 	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max });
 	enter_jail(options);
-	must(move_mount(tree, "", AT_FDCWD, "/disk", MOVE_MOUNT_F_EMPTY_PATH), "mounting", options->below);
+	must(move_mount(tree, "", AT_FDCWD, "/disk", MOVE_MOUNT_F_EMPTY_PATH), "mounting", "/disk");
 	/* It opens files by way of /proc/self/fd, and is the only process there. */
 	must(mkdir("/proc", 0755), "making", "/proc");
 	must(mount("proc", "/proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL), "mounting", "/proc");

@@ -3,6 +3,7 @@
  *
  *   --rules=TEXT                                                         keeps a table of nft that has an owner
  *   --user=ID --file=BASE --below=PATH --flags=LETTERS -- VIRTIOFSD...   see folder.c
+ *   --user=ID --file=PIDFILE --fuse=WORD... --flags=LETTERS -- VIRTIOFSD...
  *
  * It holds NAME.lock, and keeps the first complaints in NAME.log.
  */
@@ -20,6 +21,7 @@
 #include <unistd.h>
 
 #define LOG_BYTES 4096
+#define FLUSH_MS 5000
 
 static const char *file_of(const char *name, const char *ending)
 {
@@ -37,14 +39,14 @@ void end_helper(const char *name)
 	unlink(name);
 }
 
-/* True when the program that complains has ended. */
-static bool watch(int signals, int qemu, int complaints, int log)
+/* True when the program that complains has ended, or the one that brings it its files. */
+static bool watch(int signals, int qemu, int complaints, int fuse, int log)
 {
 	char bytes[LOG_BYTES];
-	struct pollfd seen[] = { { signals, POLLIN, 0 }, { qemu, POLLIN, 0 }, { complaints, POLLIN, 0 } };
+	struct pollfd seen[] = { { signals, POLLIN, 0 }, { qemu, POLLIN, 0 }, { complaints, POLLIN, 0 }, { fuse, POLLIN, 0 } };
 
-	while (poll(seen, 3, -1) > 0 && seen[0].revents == 0 && seen[1].revents == 0) {
-		ssize_t length = read(complaints, bytes, sizeof bytes);
+	while (poll(seen, 4, -1) > 0 && seen[0].revents == 0 && seen[1].revents == 0) {
+		ssize_t length = seen[2].revents == 0 ? 0 : read(complaints, bytes, sizeof bytes);
 		if (length <= 0)
 			return true;
 		if (lseek(log, 0, SEEK_END) < LOG_BYTES)
@@ -67,6 +69,7 @@ static void help(const struct options *options, char **words, int report)
 	if (options->rules != NULL)
 		hold_rules(options->rules);
 	pid_t server = options->rules == NULL ? serve_folder(options, words, theirs) : 0;
+	int fuse = open_fuse_server(options);
 	setsid();
 	sigemptyset(&ending);
 	sigaddset(&ending, SIGTERM);
@@ -74,7 +77,7 @@ static void help(const struct options *options, char **words, int report)
 	int signals = must(signalfd(-1, &ending, 0), "watching", "signals");
 	for (int standard = 0; standard < 3; standard++)
 		dup2(log, standard);
-	bool has_ended = write(report, "", 1) == 1 && watch(signals, qemu, complaints, log);
+	bool has_ended = write(report, "", 1) == 1 && watch(signals, qemu, complaints, fuse, log);
 	if (server == 0)
 		return;
 	kill(server, SIGKILL);
@@ -82,6 +85,9 @@ static void help(const struct options *options, char **words, int report)
 	/* No other can take over the files that the guest has open: it would wait for them for ever. */
 	if (has_ended && WIFSIGNALED(status))
 		syscall(SYS_pidfd_send_signal, qemu, SIGKILL, NULL, 0);
+	/* It ends by itself, when it has passed on what the guest wrote. */
+	if (fuse >= 0)
+		poll(&(struct pollfd){ fuse, POLLIN, 0 }, 1, FLUSH_MS);
 }
 
 void start_helper(const struct options *options, char **words)

@@ -18,6 +18,7 @@
  * the sockets and then the taps. So it cannot put a link where root connects, and its interfaces end with it.
  */
 #include "vm.h"
+#include "../../device/fuse/serve-fuse.h"
 
 #include <getopt.h>
 #include <stdio.h>
@@ -63,7 +64,7 @@ static void read_options(int count, char **words, struct options *options)
 		{ "name", required_argument, NULL, 'N' },   { "flags", required_argument, NULL, 'L' },
 		{ "below", required_argument, NULL, 'B' },  { "file", required_argument, NULL, 'F' },
 		{ "rules", required_argument, NULL, 'R' },  { "qemu", required_argument, NULL, 'Q' },
-		{ "pci", required_argument, NULL, 'P' },
+		{ "pci", required_argument, NULL, 'P' },    { "fuse", required_argument, NULL, 'U' },
 		{ NULL, 0, NULL, 0 },
 	};
 
@@ -87,6 +88,7 @@ static void read_options(int count, char **words, struct options *options)
 		case 'R': options->rules = optarg; break;
 		case 'Q': options->qemu = atoi(optarg); break;
 		case 'P': add(&options->cards, optarg); break;
+		case 'U': add(&options->fuse, optarg); break;
 		default: refuse();
 		}
 	}
@@ -102,6 +104,7 @@ int main(int count, char **words)
 {
 	struct options options = { 0 };
 
+	act_as_fusermount(words[0]);
 	if (count < 3)
 		refuse();
 	read_options(count, words, &options);

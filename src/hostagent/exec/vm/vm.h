@@ -11,7 +11,8 @@
 
 struct list {
 	unsigned count;
-	char *items[LIST_MAX];
+	/* NULL follows the last. */
+	char *items[LIST_MAX + 1];
 };
 
 struct options {
@@ -19,7 +20,7 @@ struct options {
 	const char *disk, *home, *peer, *name, *flags, *below, *file, *rules;
 	pid_t qemu;
 	bool has_kvm, has_tpm;
-	struct list shown, cgroups, sockets, taps, cards;
+	struct list shown, cgroups, sockets, taps, cards, fuse;
 };
 
 /* Ends this process with a sentence where the result is negative. */
@@ -55,5 +56,6 @@ void end_helper(const char *name);
 
 /* folder.c */
 pid_t serve_folder(const struct options *options, char **words, int complaints);
+int open_fuse_server(const struct options *options);
 
 #endif

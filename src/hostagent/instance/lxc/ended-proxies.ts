@@ -1,27 +1,34 @@
 import { readFile } from 'node:fs/promises';
-import type { Attachments } from '../../device/driver.ts';
+import type { Attachment, Attachments } from '../../device/driver.ts';
 import { lockOf } from './plug-devices.ts';
 
 export interface ProxyProcess {
   /** Of the device. */
   readonly id: string;
+  /** 0 where it has ended in good order, and taken its file along. */
   readonly pid: number;
 }
 
-/** The processes that were last started for a container's proxies and TPMs. `directory` is the container's own. */
+/** The processes that were last started for a container's proxies, TPMs and file systems. `directory` is the container's own. */
 export async function listProxies(
   attachments: Attachments,
   directory: string,
 ): Promise<readonly ProxyProcess[]> {
   const looks = Object.values(attachments)
     .flat()
-    .filter((attachment) => attachment.kind === 'proxy' || attachment.kind === 'tpm')
-    .map(async ({ id }) => ({
-      id,
-      pid: Number(await readFile(lockOf({ id }, directory), 'utf8').catch(() => '')),
-    }));
-  // An earlier release has not written it down.
-  return (await Promise.all(looks)).filter(({ pid }) => pid > 0);
+    .map(async (attachment): Promise<readonly ProxyProcess[]> => {
+      const id = findServedId(attachment);
+      if (id === undefined) return [];
+      const pid = Number(await readFile(lockOf({ id }, directory), 'utf8').catch(() => ''));
+      // Of a proxy, an earlier release has not written it down.
+      return pid > 0 || attachment.kind === 'directory' ? [{ id, pid }] : [];
+    });
+  return (await Promise.all(looks)).flat();
+}
+
+function findServedId(attachment: Attachment): string | undefined {
+  if (attachment.kind === 'directory') return attachment.server?.id;
+  return attachment.kind === 'proxy' || attachment.kind === 'tpm' ? attachment.id : undefined;
 }
 
 /** Those whose process is gone, though the container runs. */

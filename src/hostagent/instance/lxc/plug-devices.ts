@@ -41,8 +41,9 @@ export function plugCommand(
         o: isOptional,
         s: followsMounts,
       });
-      if (attachment.server !== undefined)
-        return { program: plugProgram, args: ['served', pid, flags, target, ...attachment.server] };
+      const { server } = attachment;
+      if (server !== undefined)
+        return { program: plugProgram, args: ['served', pid, flags, target, lockOf(server, own), ...server.words] };
       return { program: plugProgram, args: ['directory', pid, flags, base, source, target] };
     }
     case 'proxy': {
@@ -96,7 +97,7 @@ export function unplugCommand(
   return { program: plugProgram, args: ['unplug', pid, attachment.target] };
 }
 
-/** Held by the process that serves a proxy or a TPM, whose id is in it. */
+/** Held by the process that serves a proxy, a TPM or a file system, whose id is in it. */
 export function lockOf({ id }: Pick<ProxyAttachment, 'id'>, directory: string): string {
   return join(directory, `${id}.lock`);
 }

@@ -31,7 +31,7 @@ export function watchContainers(
     processes.watch(init.pid, { onEnd: isEndExpected ? () => undefined : tell, onAddress: tell });
     if (monitor !== undefined) processes.watch(monitor.pid, { onEnd: tell });
     for (const { pid } of await listProxies(start?.attachments ?? {}, join(directory, name)))
-      processes.watch(pid, { onEnd: () => void clock.after(proxyPauseMs, tell) });
+      if (pid > 0) processes.watch(pid, { onEnd: () => void clock.after(proxyPauseMs, tell) });
   }
 
   const unsubscribe = states.subscribe((name, state) => void watch(name, state));

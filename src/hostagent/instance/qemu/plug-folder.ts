@@ -67,7 +67,7 @@ function disconnect(tools: MachineTools, id: string, signal: AbortSignal): Promi
 
 async function startServer(
   tools: Plugging,
-  { id, base, path, source, isOptional, isReadOnly, isRecursive, isShifted }: DirectorySpec,
+  { id, base, path, server: fuse, source, isOptional, isReadOnly, isRecursive, isShifted }: DirectorySpec,
   signal: AbortSignal,
 ): Promise<string> {
   const server = servers.find(([program]) => existsSync(program));
@@ -75,6 +75,7 @@ async function startServer(
     throw new HostError('NotSupported', `sharing ${path}: this member lacks the package virtiofsd`);
   const { ids } = await findJail(tools, tools.start.spec, signal);
   const flags = formatFlags({ r: isReadOnly, i: isShifted, b: isRecursive, o: isOptional });
-  const options = [`--user=${ids.base}`, `--file=${base}`, `--below=${source}`, `--flags=${flags}`];
+  const origin = fuse === undefined ? [`--file=${base}`, `--below=${source}`] : [`--file=${join(tools.home, `${id}.pid`)}`, ...fuse.map((word) => `--fuse=${word}`)];
+  const options = [`--user=${ids.base}`, ...origin, `--flags=${flags}`];
   return startHelper(tools, id, [...options, '--', ...server, '--fd=100', '--rlimit-nofile=0'], signal);
 }

@@ -9,7 +9,7 @@ export function locateInCephfs(name: string, settings: Settings): string {
 }
 
 /** The program that serves this folder of the file system, with all arguments but the place where it is mounted. */
-export function describeCephFuse(settings: Settings, root: string): readonly string[] {
+function describeClient(settings: Settings, root: string): readonly string[] {
   return [
     ...[
       'ceph-fuse',
@@ -25,7 +25,16 @@ export function describeCephFuse(settings: Settings, root: string): readonly str
   ];
 }
 
-/** For `muster-plug served`. Snapshots are in a folder whose name nobody can say: those of a tenant would escape its quota. */
-export function describeContainerFuse(settings: Settings, root: string): readonly string[] {
-  return [...describeCephFuse(settings, root), '--client_snapdir=/'];
+/** The same, with snapshots in a folder whose name nobody can say: those of a tenant would escape its quota. */
+export function describeCephFuse(settings: Settings, root: string): readonly string[] {
+  return [...describeClient(settings, root), '--client_snapdir=/'];
+}
+
+export function describeSnapshotFuse(settings: Settings, root: string): readonly string[] {
+  return [...describeClient(settings, root), '--client_snapdir=.snap'];
+}
+
+/** Its memory counts as QEMU's, and the guest has a cache of its own. */
+export function describeMachineFuse(settings: Settings, root: string): readonly string[] {
+  return [...describeCephFuse(settings, root), '--client_oc_size=32M', '--client_oc_max_dirty=16M'];
 }

@@ -1,9 +1,12 @@
-import { basename, dirname } from 'node:path';
-import { answerMs, wholeDiskMs } from '../ceph-tools.ts';
+import { basename, dirname, join } from 'node:path';
+import { wholeDiskMs } from '../ceph-tools.ts';
 import type { PoolFiles } from '../../pool-files.ts';
 import { parseSnapshot } from '../../tree-entries.ts';
 import type { Trees } from '../../trees.ts';
+import { findWayToSnapshots } from './pool-mounts.ts';
 
+// For a minute, Ceph keeps for a client that was killed what that had looked at, and whoever would change it waits.
+const answerMs = 90_000;
 const pageBytes = 4096;
 const objectBytes = 4 * 1024 ** 2;
 
@@ -15,7 +18,7 @@ cd -- "$1" && ln -sT -- "$3" "$2" && chown -h -- "$4:$4" "$2" && exec mkdir -- "
 // From what cannot change: so it is of one moment, and root follows no link that somebody puts in its way.
 const copyScript = `
 case "\${1##*/}" in *@*) exec cp -aT -- "$1/." "$2" ;; esac
-moment=$1/.snap/for\${2##*/}
+moment=$3/\${1##*/}/.snap/for\${2##*/}
 [ ! -d "$moment" ] || rmdir -- "$moment" || exit
 mkdir -- "$moment" && cp -aT -- "$moment" "$2"
 copied=$?
@@ -23,10 +26,11 @@ rmdir -- "$moment" && exit $copied
 `;
 
 const removalScript = `
+cd -- "$2" || exit
 if [ -L "$1" ]; then
   [ ! -d "$1" ] || rmdir -- "\${1%/*}/$(readlink -- "$1")" || exit
 else
-  for moment in "$1"/.snap/[!_]*; do [ ! -d "$moment" ] || rmdir -- "$moment" || exit; done
+  for moment in "\${1##*/}"/.snap/[!_]*; do [ ! -d "$moment" ] || rmdir -- "$moment" || exit; done
 fi
 exec rm -rf --one-file-system -- "$1"
 `;
@@ -45,7 +49,7 @@ mv -T -- "$1/rootfs" "$2/rootfs" || exit
 
 const relinkScript = `
 cd -- "$1" || exit
-for link in "$2"@*; do [ ! -L "$link" ] || ln -sfT -- "$2/.snap/at-\${link#*@}" "$link" || exit; done
+for link in "$2"@*; do [ ! -L "$link" ] || ln -sfT -- "$3/$2/.snap/at-\${link#*@}" "$link" || exit; done
 `;
 
 /** Files are stored with the ids that they have inside. */
@@ -62,10 +66,10 @@ export function createCephfsTrees(files: PoolFiles): Trees {
     },
     copy(from, folder, { base }, signal) {
       const snapshot = parseSnapshot(basename(folder))?.snapshot;
-      if (snapshot === undefined) return run(copyScript, [from, folder], signal);
+      if (snapshot === undefined) return run(copyScript, [from, folder, locateWithSnapshots(dirname(from))], signal);
       return run(
         snapshotScript,
-        [dirname(folder), folder, `${basename(from)}/.snap/at-${snapshot}`, `${base}`],
+        [dirname(folder), folder, join(findWayToSnapshots(dirname(from)), basename(from), `.snap/at-${snapshot}`), `${base}`],
         signal,
       );
     },
@@ -75,8 +79,12 @@ export function createCephfsTrees(files: PoolFiles): Trees {
       const bytes = sizeBytes === undefined ? 0 : Math.max(1, Math.ceil(sizeBytes / stepBytes)) * stepBytes;
       await files.run('setfattr', ['-n', 'ceph.quota.max_bytes', '-v', `${bytes}`, '--', folder], signal);
     },
-    remove: (folder, signal) => run(removalScript, [folder], signal),
+    remove: (folder, signal) => run(removalScript, [folder, locateWithSnapshots(dirname(folder))], signal),
   };
+}
+
+function locateWithSnapshots(volumes: string): string {
+  return join(volumes, findWayToSnapshots(volumes));
 }
 
 /** With the patience that Ceph needs, and without the exchange of two names that it lacks. */
@@ -97,5 +105,5 @@ export async function relinkSnapshots(
   name: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await files.run('sh', ['-c', relinkScript, 'relink', volumes, name], signal);
+  await files.run('sh', ['-c', relinkScript, 'relink', volumes, name, findWayToSnapshots(volumes)], signal);
 }

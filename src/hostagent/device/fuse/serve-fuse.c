@@ -1,5 +1,5 @@
 /*
- * A FUSE file system of a container's own. It is made in the container's user namespace, so the kernel shows the ids that the
+ * A FUSE file system of an instance's own. It is made in a user namespace with its ids, so the kernel shows the ids that the
  * server speaks of as those inside: a mapped mount would need the help of the server, which ceph-fuse does not give.
  *
  * The server is a process of the host, with its network and keys. It goes into the background once it serves, and ends with
@@ -21,7 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "container.h"
+#include "serve-fuse.h"
 
 #define SERVER_DESCRIPTOR 3
 #define START_SECONDS 25
@@ -43,11 +43,11 @@ static void await(pid_t child)
 }
 
 /* Puts the connection and the mount in the place of those two descriptors. */
-static void make_mount(struct container container, unsigned attributes, int connection, int tree)
+static void make_mount(int users, unsigned attributes, int connection, int tree)
 {
 	char number[16];
-	if (container.users >= 0)
-		must(setns(container.users, CLONE_NEWUSER), "making", what);
+	if (users >= 0)
+		must(setns(users, CLONE_NEWUSER), "making", what);
 	must(unshare(CLONE_NEWNS), "making", what);
 	int opened = must(open("/dev/fuse", O_RDWR), "opening", "/dev/fuse");
 	must(dup2(opened, connection), "making", what);
@@ -64,10 +64,9 @@ static void make_mount(struct container container, unsigned attributes, int conn
 	must(dup2(must(syscall(SYS_fsmount, made, FSMOUNT_CLOEXEC, attributes), "making", what), tree), "making", what);
 }
 
-static void run_server(const char *pid, int connection, char **words)
+static void run_server(int connection, const char *pid_file, char *const *words)
 {
 	char *self = realpath("/proc/self/exe", NULL);
-	move_beside(pid);
 	setsid();
 	must(unshare(CLONE_NEWNS), "starting", words[0]);
 	must(mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL), "starting", words[0]);
@@ -82,14 +81,18 @@ static void run_server(const char *pid, int connection, char **words)
 	size_t count = 0;
 	while (words[count] != NULL)
 		count++;
-	char **all = memcpy(calloc(count + 2, sizeof *words), words, count * sizeof *words);
-	all[count] = pretended_place;
-	execvp(all[0], all);
-	fail("starting", words[0]);
+	char **all = memcpy(calloc(count + 3, sizeof *words), words, count * sizeof *words);
+	/* An earlier server may still be writing its last, and has that file locked. */
+	unlink(pid_file);
+	must(asprintf(&all[count], "--pid_file=%s", pid_file), "starting", words[0]);
+	all[count + 1] = pretended_place;
+	must(execvp(all[0], all), "starting", words[0]);
 }
 
-void act_as_fusermount(void)
+void act_as_fusermount(const char *program)
 {
+	if (strncmp(basename(program), "fusermount", 10) != 0)
+		return;
 	const char *asker = getenv("_FUSE_COMMFD");
 	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))] = { 0 };
 	struct iovec byte = { "", 1 };
@@ -97,24 +100,25 @@ void act_as_fusermount(void)
 	struct cmsghdr *header = CMSG_FIRSTHDR(&message);
 	*header = (struct cmsghdr){ .cmsg_len = CMSG_LEN(sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS };
 	memcpy(CMSG_DATA(header), &(int){ SERVER_DESCRIPTOR }, sizeof(int));
-	/* Otherwise it asks to unmount, which is the container's business. */
+	/* Otherwise it asks to unmount, which is the instance's business. */
 	if (asker != NULL)
 		must(sendmsg(atoi(asker), &message, 0), "handing over", what);
+	exit(EXIT_SUCCESS);
 }
 
-int serve_fuse(struct container container, const char *pid, unsigned attributes, char **words)
+int serve_fuse(int users, unsigned attributes, const char *pid_file, char *const *words)
 {
 	int connection = must(dup(STDERR_FILENO), "making", what), tree = must(dup(STDERR_FILENO), "making", what);
 	/* There is no way back out of a user namespace, so a process goes there that shares our descriptors. */
 	pid_t child = must(syscall(SYS_clone, CLONE_FILES | SIGCHLD, NULL, NULL, NULL, NULL), "making", what);
 	if (child == 0) {
-		make_mount(container, attributes, connection, tree);
+		make_mount(users, attributes, connection, tree);
 		_exit(EXIT_SUCCESS);
 	}
 	await(child);
 	child = must(fork(), "starting", words[0]);
 	if (child == 0)
-		run_server(pid, connection, words);
+		run_server(connection, pid_file, words);
 	close(connection);
 	await(child);
 	return tree;

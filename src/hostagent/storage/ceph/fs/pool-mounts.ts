@@ -1,0 +1,48 @@
+import { basename, dirname, join, relative } from 'node:path';
+import type { PoolRef } from '../../driver.ts';
+import type { PoolFiles } from '../../pool-files.ts';
+import { describeCephFuse, describeSnapshotFuse, locateInCephfs } from './ceph-fuse.ts';
+
+// A member mounts each pool twice. What tenants have named is written and removed only where ".snap" is a name like any other.
+const [filesMount, snapshotsMount] = ['files', 'snapshots'];
+
+const mountScript = `
+place=$1; shift
+mountpoint -q -- "$place" && ls -U -- "$place" >/dev/null 2>&1 && exit
+umount --lazy --no-canonicalize -- "$place" 2>/dev/null
+umask 066
+mkdir -p -- "$place" && exec "$@" "$place"
+`;
+
+const unmountScript = `
+umount --lazy --no-canonicalize -- "$1/${filesMount}" "$1/${snapshotsMount}" 2>/dev/null
+exec rm -df -- "$1/${filesMount}" "$1/${snapshotsMount}" "$1"
+`;
+
+/** `directory` is the member's own for pools. */
+export function createPoolMounts(files: PoolFiles, directory: string) {
+  const pathOf = ({ settings, source }: PoolRef): string => locateInCephfs(source, settings?.cephfs);
+  const within =
+    (mount: string) =>
+    (pool: PoolRef): PoolRef => ({ ...pool, source: join(directory, pool.name, mount, basename(pathOf(pool))) });
+  return {
+    inFiles: within(filesMount),
+    inSnapshots: within(snapshotsMount),
+    /** Also in place of one that is broken. */
+    mount: async (pool: PoolRef, signal: AbortSignal): Promise<void> => {
+      const servers = { [filesMount]: describeCephFuse, [snapshotsMount]: describeSnapshotFuse };
+      for (const [mount, describe] of Object.entries(servers)) {
+        const server = describe(pool.settings?.cephfs, dirname(pathOf(pool)));
+        await files.run('sh', ['-c', mountScript, 'mount', join(directory, pool.name, mount), ...server], signal);
+      }
+    },
+    unmount: async (pool: PoolRef, signal: AbortSignal): Promise<void> => {
+      await files.run('sh', ['-c', unmountScript, 'unmount', join(directory, pool.name)], signal);
+    },
+  };
+}
+
+/** From the folder of a pool's volumes to itself in the other mount. It is the same on every member. */
+export function findWayToSnapshots(volumes: string): string {
+  return join('../../..', snapshotsMount, relative(join(volumes, '../..'), volumes));
+}
