@@ -13,7 +13,7 @@ const pool: PoolRef = {
   uid: 'p1',
   source: 'disks',
   member: 'm1',
-  settings: { volumeSize: '32MiB' },
+  settings: { volumeSize: '32MiB', ceph: { user: 'disks' } },
 };
 const [name, twin] = ['default_web_1', 'default_twin_1'];
 const driverOf = (host: Host) => host.storage.ceph ?? assert.fail('there is no driver ceph');
@@ -48,7 +48,7 @@ describe('ceph with the module rbd', function () {
       parseYaml: (text) => load(text),
     });
     runIn(name, 'echo synced | dd of=letter conv=fsync status=none');
-    const there: PoolRef = { ...pool, member: 'm2', settings: { ceph: { client: 'Userspace' } } };
+    const there: PoolRef = { ...pool, member: 'm2', settings: { ceph: { user: 'disks', client: 'Userspace' } } };
     await driverOf(other).apply(there, { action: 'attachVolume', name, isTakeover: true }, signal);
     const write = 'echo late | dd of=letter conv=fsync status=none';
     assert.throws(() => runIn(name, write), /Input\/output error|Read-only/);

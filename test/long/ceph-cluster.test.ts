@@ -4,6 +4,7 @@ import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { findProcessesIn, identifyProcess, sendSignal } from '../../scripts/lab/processes.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { instances, members, storagePools, storageVolumes } from '../../src/api/generated/resources.ts';
+import { testUsers } from '../support/ceph-users.ts';
 import { startCeph, type TestCeph } from '../support/ceph.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -32,7 +33,7 @@ describe('long: three members on a Ceph of three OSDs', function () {
       const spec = {
         driver: 'ceph',
         volumeSize: '128MiB',
-        ceph: { configFile: ceph.configFile, client: 'Userspace' },
+        ceph: { configFile: ceph.configFile, user: testUsers.ceph, client: 'Userspace' },
       };
       await cluster.apply({ apiVersion, kind, metadata: { name: 'common' }, spec });
       await turnHealingOn(cluster);

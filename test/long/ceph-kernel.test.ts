@@ -5,6 +5,7 @@ import { claimCheckoutNumber } from '../../scripts/lab/checkout.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { runInGuest } from '../../scripts/lab/run-in-guest.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
+import { describeCapsInOsdPool } from '../support/ceph-users.ts';
 import { startCeph } from '../support/ceph.ts';
 
 const limitMs = 20 * 60_000;
@@ -29,7 +30,8 @@ describe('long: the kernel as the client of Ceph, on a host that QEMU emulates',
     // The tool `ceph` is slow to start without a real processor, so the pool is made here.
     await ceph.run('ceph', 'osd', 'pool', 'create', 'disks');
     await ceph.run('rbd', 'namespace', 'create', 'disks/muster-p1');
-    const key = await ceph.run('ceph', 'auth', 'get-key', 'client.admin');
+    await ceph.addUser('disks', describeCapsInOsdPool('disks'));
+    const key = await ceph.run('ceph', 'auth', 'get-key', 'client.disks');
     const config = (await readFile(ceph.configFile, 'utf8')).replace(
       /^keyring = .*/m,
       'keyring = /etc/ceph/keyring',
@@ -37,7 +39,7 @@ describe('long: the kernel as the client of Ceph, on a host that QEMU emulates',
     const files = {
       address: `${network}.2/24`,
       'ceph.conf': config,
-      keyring: `[client.admin]\nkey = ${key}\n`,
+      keyring: `[client.disks]\nkey = ${key}\n`,
     };
     const file = join(import.meta.dirname, '../guest/rbd.ts');
     const onOutput = (text: string): void => void process.stdout.write(text);

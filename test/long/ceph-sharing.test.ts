@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { useCephHosts } from '../support/ceph-hosts.ts';
+import { describeCapsInOsdPool } from '../support/ceph-users.ts';
 import { CutCommands } from '../support/cut-commands.ts';
 import { eventually } from '../support/eventually.ts';
 
@@ -19,14 +20,18 @@ describe('long: sharing a Ceph', () => {
     (await open().ceph.run(program, ...line.split(' '))).trim();
 
   describe('a disk that two members see', () => {
-    const on = describePool('both');
+    const on = describePool('both', { takeOver: true, ceph: { user: 'both' } });
     const letterOn = async (member: 'm1' | 'm2') => join(await on(member).find(name), 'letter');
     const write = async (member: 'm1' | 'm2', text: string) =>
       writeFile(await letterOn(member), text, { flush: true });
     const read = async (member: 'm1' | 'm2') => readFile(await letterOn(member), 'utf8');
     const rbd = (line: string) => run('rbd', `${line} --pool both --namespace muster-${on().pool.uid}`);
 
-    before(() => on().apply({ action: 'createPool' }, create));
+    before(async () => {
+      await run('ceph', 'osd pool create both');
+      await open().ceph.addUser('both', describeCapsInOsdPool('both'));
+      await on().apply({ action: 'createPool' }, create);
+    });
     after(() => Promise.all([on('m1'), on('m2')].map((one) => one.apply({ action: 'closePool' }))));
 
     it('goes to one of two who attach it at once', async () => {
@@ -59,12 +64,12 @@ describe('long: sharing a Ceph', () => {
     });
 
     it('is attached again by a member that has lost its client, and has another name by now', async () => {
-      const { driver, host, pool, test } = on('m1');
+      const { driver, host, pool } = on('m1');
       const folder = join(host.places.records, 'rbd');
       const pidFile =
         (await readdir(folder)).find((file) => file.endsWith('.pid')) ?? assert.fail('no client');
       process.kill(Number(await readFile(join(folder, pidFile), 'utf8')), 'SIGKILL');
-      test.run('umount', join(await on('m1').find(name), '..'));
+      await eventually('severed disk', 10_000, async () => assert((await on('m1').observe()).volumes[0]?.isSevered));
       await driver.apply({ ...pool, member: 'renamed' }, attach, signal);
       assert.equal(await read('m1'), 'synced');
       await write('m1', 'again');
@@ -133,6 +138,13 @@ describe('long: sharing a Ceph', () => {
       assert.deepEqual([await rbd('ls'), await rbd('trash ls --all')], ['', '']);
       await on('m1').apply(detach, { action: 'removeLeftovers' });
       assert.deepEqual(on('m1').test.findLeftovers(), []);
+    });
+
+    it('takes no rights outside its OSD pool, also to measure and delete the pool', async () => {
+      await assert.rejects(describePool('other', { ceph: { user: 'both' } })().apply({ action: 'createPool' }), /EACCES/);
+      assert((await on().driver.measure(on().pool, signal)).totalBytes > 0);
+      await on().apply({ action: 'deletePool' });
+      assert.equal(await run('rbd', 'namespace ls both'), '');
     });
   });
 

@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findProcessesOf, sendSignal, waitUntilGone } from '../../scripts/lab/processes.ts';
 import { useCephHosts } from '../support/ceph-hosts.ts';
+import { describeCapsInFolder } from '../support/ceph-users.ts';
+import { testFileSystem } from '../support/ceph.ts';
 import { describeStorageDriver } from '../support/storage-driver-contract.ts';
 
+const { signal } = new AbortController();
 const name = 'volume_default_data_1';
 
 describe('long: the driver cephfs', () => {
-  const { describePool } = useCephHosts('cephfs');
+  const { describePool, open } = useCephHosts('cephfs');
 
   describeStorageDriver('cephfs', describePool('contract'));
 
@@ -38,6 +41,63 @@ describe('long: the driver cephfs', () => {
       const taken = describePool('taken', { cephfs: { path: `/both/instances/${name}` } })();
       await assert.rejects(taken.apply({ action: 'createPool' }), /not empty/);
       await taken.apply({ action: 'deletePool' });
+    });
+
+    it('imports, restores, copies and deletes a folder named .snap as any other', async () => {
+      const { test } = on();
+      const path = join(test.dataDir, 'odd.tar');
+      const pack = 'cd "$0"; mkdir -p odd/rootfs/.snap/mine; printf kept >odd/rootfs/.snap/mine/letter; tar -C odd -cf "$1" rootfs';
+      test.run('sh', '-ec', pack, test.dataDir, path);
+      const [volume, twin] = ['volume_default_odd_1', 'volume_default_twin_1'];
+      const from = { kind: 'image', digest: 'sha256:0', image: { path, compression: 'none', isData: true } } as const;
+      await on('m1').apply(
+        { action: 'createVolume', volume: { name: volume, from, isShared: true } },
+        { action: 'createSnapshot', volume, snapshot: 'first' },
+      );
+      await on('m2').apply(
+        { action: 'restoreSnapshot', volume, snapshot: 'first' },
+        { action: 'createVolume', volume: { name: twin, from: { kind: 'volume', volume }, isShared: true } },
+      );
+      assert.equal(await readFile(join(await on().find(twin), '.snap/mine/letter'), 'utf8'), 'kept');
+      await on().apply({ action: 'deleteVolume', name: volume }, { action: 'deleteVolume', name: twin });
+      assert.deepEqual(await readdir(join(await on().find(name), '../..')), [name]);
+    });
+
+    it('keeps the files of a volume whose restore fails halfway, also the second time', async () => {
+      const restore = { action: 'restoreSnapshot', volume: name, snapshot: 'first' } as const;
+      const folder = join(await on().find(name), '..');
+      await on().apply({ ...restore, action: 'createSnapshot' });
+      await writeFile(join(folder, 'rootfs/letter'), 'newer');
+      // The shell is killed when it is about to put the files of the draft in place.
+      const trap = 'mv() { case $3 in */.new-*/rootfs) kill -KILL $$ ;; esac; command mv "$@"; }\n';
+      const driver = await on().openDriver({
+        run(command, until) {
+          const args = command.args.map((word) => (word.includes('mv -T') ? trap + word : word));
+          return open().commands.run({ ...command, args }, until);
+        },
+      });
+      for (const time of ['first', 'second']) {
+        await assert.rejects(driver.apply(on().pool, restore, signal), /SIGKILL/);
+        assert.equal(await readFile(join(folder, 'former/letter'), 'utf8'), 'newer', time);
+      }
+      await on().apply(restore);
+      assert.deepEqual([await readdir(folder), await readFile(join(folder, 'rootfs/letter'), 'utf8')], [['rootfs'], 'of m1']);
+    });
+
+    it('takes no rights outside the folder that the pool is in', async () => {
+      await mkdir(join(await on().find(name), '../../../../granted'));
+      await open().ceph.addUser('narrow', describeCapsInFolder(testFileSystem, '/granted'));
+      const at = (path: string) => describePool('narrow', { cephfs: { user: 'narrow', path } })();
+      await assert.rejects(at('/narrow').apply({ action: 'createPool' }), /not permitted|denied/);
+      await at('/granted/narrow').apply(
+        { action: 'createPool' },
+        { action: 'createVolume', volume: { name, from: { kind: 'nothing' }, isShared: true } },
+        { action: 'limitVolume', name, sizeBytes: 4096 },
+        { action: 'createSnapshot', volume: name, snapshot: 'first' },
+        { action: 'restoreSnapshot', volume: name, snapshot: 'first' },
+        { action: 'deleteVolume', name },
+        { action: 'deletePool' },
+      );
     });
 
     it('misses the pool when its client has died, and mounts it again', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { storageVolumes } from '../../src/api/generated/resources.ts';
-import { useCephCluster } from '../support/ceph-cluster.ts';
+import { endClients, useCephCluster } from '../support/ceph-cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/instances.ts';
 import { driveMachine } from '../support/machines.ts';
@@ -22,7 +22,7 @@ int main(int count, char **words) {
 }`;
 
 describe('long: a volume on CephFS', () => {
-  const cluster = useCephCluster('cephfs', { name: 'cfs', subnet: 205, members: 2, prepare: applyImage });
+  const cluster = useCephCluster({ shared: 'cephfs' }, { name: 'cfs', subnet: 205, members: 2, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '), { timeoutMs: 90_000 });
   const [a, b] = [driveMachine(cluster, 'a'), driveMachine(cluster, 'b')];
   const device = (volume: string, more = {}) =>
@@ -65,6 +65,8 @@ describe('long: a volume on CephFS', () => {
     for (const one of [a, b])
       await one.untilTrue('[ $(stat -f -c %f /data) -gt 0 ] && echo room >/data/probe');
     await assert.rejects(b.sh('mkdir /data/.snap/mine'), /No such file/);
+    await b.sh('mkdir -p /data/.snap/plain');
+    assert.equal(await a.sh('ls -A /data/.snap/plain'), '');
   });
 
   it('is copied within its pool, to another and back, and given read-only to what runs', async () => {
@@ -110,6 +112,17 @@ describe('long: a volume on CephFS', () => {
     await muster('start a');
     assert.equal(await a.sh('cat /data/letter'), 'before');
   });
+
+  for (const how of ['SIGTERM', 'SIGKILL'] as const) {
+    it(`is mounted again in a running container whose client gets ${how}`, async () => {
+      const before = await a.untilReady();
+      await a.sh(`echo ${how} | dd of=/data/letter conv=fsync`);
+      await endClients(cluster().lab.member(1).dataDirectory, /^ceph-fuse.*default_a\//, how);
+      // Ceph waits a minute for the one that was killed.
+      await eventually('files', 150_000, async () => assert.equal(await a.sh('cat /data/letter'), how));
+      assert.equal((await a.untilReady()).status?.pid, before.status?.pid);
+    });
+  }
 
   it('is no place for root disks and block volumes', async () => {
     await cluster().apply(

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { load } from 'js-yaml';
 import { systemClock as clock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createCommandBroker } from '../../src/hostagent/exec/command-broker.ts';
 import { createHost, type Host } from '../../src/hostagent/host.ts';
-import type { PoolSettings, StorageStep } from '../../src/hostagent/storage/driver.ts';
+import type { PoolRef, PoolSettings, StorageStep } from '../../src/hostagent/storage/driver.ts';
+import { testUsers } from './ceph-users.ts';
 import { startCeph } from './ceph.ts';
 import { createTestHost, eventually } from './host/test-host.ts';
+import type { KilledWorld } from './killed-member.ts';
 import type { CommandRunner } from '../../src/hostagent/exec/command.ts';
 
 const { signal } = new AbortController();
@@ -64,13 +67,13 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
         [member]: { host, test },
       } = open();
       // The members of tests would share a kernel.
-      const ceph = { configFile, client: 'Userspace', ...more.ceph } as const;
+      const ceph = { configFile, user: testUsers.ceph, client: 'Userspace', ...more.ceph } as const;
       const pool = {
         name: source,
         uid,
         source,
         member,
-        settings: { volumeSize: '64MiB', ...more, ceph, cephfs: { configFile, ...more.cephfs } },
+        settings: { volumeSize: '64MiB', ...more, ceph, cephfs: { configFile, user: testUsers.cephfs, ...more.cephfs } },
       };
       const driver = driverOf(host);
       const observe = () => driver.observe(pool, signal);
@@ -88,5 +91,16 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
     };
   }
 
-  return { open, describePool };
+  /** The pool "cut". The script gets Ceph's configuration file and the place. */
+  function describeKilled(stockScript: string, placeOf: (member: { host: Host; pool: PoolRef }) => string) {
+    const on = describePool('cut');
+    return (): KilledWorld => ({
+      ...on(),
+      commands: open().commands,
+      takeStock: () =>
+        execFileSync('sh', ['-c', stockScript, open().ceph.configFile, placeOf(on())], { encoding: 'utf8' }),
+    });
+  }
+
+  return { open, describeKilled, describePool };
 }

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runCommand } from '../../scripts/lab/run-command.ts';
+import { capsToMakeOsdPools, describeCapsInFolder, testUsers, type Caps } from './ceph-users.ts';
 import { claimDirectory } from './claim-directory.ts';
 import { eventually } from './eventually.ts';
 import { findFreePort } from './find-free-port.ts';
@@ -14,6 +15,7 @@ export interface TestCeph {
   readonly configFile: string;
   /** One of Ceph's tools, as its administrator. */
   run(program: string, ...args: readonly string[]): Promise<string>;
+  addUser(name: string, caps: Caps): Promise<void>;
   /** They count from 0. */
   killOsd(index: number): Promise<void>;
   /** Whatever still uses it hangs from then on. */
@@ -54,6 +56,10 @@ export async function startCeph(options: TestCephOptions): Promise<TestCeph> {
       const words = ['--pdeathsig', 'KILL', `ceph-${kind}`, '--conf', configFile, '-f', '-i', id];
       daemons.set(`${kind}.${id}`, spawn('setpriv', words, { stdio: 'ignore' }));
     },
+    async addUser(user, caps) {
+      const entry = await ceph.run('ceph', 'auth', 'get-or-create', `client.${user}`, ...Object.entries(caps).flat());
+      await appendFile(join(directory, 'keyring'), `${entry}\n`);
+    },
     killOsd: (index) => kill(daemons.get(`osd.${index}`) ?? assert.fail(`there is no OSD ${index}`)),
     async remove() {
       await Promise.all(daemons.values().map(kill));
@@ -68,6 +74,7 @@ export async function startCeph(options: TestCephOptions): Promise<TestCeph> {
     ceph.start('mgr', 'a');
     await Promise.all([
       startOsds(ceph, osds),
+      ceph.addUser(testUsers.ceph, capsToMakeOsdPools),
       ceph.run('ceph', 'config', 'set', 'mon', 'mon_allow_pool_delete', 'true'),
     ]);
     if (hasFileSystem) await startFileSystem(ceph);
@@ -122,6 +129,7 @@ async function startFileSystem(ceph: Starting): Promise<void> {
   ceph.start('mds', 'a');
   await Promise.all(pools.map((pool) => ceph.run('ceph', 'osd', 'pool', 'create', pool)));
   await ceph.run('ceph', 'fs', 'new', testFileSystem, ...pools);
+  await ceph.addUser(testUsers.cephfs, describeCapsInFolder(testFileSystem, '/'));
   await eventually('metadata server', startMs, async () => {
     assert.match(await ceph.run('ceph', 'mds', 'stat'), /up:active/);
   });

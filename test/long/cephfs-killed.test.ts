@@ -1,0 +1,18 @@
+import { useCephHosts } from '../support/ceph-hosts.ts';
+import { describeKilledSteps } from '../support/killed-steps-contract.ts';
+
+// All files with where their links lead, and the snapshots that Ceph has.
+const stockScript = `
+ls "$1"
+{ find "$1"/cut/files -printf '%p %l\\n'; ls "$1"/cut/snapshots/cut/instances/*[0-9]/.snap; } 2>/dev/null | sort`;
+
+const onlyLooks = /^(cat|ls|stat|\S+ look) /;
+
+describe('long: the driver cephfs, cut off', function () {
+  // Ceph waits a minute for each client that was killed.
+  this.timeout(10 * 60_000);
+  const { describeKilled } = useCephHosts('cephfs', 'cutfs');
+  const world = describeKilled(stockScript, ({ host }) => host.places.pools);
+
+  describeKilledSteps('cephfs', () => ({ ...world(), isStep: (line) => !onlyLooks.test(line) }));
+});
