@@ -48,7 +48,11 @@ describe('ceph with the module rbd', function () {
       parseYaml: (text) => load(text),
     });
     runIn(name, 'echo synced | dd of=letter conv=fsync status=none');
-    const there: PoolRef = { ...pool, member: 'm2', settings: { ceph: { user: 'disks', client: 'Userspace' } } };
+    const there: PoolRef = {
+      ...pool,
+      member: 'm2',
+      settings: { ceph: { user: 'disks', client: 'Userspace' } },
+    };
     await driverOf(other).apply(there, { action: 'attachVolume', name, isTakeover: true }, signal);
     const write = 'echo late | dd of=letter conv=fsync status=none';
     assert.throws(() => runIn(name, write), /Input\/output error|Read-only/);

@@ -21,5 +21,8 @@ describe('long: the driver ceph, cut off', function () {
     await open().ceph.run('ceph', 'config', 'set', 'osd', 'osd_client_watch_timeout', '4');
   });
 
-  describeKilledSteps('ceph', () => ({ ...world(), isStep: (line) => callsCeph.test(line) && !onlyLooks.test(line) }));
+  describeKilledSteps('ceph', () => ({
+    ...world(),
+    isStep: (line) => callsCeph.test(line) && !onlyLooks.test(line),
+  }));
 });

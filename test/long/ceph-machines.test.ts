@@ -8,15 +8,19 @@ import { runMuster } from '../support/run-muster.ts';
 
 describe('long: a virtual machine on Ceph', function () {
   this.timeout(2 * bootMs);
-  const cluster = useCephCluster({ shared: 'ceph', files: 'cephfs' }, {
-    name: 'cephvm',
-    subnet: 206,
-    members: 2,
-    prepare: importMachineImage,
-  });
+  const cluster = useCephCluster(
+    { shared: 'ceph', files: 'cephfs' },
+    {
+      name: 'cephvm',
+      subnet: 206,
+      members: 2,
+      prepare: importMachineImage,
+    },
+  );
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const [vm, box] = [driveMachine(cluster, 'vm'), driveMachine(cluster, 'box')];
-  const device = (volume: string, more = {}) => ({ type: 'disk', disk: { path: `/${volume}`, volume, ...more } }) as const;
+  const device = (volume: string, more = {}) =>
+    ({ type: 'disk', disk: { path: `/${volume}`, volume, ...more } }) as const;
 
   async function untilRestartedBy(clients: RegExp, users: readonly string[]): Promise<void> {
     const pidOf = async (name: string) => (await cluster().get(instances, name)).status?.pid;
@@ -39,10 +43,17 @@ describe('long: a virtual machine on Ceph', function () {
     await applyImage(cluster());
     await muster('volume create files data size=16MiB');
     await muster('volume create shared own size=16MiB --target n1');
-    await cluster().apply(buildInstance('box', { placement: { member: 'n1' }, devices: { data: device('data'), own: device('own') } }));
+    await cluster().apply(
+      buildInstance('box', {
+        placement: { member: 'n1' },
+        devices: { data: device('data'), own: device('own') },
+      }),
+    );
     await box.untilReady();
     await box.sh('echo to vm >/data/letter; chown 33:44 /data/letter');
-    await vm.patch({ devices: { data: device('data'), seen: device('data', { path: '/seen', readOnly: true }) } });
+    await vm.patch({
+      devices: { data: device('data'), seen: device('data', { path: '/seen', readOnly: true }) },
+    });
     await vm.untilTrue('[ -e /data/letter -a -e /seen/letter ]');
     assert.equal(await vm.sh('stat -c %u:%g /data/letter; cat /seen/letter'), '33:44\nto vm');
     assert.match(await vm.sh('df -m /data'), / 16 /);

@@ -69,7 +69,9 @@ describe('long: sharing a Ceph', () => {
       const pidFile =
         (await readdir(folder)).find((file) => file.endsWith('.pid')) ?? assert.fail('no client');
       process.kill(Number(await readFile(join(folder, pidFile), 'utf8')), 'SIGKILL');
-      await eventually('severed disk', 10_000, async () => assert((await on('m1').observe()).volumes[0]?.isSevered));
+      await eventually('severed disk', 10_000, async () =>
+        assert((await on('m1').observe()).volumes[0]?.isSevered),
+      );
       await driver.apply({ ...pool, member: 'renamed' }, attach, signal);
       assert.equal(await read('m1'), 'synced');
       await write('m1', 'again');
@@ -141,7 +143,10 @@ describe('long: sharing a Ceph', () => {
     });
 
     it('takes no rights outside its OSD pool, also to measure and delete the pool', async () => {
-      await assert.rejects(describePool('other', { ceph: { user: 'both' } })().apply({ action: 'createPool' }), /EACCES/);
+      await assert.rejects(
+        describePool('other', { ceph: { user: 'both' } })().apply({ action: 'createPool' }),
+        /EACCES/,
+      );
       assert((await on().driver.measure(on().pool, signal)).totalBytes > 0);
       await on().apply({ action: 'deletePool' });
       assert.equal(await run('rbd', 'namespace ls both'), '');

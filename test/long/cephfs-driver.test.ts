@@ -46,10 +46,15 @@ describe('long: the driver cephfs', () => {
     it('imports, restores, copies and deletes a folder named .snap as any other', async () => {
       const { test } = on();
       const path = join(test.dataDir, 'odd.tar');
-      const pack = 'cd "$0"; mkdir -p odd/rootfs/.snap/mine; printf kept >odd/rootfs/.snap/mine/letter; tar -C odd -cf "$1" rootfs';
+      const pack =
+        'cd "$0"; mkdir -p odd/rootfs/.snap/mine; printf kept >odd/rootfs/.snap/mine/letter; tar -C odd -cf "$1" rootfs';
       test.run('sh', '-ec', pack, test.dataDir, path);
       const [volume, twin] = ['volume_default_odd_1', 'volume_default_twin_1'];
-      const from = { kind: 'image', digest: 'sha256:0', image: { path, compression: 'none', isData: true } } as const;
+      const from = {
+        kind: 'image',
+        digest: 'sha256:0',
+        image: { path, compression: 'none', isData: true },
+      } as const;
       await on('m1').apply(
         { action: 'createVolume', volume: { name: volume, from, isShared: true } },
         { action: 'createSnapshot', volume, snapshot: 'first' },
@@ -81,7 +86,10 @@ describe('long: the driver cephfs', () => {
         assert.equal(await readFile(join(folder, 'former/letter'), 'utf8'), 'newer', time);
       }
       await on().apply(restore);
-      assert.deepEqual([await readdir(folder), await readFile(join(folder, 'rootfs/letter'), 'utf8')], [['rootfs'], 'of m1']);
+      assert.deepEqual(
+        [await readdir(folder), await readFile(join(folder, 'rootfs/letter'), 'utf8')],
+        [['rootfs'], 'of m1'],
+      );
     });
 
     it('takes no rights outside the folder that the pool is in', async () => {

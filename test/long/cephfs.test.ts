@@ -22,7 +22,10 @@ int main(int count, char **words) {
 }`;
 
 describe('long: a volume on CephFS', () => {
-  const cluster = useCephCluster({ shared: 'cephfs' }, { name: 'cfs', subnet: 205, members: 2, prepare: applyImage });
+  const cluster = useCephCluster(
+    { shared: 'cephfs' },
+    { name: 'cfs', subnet: 205, members: 2, prepare: applyImage },
+  );
   const muster = (line: string) => runMuster(cluster(), line.split(' '), { timeoutMs: 90_000 });
   const [a, b] = [driveMachine(cluster, 'a'), driveMachine(cluster, 'b')];
   const device = (volume: string, more = {}) =>

@@ -21,10 +21,21 @@ export function useCephCluster(
       for (const [name, driver] of Object.entries(pools)) {
         const own = driver === 'ceph' ? { client: 'Userspace' } : { fileSystem: testFileSystem };
         const spec = { driver, [driver]: { configFile: ceph.configFile, user: testUsers[driver], ...own } };
-        await started.apply({ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name }, spec });
+        await started.apply({
+          apiVersion: 'muster.dev/v1alpha1',
+          kind: 'StoragePool',
+          metadata: { name },
+          spec,
+        });
       }
       await prepare?.(started);
-      await started.kubectl(['wait', '--for=condition=Ready', 'pool', ...Object.keys(pools), '--timeout=55s']);
+      await started.kubectl([
+        'wait',
+        '--for=condition=Ready',
+        'pool',
+        ...Object.keys(pools),
+        '--timeout=55s',
+      ]);
     },
   });
   after(() => ceph?.remove());
@@ -32,9 +43,15 @@ export function useCephCluster(
 }
 
 /** Ends those processes of one member whose command line is like this. */
-export async function endClients(directory: string, like: RegExp, how: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
+export async function endClients(
+  directory: string,
+  like: RegExp,
+  how: 'SIGKILL' | 'SIGTERM' = 'SIGKILL',
+): Promise<void> {
   const all = await findProcessesOf(directory);
-  const lines = await Promise.all(all.map(({ pid }) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')));
+  const lines = await Promise.all(
+    all.map(({ pid }) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')),
+  );
   const clients = all.filter((_, index) => like.test(lines[index] ?? ''));
   assert(clients.length > 0, `no process is like ${like.source}`);
   for (const client of clients) await sendSignal(client, how);

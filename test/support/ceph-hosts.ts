@@ -73,7 +73,12 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
         uid,
         source,
         member,
-        settings: { volumeSize: '64MiB', ...more, ceph, cephfs: { configFile, user: testUsers.cephfs, ...more.cephfs } },
+        settings: {
+          volumeSize: '64MiB',
+          ...more,
+          ceph,
+          cephfs: { configFile, user: testUsers.cephfs, ...more.cephfs },
+        },
       };
       const driver = driverOf(host);
       const observe = () => driver.observe(pool, signal);

@@ -57,7 +57,13 @@ export async function startCeph(options: TestCephOptions): Promise<TestCeph> {
       daemons.set(`${kind}.${id}`, spawn('setpriv', words, { stdio: 'ignore' }));
     },
     async addUser(user, caps) {
-      const entry = await ceph.run('ceph', 'auth', 'get-or-create', `client.${user}`, ...Object.entries(caps).flat());
+      const entry = await ceph.run(
+        'ceph',
+        'auth',
+        'get-or-create',
+        `client.${user}`,
+        ...Object.entries(caps).flat(),
+      );
       await appendFile(join(directory, 'keyring'), `${entry}\n`);
     },
     killOsd: (index) => kill(daemons.get(`osd.${index}`) ?? assert.fail(`there is no OSD ${index}`)),

@@ -20,6 +20,11 @@ export async function endDiskUsers(
     const key = parseInstanceHostName(name);
     const stored = key && instances.get(formatKey(key));
     if (stored !== undefined)
-      events.record(stored, 'Warning', 'DiskSevered', 'was killed: the process that served one of its disks has ended');
+      events.record(
+        stored,
+        'Warning',
+        'DiskSevered',
+        'was killed: the process that served one of its disks has ended',
+      );
   }
 }

@@ -202,7 +202,10 @@ async function converge(
       });
     }
     const { health, ...usage } = await driver.measure(pool, signal);
-    return { ...observed, usage: { ...usage, health: { ...health, faults: [...(health?.faults ?? []), ...faults] } } };
+    return {
+      ...observed,
+      usage: { ...usage, health: { ...health, faults: [...(health?.faults ?? []), ...faults] } },
+    };
   } catch (error) {
     signal.throwIfAborted();
     if (!isMade || isHostError(error, 'Unavailable')) throw error;

@@ -16,7 +16,10 @@ export async function listVolumeUsers(
     .filter((seen) => seen !== undefined)
     .filter(({ state, runsWith }) => {
       if (state === 'Stopped' || runsWith === undefined) return false;
-      return runsWith.rootfs === path || runsWith.devices.some((device) => 'base' in device && device.base === path);
+      return (
+        runsWith.rootfs === path ||
+        runsWith.devices.some((device) => 'base' in device && device.base === path)
+      );
     })
     .map(({ name }) => name);
 }

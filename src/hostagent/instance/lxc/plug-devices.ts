@@ -43,7 +43,10 @@ export function plugCommand(
       });
       const { server } = attachment;
       if (server !== undefined)
-        return { program: plugProgram, args: ['served', pid, flags, target, lockOf(server, own), ...server.words] };
+        return {
+          program: plugProgram,
+          args: ['served', pid, flags, target, lockOf(server, own), ...server.words],
+        };
       return { program: plugProgram, args: ['directory', pid, flags, base, source, target] };
     }
     case 'proxy': {

@@ -75,7 +75,10 @@ async function startServer(
     throw new HostError('NotSupported', `sharing ${path}: this member lacks the package virtiofsd`);
   const { ids } = await findJail(tools, tools.start.spec, signal);
   const flags = formatFlags({ r: isReadOnly, i: isShifted, b: isRecursive, o: isOptional });
-  const origin = fuse === undefined ? [`--file=${base}`, `--below=${source}`] : [`--file=${join(tools.home, `${id}.pid`)}`, ...fuse.map((word) => `--fuse=${word}`)];
+  const origin =
+    fuse === undefined
+      ? [`--file=${base}`, `--below=${source}`]
+      : [`--file=${join(tools.home, `${id}.pid`)}`, ...fuse.map((word) => `--fuse=${word}`)];
   const options = [`--user=${ids.base}`, ...origin, `--flags=${flags}`];
   return startHelper(tools, id, [...options, '--', ...server, '--fd=100', '--rlimit-nofile=0'], signal);
 }

@@ -62,7 +62,10 @@ async function list(work: RbdWork): Promise<DiskListing> {
   if (images === undefined) return { disks: [] };
   return {
     mark: work.pool.uid,
-    disks: await work.mappings.markSevered(work, images.filter((image) => !isDoomed(image)).map(describeDisk)),
+    disks: await work.mappings.markSevered(
+      work,
+      images.filter((image) => !isDoomed(image)).map(describeDisk),
+    ),
     hasLeftovers: findHalfRemoved(work, images).length > 0 || (await findVanished(work, images)).length > 0,
   };
 }

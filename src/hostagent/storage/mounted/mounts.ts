@@ -78,14 +78,14 @@ async function dropMount(work: PoolWork, name: string): Promise<void> {
   const { files, signal } = work;
   const folder = folderOf(work, name);
   if (!(await listMounted(work)).has(name)) return;
-    await files.run('umount', ['--', folder], signal, flushMs).catch((cause: unknown) => {
-      const isBusy = isHostError(cause) && cause.failed?.stderrTail.includes('busy') === true;
-      throw isBusy ? new HostError('Busy', `unmounting ${folder}: something uses it`, { cause }) : cause;
-    });
-    // Mount namespaces that began meanwhile have a copy of the mount, which goes with its folder.
-    await rmdir(folder);
-    await mkdir(folder, { mode: 0o700 });
-  }
+  await files.run('umount', ['--', folder], signal, flushMs).catch((cause: unknown) => {
+    const isBusy = isHostError(cause) && cause.failed?.stderrTail.includes('busy') === true;
+    throw isBusy ? new HostError('Busy', `unmounting ${folder}: something uses it`, { cause }) : cause;
+  });
+  // Mount namespaces that began meanwhile have a copy of the mount, which goes with its folder.
+  await rmdir(folder);
+  await mkdir(folder, { mode: 0o700 });
+}
 
 export async function removeFolder(folder: string): Promise<void> {
   await rmdir(folder).catch((error: unknown) => {

@@ -22,13 +22,14 @@ export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'f
   const { inFiles: mounted, inSnapshots, mount, unmount } = createPoolMounts(files, directory);
   async function observe(pool: PoolRef, signal: AbortSignal): Promise<PoolObservation> {
     const found = await volumes.observe(mounted(pool), signal);
-    return found.exists && (await files.list(inSnapshots(pool).source, signal)).length === 0 ? missing : found;
+    return found.exists && (await files.list(inSnapshots(pool).source, signal)).length === 0
+      ? missing
+      : found;
   }
   return {
     name: 'cephfs',
     defaultSource: (_directory, name) => name,
-    observe: async (pool, signal) =>
-      (await unlessSaid(brokenMount, observe(pool, signal))) ?? missing,
+    observe: async (pool, signal) => (await unlessSaid(brokenMount, observe(pool, signal))) ?? missing,
     measure: (pool, signal) => volumes.measure(mounted(pool), signal),
     pack: (pool, snapshot, signal) => volumes.pack(mounted(pool), snapshot, signal),
     send(pool, sending, signal) {

@@ -66,10 +66,16 @@ export function createCephfsTrees(files: PoolFiles): Trees {
     },
     copy(from, folder, { base }, signal) {
       const snapshot = parseSnapshot(basename(folder))?.snapshot;
-      if (snapshot === undefined) return run(copyScript, [from, folder, locateWithSnapshots(dirname(from))], signal);
+      if (snapshot === undefined)
+        return run(copyScript, [from, folder, locateWithSnapshots(dirname(from))], signal);
       return run(
         snapshotScript,
-        [dirname(folder), folder, join(findWayToSnapshots(dirname(from)), basename(from), `.snap/at-${snapshot}`), `${base}`],
+        [
+          dirname(folder),
+          folder,
+          join(findWayToSnapshots(dirname(from)), basename(from), `.snap/at-${snapshot}`),
+          `${base}`,
+        ],
         signal,
       );
     },

@@ -24,7 +24,10 @@ export function createPoolMounts(files: PoolFiles, directory: string) {
   const pathOf = ({ settings, source }: PoolRef): string => locateInCephfs(source, settings?.cephfs);
   const within =
     (mount: string) =>
-    (pool: PoolRef): PoolRef => ({ ...pool, source: join(directory, pool.name, mount, basename(pathOf(pool))) });
+    (pool: PoolRef): PoolRef => ({
+      ...pool,
+      source: join(directory, pool.name, mount, basename(pathOf(pool))),
+    });
   return {
     inFiles: within(filesMount),
     inSnapshots: within(snapshotsMount),
@@ -33,7 +36,11 @@ export function createPoolMounts(files: PoolFiles, directory: string) {
       const servers = { [filesMount]: describeCephFuse, [snapshotsMount]: describeSnapshotFuse };
       for (const [mount, describe] of Object.entries(servers)) {
         const server = describe(pool.settings?.cephfs, dirname(pathOf(pool)));
-        await files.run('sh', ['-c', mountScript, 'mount', join(directory, pool.name, mount), ...server], signal);
+        await files.run(
+          'sh',
+          ['-c', mountScript, 'mount', join(directory, pool.name, mount), ...server],
+          signal,
+        );
       }
     },
     unmount: async (pool: PoolRef, signal: AbortSignal): Promise<void> => {
