@@ -1,3 +1,5 @@
+import type { StorageDriver } from '../../src/hostagent/storage/driver.ts';
+import { aboutSnapshot } from '../../src/hostagent/transfer/volume-transfer.ts';
 import { useCephHosts } from '../support/ceph-hosts.ts';
 import { describeKilledSteps } from '../support/killed-steps-contract.ts';
 
@@ -8,11 +10,17 @@ ls "$1"
 
 const onlyLooks = /^(cat|ls|stat|\S+ look) /;
 
+/** Only snapshots leave CephFS, so one stands for the volume, as it does in a copy. */
+const sendingSnapshot = (driver: StorageDriver): StorageDriver => ({
+  ...driver,
+  send: (pool, sending, signal) => driver.send(pool, { ...sending, call: aboutSnapshot(sending.call, 'first') }, signal),
+});
+
 describe('long: the driver cephfs, cut off', function () {
   // Ceph waits a minute for each client that was killed.
   this.timeout(10 * 60_000);
   const { describeKilled } = useCephHosts('cephfs', 'cutfs');
   const world = describeKilled(stockScript, ({ host }) => host.places.pools);
 
-  describeKilledSteps('cephfs', () => ({ ...world(), isStep: (line) => !onlyLooks.test(line) }));
+  describeKilledSteps('cephfs', () => ({ ...world(), openDriver: async (commands) => sendingSnapshot(await world().openDriver(commands)), isStep: (line) => !onlyLooks.test(line) }));
 });

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <linux/magic.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
@@ -38,7 +40,23 @@ static dev_t device_of(const char *path)
 	return found.st_dev;
 }
 
-static void run_bindfs(const char *directory, long offset)
+/* Returns in a child that ends with that process. Its own signal of death would not do: it has given up the right to send it by then. */
+static void live_with(int process)
+{
+	pid_t child = fork();
+	if (child == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+		return;
+	}
+	struct pollfd ends[] = { { process, POLLIN, 0 }, { syscall(SYS_pidfd_open, child, 0), POLLIN, 0 } };
+	if (process < 0 || ends[1].fd < 0)
+		fail("watching", "bindfs");
+	poll(ends, 2, -1);
+	kill(child, SIGKILL);
+	_exit(waitpid(child, NULL, 0) < 0);
+}
+
+static void run_bindfs(int user, const char *directory, long offset)
 {
 	char users[48], groups[48];
 	int nothing = open("/dev/null", O_RDWR);
@@ -46,7 +64,7 @@ static void run_bindfs(const char *directory, long offset)
 	snprintf(groups, sizeof groups, "--gid-offset=%ld", offset);
 	dup2(nothing, STDIN_FILENO);
 	dup2(nothing, STDOUT_FILENO);
-	prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+	live_with(user);
 	execlp("bindfs", "bindfs", "-f", users, groups, directory, directory, NULL);
 	fail("starting", "bindfs");
 }
@@ -56,9 +74,10 @@ int open_shifted(const char *directory, long offset)
 {
 	struct stat entry;
 	dev_t before = device_of(directory);
+	int self = syscall(SYS_pidfd_open, getpid(), 0);
 	pid_t child = fork();
 	if (child == 0)
-		run_bindfs(directory, offset);
+		run_bindfs(self, directory, offset);
 	for (int waited_ms = 0; device_of(directory) == before; waited_ms += LOOK_MS) {
 		errno = EIO;
 		if (waited_ms > START_MS || waitpid(child, NULL, WNOHANG) != 0)
