@@ -9,6 +9,8 @@ rbd ls --long "$1" | cut -d ' ' -f 1; rbd trash ls --all "$1" | wc -l`;
 
 const callsCeph = /^(ceph|rados|rbd|truncate) |losetup/;
 const onlyLooks = / (ls|info|stat|status|image-meta get) /;
+// The others repeat these calls to Ceph, in an order that is cut on cheaper disks.
+const only = /^(making|taking|restoring|renaming|deleting (a snapshot|the))/;
 
 describe('long: the driver ceph, cut off', function () {
   this.timeout(20 * 60_000);
@@ -21,8 +23,12 @@ describe('long: the driver ceph, cut off', function () {
     await open().ceph.run('ceph', 'config', 'set', 'osd', 'osd_client_watch_timeout', '4');
   });
 
-  describeKilledSteps('ceph', () => ({
-    ...world(),
-    isStep: (line) => callsCeph.test(line) && !onlyLooks.test(line),
-  }));
+  describeKilledSteps(
+    'ceph',
+    () => ({
+      ...world(),
+      isStep: (line) => callsCeph.test(line) && !onlyLooks.test(line),
+    }),
+    { hasSizes: false, only },
+  );
 });

@@ -13,7 +13,8 @@ const onlyLooks = /^(cat|ls|stat|\S+ look) /;
 /** Only snapshots leave CephFS, so one stands for the volume, as it does in a copy. */
 const sendingSnapshot = (driver: StorageDriver): StorageDriver => ({
   ...driver,
-  send: (pool, sending, signal) => driver.send(pool, { ...sending, call: aboutSnapshot(sending.call, 'first') }, signal),
+  send: (pool, sending, signal) =>
+    driver.send(pool, { ...sending, call: aboutSnapshot(sending.call, 'first') }, signal),
 });
 
 describe('long: the driver cephfs, cut off', function () {
@@ -22,5 +23,9 @@ describe('long: the driver cephfs, cut off', function () {
   const { describeKilled } = useCephHosts('cephfs', 'cutfs');
   const world = describeKilled(stockScript, ({ host }) => host.places.pools);
 
-  describeKilledSteps('cephfs', () => ({ ...world(), openDriver: async (commands) => sendingSnapshot(await world().openDriver(commands)), isStep: (line) => !onlyLooks.test(line) }));
+  describeKilledSteps('cephfs', () => ({
+    ...world(),
+    openDriver: async (commands) => sendingSnapshot(await world().openDriver(commands)),
+    isStep: (line) => !onlyLooks.test(line),
+  }));
 });

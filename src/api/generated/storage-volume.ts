@@ -99,7 +99,7 @@ export interface StorageVolumeStatus {
    */
   member?: string | undefined;
   /**
-   * Cluster: it is on CephFS, and containers on all members can use it at once. Its member only looks after it. Absent for other volumes.
+   * Cluster: it is on CephFS, and instances on all members can use it at once. Its member only looks after it. Absent for other volumes.
    */
   scope?: 'Cluster' | undefined;
   /**
