@@ -14,7 +14,10 @@ export function describeSendingBlocks(folder: string): StreamedCommand {
   return { program, args: ['send', join(folder, 'rootfs'), machineDiskFile], doing: `sending ${folder}` };
 }
 
-export function describeReceivingBlocks({ folder, storedAs }: OwnedTree): StreamedCommand {
+export function describeReceivingBlocks({
+  folder,
+  storedAs,
+}: Pick<OwnedTree, 'folder' | 'storedAs'>): StreamedCommand {
   return {
     program,
     args: ['receive', join(folder, 'rootfs'), machineDiskFile, `${storedAs}`],

@@ -13,20 +13,21 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/sha.h>
-#include <signal.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define BLOCK_BYTES 65536
+#define PAGE_BYTES 4096
+#define SILENT_BLOCKS_MAX 256
 #define NOWHERE INT64_MAX
 
-enum kind { HAVE, DATA /* the block follows */, HOLE, END /* the offset is the size */, NO_FILE };
+enum kind { HAVE, DATA /* the block follows */, HOLE, END /* the offset is the size */, NO_FILE, ALIVE };
 
 /* Little-endian on the way. Offsets rise. */
 struct record {
@@ -34,17 +35,19 @@ struct record {
 	unsigned char digest[SHA256_DIGEST_LENGTH];
 };
 
-/* In the process that tells digests: the one that would wait for their answer for ever. */
-static pid_t waiting;
-static unsigned char block[BLOCK_BYTES], zeros[BLOCK_BYTES];
+struct disk {
+	int file;
+	off_t size;
+};
+
+static _Thread_local unsigned char block[BLOCK_BYTES];
+static unsigned char zeros[BLOCK_BYTES];
 
 static void require(bool is_well, const char *doing)
 {
 	if (is_well)
 		return;
 	fprintf(stderr, "muster-blocks: %s: %s\n", doing, strerror(errno));
-	if (waiting > 0 && getppid() == waiting)
-		kill(waiting, SIGKILL);
 	_exit(1);
 }
 
@@ -62,6 +65,11 @@ static void put(struct record record)
 	struct record sent = swap_bytes(record);
 	require(fwrite(&sent, sizeof sent, 1, stdout) == 1 && (record.kind != DATA || fwrite(block, sizeof block, 1, stdout) == 1),
 		"writing to the other side");
+}
+
+static void flush(void)
+{
+	require(fflush(stdout) == 0, "writing to the other side");
 }
 
 static struct record take(void)
@@ -120,12 +128,18 @@ static void send_file(int folder, const char *name)
 		put((struct record){ .kind = NO_FILE });
 		return;
 	}
+	unsigned compared = 0;
 	for (off_t own = find_data(file, 0, found.st_size); own != NOWHERE || theirs.offset != NOWHERE;) {
 		off_t offset = own < theirs.offset ? own : theirs.offset;
 		struct record record = read_block(file, offset);
 		record.kind = memcmp(block, zeros, sizeof block) == 0 ? HOLE : DATA;
 		if (offset != theirs.offset || memcmp(record.digest, theirs.digest, sizeof record.digest) != 0)
 			put(record);
+		/* The digests of gigabytes fit into the buffers of a connection, which is given up when nothing moves on it. */
+		if (++compared % SILENT_BLOCKS_MAX == 0) {
+			put((struct record){ .kind = ALIVE });
+			flush();
+		}
 		if (offset == theirs.offset)
 			theirs = take();
 		if (offset == own)
@@ -134,19 +148,48 @@ static void send_file(int folder, const char *name)
 	put((struct record){ .kind = END, .offset = found.st_size, .seconds = found.st_mtim.tv_sec, .nanoseconds = found.st_mtim.tv_nsec });
 }
 
+static void write_all(int file, const unsigned char *bytes, size_t count, off_t offset)
+{
+	for (size_t done = 0; done < count;) {
+		ssize_t length = pwrite(file, bytes + done, count - done, offset + done);
+		require(length > 0, "writing the disk");
+		done += length;
+	}
+}
+
+/* The first page from here on that is all zeros, or else the end of the block. */
+static size_t find_empty_page(const unsigned char *bytes, size_t from)
+{
+	while (from < BLOCK_BYTES && memcmp(bytes + from, zeros, PAGE_BYTES) != 0)
+		from += PAGE_BYTES;
+	return from;
+}
+
+/* Empty pages become holes: the file must fit where its source does. */
 static void write_block(int file, struct record record)
 {
 	unsigned char digest[SHA256_DIGEST_LENGTH];
 	const unsigned char *bytes = record.kind == HOLE ? zeros : block;
-	if (record.kind == HOLE && fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, record.offset, BLOCK_BYTES) == 0)
-		return;
 	SHA256(bytes, BLOCK_BYTES, digest);
 	errno = EBADMSG;
 	require(memcmp(digest, record.digest, sizeof digest) == 0, "a block failed verification");
-	for (ssize_t done = 0, length; done < BLOCK_BYTES; done += length) {
-		length = pwrite(file, bytes + done, BLOCK_BYTES - done, record.offset + done);
-		require(length > 0, "writing the disk");
+	bool is_emptied = find_empty_page(bytes, 0) < BLOCK_BYTES &&
+			  fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, record.offset, BLOCK_BYTES) == 0;
+	for (size_t from = 0, to; from < BLOCK_BYTES; from = to + PAGE_BYTES) {
+		to = is_emptied ? find_empty_page(bytes, from) : BLOCK_BYTES;
+		write_all(file, bytes + from, to - from, record.offset + from);
 	}
+}
+
+/* In a thread, so that neither half of the receiver outlives the other. */
+static void *tell_digests(void *argument)
+{
+	const struct disk *disk = argument;
+	for (off_t offset = 0; (offset = find_data(disk->file, offset, disk->size)) != NOWHERE; offset += BLOCK_BYTES)
+		put(read_block(disk->file, offset));
+	put((struct record){ .kind = END, .offset = NOWHERE });
+	flush();
+	return NULL;
 }
 
 static void receive_file(int folder, const char *name, uid_t owner)
@@ -157,21 +200,15 @@ static void receive_file(int folder, const char *name, uid_t owner)
 	/* Whatever else has the name is left to rsync. */
 	int file = open_plain(folder, name, O_RDWR, &found);
 	require(fchown(folder, owner, owner) == 0 && (file < 0 || fchown(file, owner, owner) == 0), "setting the owner");
-	off_t size = file < 0 ? 0 : found.st_size;
+	struct disk disk = { file, file < 0 ? 0 : found.st_size };
 	/* No block comes before its digest, or that of a later one, has left. So the two never meet. */
-	pid_t self = getpid(), teller = fork();
-	require(teller >= 0, "starting a process");
-	if (teller == 0) {
-		waiting = self;
-		for (off_t offset = 0; (offset = find_data(file, offset, size)) != NOWHERE; offset += BLOCK_BYTES)
-			put(read_block(file, offset));
-		put((struct record){ .kind = END, .offset = NOWHERE });
-		return;
-	}
-	while ((record = take()).kind == DATA || record.kind == HOLE)
-		if (file >= 0)
+	pthread_t teller;
+	errno = pthread_create(&teller, NULL, tell_digests, &disk);
+	require(errno == 0, "starting a thread");
+	while ((record = take()).kind != END && record.kind != NO_FILE)
+		if (file >= 0 && record.kind != ALIVE)
 			write_block(file, record);
-	waitpid(teller, NULL, 0);
+	pthread_join(teller, NULL);
 	struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, { record.seconds, record.nanoseconds } };
 	if (file >= 0 && record.kind == END)
 		require(ftruncate(file, record.offset) == 0 && futimens(file, times) == 0, "sizing the disk");
@@ -188,6 +225,6 @@ int main(int argc, char **argv)
 		fprintf(stderr, "muster-blocks: use it as src/hostagent/transfer/native/muster-blocks.c says\n");
 		return 2;
 	}
-	require(fflush(stdout) == 0, "writing to the other side");
+	flush();
 	return 0;
 }
