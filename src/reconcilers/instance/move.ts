@@ -115,7 +115,12 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
 function beginAgain(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   if (current.reason === 'Requested' && !isAwaited(draft, deps)) begin(draft, current, deps);
   else
-    end(draft, current, { result: 'Failed', message: 'its volumes or its pool were changed on the way' }, deps);
+    end(
+      draft,
+      current,
+      { result: 'Failed', message: 'its volumes or its pool were changed on the way' },
+      deps,
+    );
 }
 
 /** Whether an evacuation waits for it to leave or to stop. */
