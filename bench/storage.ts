@@ -27,9 +27,9 @@ if (unknown !== undefined)
   throw new Error(`--only: there is no driver "${unknown}"; take some of ${drivers.join(',')}`);
 
 const file = path.join(import.meta.dirname, '../docs/benchmarks/storage.md');
-let page = quick ? '' : await readFile(file, 'utf8');
+const page = { text: quick ? '' : await readFile(file, 'utf8') };
 const keep = (rows: readonly Row[]): void => {
-  page = updatePage(page, rows, { megabytes, load: loadavg()[0] ?? NaN });
+  page.text = updatePage(page.text, rows, { megabytes, load: loadavg()[0] ?? NaN });
 };
 const orderOf = (isEmulated: boolean): Order => ({
   drivers: drivers.filter((name) => wanted.includes(name) && emulatedDrivers.includes(name) === isEmulated),
@@ -43,6 +43,6 @@ try {
   if (emulated.drivers.length > 0) await measureInGuest(emulated, keep);
 } finally {
   // A driver that fails does not cost the minutes of those before it.
-  console.log(page);
-  if (!quick) await writeFile(file, page);
+  console.log(page.text);
+  if (!quick) await writeFile(file, page.text);
 }
