@@ -8,7 +8,9 @@ import { createLoopDriver } from '../support/host/loop-driver.ts';
 import { createTestHost, type TestHost } from '../support/host/test-host.ts';
 import { describeKilledSteps } from '../support/killed-steps-contract.ts';
 
-describe('long: storage drivers that are cut off', () => {
+describe('long: storage drivers that are cut off', function () {
+  // A transfer is cut some hundred times.
+  this.timeout(10 * 60_000);
   let test: TestHost;
   let broker: CommandBroker;
   let host: Host;
