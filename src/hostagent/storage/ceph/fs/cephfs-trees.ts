@@ -1,7 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import { wholeDiskMs } from '../ceph-tools.ts';
 import type { PoolFiles } from '../../pool-files.ts';
-import { parseSnapshot } from '../../tree-entries.ts';
+import { draftPrefix, parseSnapshot } from '../../tree-entries.ts';
 import type { Trees } from '../../trees.ts';
 import { findWayToSnapshots } from './pool-mounts.ts';
 
@@ -47,9 +47,14 @@ mv -T -- "$1/rootfs" "$2/rootfs" || exit
 [ ! -e "$2/former" ] || exec mv -T -- "$2/former" "$1/former"
 `;
 
+// Not by `ln -f`: killed, that leaves a link with a random name, which would pass for a volume.
 const relinkScript = `
 cd -- "$1" || exit
-for link in "$2"@*; do [ ! -L "$link" ] || ln -sfT -- "$3/$2/.snap/at-\${link#*@}" "$link" || exit; done
+for link in "$2"@*; do
+  [ -L "$link" ] || continue
+  draft=${draftPrefix}$link
+  rm -f -- "$draft" && ln -sT -- "$3/$2/.snap/at-\${link#*@}" "$draft" && mv -T -- "$draft" "$link" || exit
+done
 `;
 
 /** Files are stored with the ids that they have inside. */
