@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -7,7 +7,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
-import { nameDraft } from '../../../src/hostagent/storage/mounted/disk-names.ts';
+import { nameDraft, nameSuccessor } from '../../../src/hostagent/storage/mounted/disk-names.ts';
 import { describeBlockDriver } from '../../support/block-driver-contract.ts';
 import { createLoopDriver } from '../../support/host/loop-driver.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
@@ -77,6 +77,32 @@ describe('host: hostagent: volumes that are disks', function () {
     assert.equal(await runInVolume(disks(), received, 'cksum large'), sum);
     await apply(folders(), { action: 'deleteVolume', name: sent });
     await apply(disks(), { action: 'deleteVolume', name: received });
+  });
+
+  it('leaves a replacement to the member that has the volume, when another lets go of it', async () => {
+    const other = { ...disks().pool, member: 'm2' };
+    const both = [nameSuccessor(sent), sent];
+    await using _ = { [Symbol.asyncDispose]: () => apply(disks(), { action: 'deleteVolume', name: sent }) };
+    for (const name of [...both, nameDraft(other, sent)]) writeFileSync(join(other.source, name), '');
+    await loop.apply(other, { action: 'detachVolume', name: sent }, signal);
+    await loop.apply(other, { action: 'removeLeftovers' }, signal);
+    assert.deepEqual(
+      readdirSync(other.source).filter((name) => name.endsWith(sent)),
+      both,
+    );
+  });
+
+  it('refuses a size of which the empty tables alone could fill the pool', async () => {
+    const sizeBytes = 900 * 1024 ** 4;
+    const volume = { name: sent, from: { kind: 'nothing' } } as const;
+    const refusal = /NoSpace.*ask for at most/;
+    await assert.rejects(
+      apply(disks(), { action: 'createVolume', volume: { ...volume, sizeBytes } }),
+      refusal,
+    );
+    await apply(disks(), { action: 'createVolume', volume });
+    await assert.rejects(apply(disks(), { action: 'limitVolume', name: sent, sizeBytes }), refusal);
+    await apply(disks(), { action: 'deleteVolume', name: sent });
   });
 
   it('leaves the draft of another member to that one', async () => {

@@ -13,6 +13,7 @@ import type { BlockDevices, Disk } from './block-devices.ts';
 
 const stepBytes = 4 * 1024 ** 2;
 const leastBytes = 4 * stepBytes; // with room for a journal
+const hugeBytes = 1024 ** 4;
 const blockBytes = 4096;
 const mountMs = 2 * 60_000;
 const resizeMs = 30 * 60_000;
@@ -42,6 +43,7 @@ export function createBlockDriver({
     room: createSizes(files, devices),
     async create(pool, name, sizeBytes, signal) {
       const bytes = chooseSize(pool, sizeBytes);
+      await requireModest(devices, pool, bytes, signal);
       const disk = await devices.create(pool, name, bytes, signal);
       const device = await devices.map(pool, disk, gently, signal);
       await files.run('mkfs.ext4', [...formatArgs, '--', device, `${bytes / blockBytes}`], signal, mountMs);
@@ -59,11 +61,30 @@ function chooseSize({ settings }: PoolRef, sizeBytes = parseBytes(settings?.volu
   return Math.max(leastBytes, Math.ceil(sizeBytes / stepBytes) * stepBytes);
 }
 
+/** A thin disk may be larger than its pool. But the tables of ext4 take room, and memory of the host, by its size. */
+async function requireModest(
+  devices: BlockDevices,
+  pool: PoolRef,
+  sizeBytes: number,
+  signal: AbortSignal,
+): Promise<void> {
+  if (sizeBytes <= hugeBytes) return;
+  const mostBytes = Math.max(hugeBytes, chooseSize(pool), (await devices.measure(pool, signal)).totalBytes);
+  if (sizeBytes > mostBytes)
+    throw new HostError(
+      'NoSpace',
+      `giving a volume ${sayBytes(sizeBytes)}: pool ${pool.name} is smaller; ask for at most ${sayBytes(mostBytes)}`,
+    );
+}
+
 function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
   async function mapWithRoom(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal) {
     const device = await devices.map(pool, disk, gently, signal);
     const hadBytes = Number(await files.run('blockdev', ['--getsize64', device], signal));
-    if (hadBytes < sizeBytes) await devices.resize(pool, disk, sizeBytes, signal);
+    if (hadBytes < sizeBytes) {
+      await requireModest(devices, pool, sizeBytes, signal);
+      await devices.resize(pool, disk, sizeBytes, signal);
+    }
     return { args: [device, `${sizeBytes / blockBytes}`], hadBytes };
   }
   return {

@@ -6,10 +6,21 @@ import { findDisk, folderOf, look, regardless, type PoolWork, type Turn } from '
 
 /** One task at a time works on a volume or an image, and none finds it half replaced. */
 export function inTurn<T>(work: PoolWork, subject: string, task: (turn: Turn) => Promise<T>): Promise<T> {
-  return work.turns.take(folderOf(work, subject), work.signal, async () => {
-    const turn = await look(work);
-    return task((await succeed(turn, subject)) ? await look(work) : turn);
-  });
+  return inTurnAsFound(work, subject, async (turn) =>
+    task((await succeed(turn, subject)) ? await look(work) : turn),
+  );
+}
+
+/**
+ * For letting go of a volume that may be another member's by now. That one may be replacing it at this moment: of two who
+ * finish a replacement, the later would delete the new disk for the old.
+ */
+export function inTurnAsFound<T>(
+  work: PoolWork,
+  subject: string,
+  task: (turn: Turn) => Promise<T>,
+): Promise<T> {
+  return work.turns.take(folderOf(work, subject), work.signal, async () => task(await look(work)));
 }
 
 /** Works under another name, so that what has this one is whole. What had it until then is replaced. */

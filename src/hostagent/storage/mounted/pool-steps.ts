@@ -3,7 +3,7 @@ import { HostError } from '../../exec/host-error.ts';
 import type { PoolObservation } from '../driver.ts';
 import { describeEntries, draftPrefix, imagePrefix } from '../tree-entries.ts';
 import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
-import { discard, inTurn } from './drafts.ts';
+import { discard, inTurnAsFound } from './drafts.ts';
 import { listHeld, listMounted, removeFolder, unmount } from './mounts.ts';
 import { folderOf, type PoolWork, type Turn } from './pool-work.ts';
 
@@ -36,7 +36,7 @@ export async function removeLeftovers(work: PoolWork): Promise<void> {
   const { mark, disks } = await fileSystems.list(pool, signal);
   if (mark !== pool.uid) return;
   for (const subject of await findUntidy({ ...work, disks })) {
-    await inTurn(work, subject, async (turn) => {
+    await inTurnAsFound(work, subject, async (turn) => {
       for (const name of await listUnread(turn)) if (subjectOf(name) === subject) await unmount(turn, name);
       await discard(turn, nameDraft(pool, subject));
     });

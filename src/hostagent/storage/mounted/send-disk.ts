@@ -10,7 +10,7 @@ import { nameSnapshot, parseSnapshot } from '../tree-entries.ts';
 import { readOwned } from '../tree-owners.ts';
 import { subjectOf } from './disk-names.ts';
 import type { StreamCall } from './disk-streams.ts';
-import { discard, inTurn } from './drafts.ts';
+import { discard, inTurn, inTurnAsFound } from './drafts.ts';
 import { flush, listMounted, mountAsOwn, unmount } from './mounts.ts';
 import { folderOf, regardless, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { readShape } from './sizes.ts';
@@ -82,7 +82,7 @@ function borrow(
     if (others > 0) readers.set(folder, others);
     else readers.delete(folder);
     // All was read. A mount that stays goes as a leftover, or with its volume.
-    await inTurn(regardless(work), subjectOf(name), async (turn) => {
+    await inTurnAsFound(regardless(work), subjectOf(name), async (turn) => {
       if (!readers.has(folder) && !attached.has(folder)) await unmount(turn, name);
     }).catch(() => undefined);
   }

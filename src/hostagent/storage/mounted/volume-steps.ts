@@ -4,7 +4,7 @@ import type { StorageStep, VolumeOrigin } from '../driver.ts';
 import { growDiskIn } from '../grow-disk.ts';
 import { nameImage, nameSnapshot, parseSnapshot, requireRoomToRename } from '../tree-entries.ts';
 import { subjectOf } from './disk-names.ts';
-import { clone, discard, inTurn, withDraft } from './drafts.ts';
+import { clone, discard, inTurn, inTurnAsFound, withDraft } from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';
 import { attach, listHeld, unmount } from './mounts.ts';
 import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
@@ -14,7 +14,8 @@ type VolumeStep = Exclude<StorageStep, PoolStep>;
 
 export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void> {
   const subject = subjectOfStep(step);
-  return inTurn(work, subject, (turn) => apply(turn, subject, step));
+  const take = step.action === 'detachVolume' ? inTurnAsFound : inTurn;
+  return take(work, subject, (turn) => apply(turn, subject, step));
 }
 
 function subjectOfStep(step: VolumeStep): string {
