@@ -80,6 +80,9 @@ async function requireSnapshot(
 ): Promise<Snapshot> {
   const name = nameStandbySnapshot(disk, round);
   const snapshot = await clusterApi.get(snapshots, { ...stored.metadata, name }, signal);
+  // Anybody in the namespace can take the name first. A volume that became a root disk would get no ids of its own.
+  if (snapshot !== undefined && (snapshot.spec.of.kind !== disk.kind || snapshot.spec.of.name !== disk.name))
+    throw new HostError('Unavailable', `snapshot ${name} is not one of ${disk.kind} ${disk.name}; delete it`);
   if (snapshot?.status?.takenAt !== undefined && snapshot.metadata.deletionTimestamp === undefined)
     return snapshot;
   const why = findCondition(snapshot?.status, 'Ready')?.message ?? 'it does not exist';

@@ -86,6 +86,12 @@ export async function restoreVolume(
     { action: 'restoreSnapshot', ...place },
     {
       ...{ doing, wake },
+      async around(work) {
+        // One that fails or is cut off may have lifted the limit, and may be taken back at any time.
+        const forgetLimit = () => deps.records.put(id, { ...record, sizeBytes: undefined });
+        await forgetLimit();
+        await work().finally(forgetLimit);
+      },
       async after() {
         // It has the limit that the snapshot had.
         await deps.records.put(id, { ...record, sizeBytes: undefined, restored: restore });

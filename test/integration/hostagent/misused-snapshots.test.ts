@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
+import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
+import { systemClock as clock } from '../../../src/base/clock.ts';
+import { silentLogger as logger } from '../../../src/base/logger.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/instance-disks.ts';
+import { createJobs } from '../../../src/hostagent/jobs.ts';
+import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
+import { fetchCopy } from '../../../src/hostagent/standby/fetch-copy.ts';
+import type { StandbyRecord } from '../../../src/hostagent/standby/standby-records.ts';
+import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
+import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
+import { restoreVolume } from '../../../src/hostagent/volume/restore-volume.ts';
+import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
+import type { VolumeRecord } from '../../../src/hostagent/volume/volume-record.ts';
+import {
+  buildCondition,
+  buildInstance,
+  buildVolume,
+  neverAborted as signal,
+} from '../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
+
+const ignore = () => undefined;
+const at = '2026-01-01T00:00:00Z';
+const name = 'web.standby-20260101000000';
+const of = { kind: 'StorageVolume', name: 'data' } as const;
+const volume = buildVolume('data', { conditions: [buildCondition('Ready', { status: 'False' })] });
+const snapshot: Snapshot = {
+  apiVersion,
+  kind: 'Snapshot',
+  metadata: {
+    namespace: 'default',
+    name,
+    uid: 's1',
+    ownerReferences: [{ apiVersion, ...of, uid: 'uid-data' }],
+  },
+  spec: { of },
+  status: { member: 'a', takenAt: at },
+};
+
+function cacheOf<T>(object: T) {
+  return {
+    start: ignore,
+    synced: Promise.resolve(),
+    get: () => object,
+    list: () => [object],
+    subscribe: () => ignore,
+  };
+}
+
+describe('hostagent: snapshots that a tenant misuses', () => {
+  let folder = '';
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'muster-misuse-'));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  /** Its pool holds nothing, so a restore fails. */
+  async function openMember() {
+    const driver = createSimStorageDriver('dir', openSimStore(join(folder, 'sim.json')), clock);
+    const records = createRecordStore<PoolRecord>(join(folder, 'pools'));
+    await records.put('local', { uid: 'p1', source: join(folder, 'local'), driver: 'dir' });
+    const jobs = createJobs({ mostAtOnce: 1, signal });
+    const store = { find: () => Promise.resolve(undefined) };
+    return {
+      ...{ clock, jobs, logger, random: Math.random, memberName: 'b', events: { record: ignore } },
+      clusterApi: new MemoryClusterApi([volume, snapshot]),
+      disks: createInstanceDisks({ drivers: { dir: driver, btrfs: driver }, records, store, jobs }),
+    };
+  }
+
+  it('makes no standby copy from a snapshot of something else that has the expected name', async () => {
+    const deps = {
+      ...(await openMember()),
+      records: createRecordStore<StandbyRecord>(join(folder, 'standby')),
+      instanceRecords: { get: () => Promise.resolve(undefined) },
+      openRemoteSource: () => assert.fail('it is fetched'),
+    };
+    const fetching = fetchCopy(deps, buildInstance('web', { uid: 'uid-web' }), { at, serial: 1 }, signal);
+    await assert.rejects(fetching, /is not one of Instance web/);
+  });
+
+  it('does not count on the limit of a volume after a restore has failed', async () => {
+    const deps = {
+      ...(await openMember()),
+      ...{ snapshots: cacheOf(snapshot), volumes: cacheOf(volume), placed: { get: ignore } },
+      records: createRecordStore<VolumeRecord>(join(folder, 'volumes')),
+      instances: { list: () => Promise.resolve([]), observe: () => Promise.resolve(undefined) },
+    };
+    const id = volumeIdOf(volume);
+    const record = { pool: 'local', isMade: true, sizeBytes: 4096 };
+    await deps.records.put(id, record);
+    await restoreVolume(
+      deps,
+      { stored: volume, id, path: '', record, restore: { snapshot: name }, wake: ignore },
+      signal,
+    );
+    await deps.jobs.ended();
+    const { sizeBytes, restored } = (await deps.records.get(id)) ?? assert.fail();
+    assert.deepEqual([sizeBytes, restored], [undefined, undefined]);
+  });
+});
