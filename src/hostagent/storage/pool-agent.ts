@@ -24,6 +24,8 @@ export interface PoolRecord extends Omit<PoolRef, 'name'> {
   readonly sizeBytes?: number | undefined;
 }
 
+type EndingPool = PoolRecord & { readonly isForAll?: boolean };
+
 export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly drivers: StorageDrivers;
   readonly records: RecordStore<PoolRecord>;
@@ -53,7 +55,10 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
         await requireEmpty(locatePool(deps.drivers, name, record), signal);
       const stored = deps.pools.get(name);
       const isForAll = stored?.metadata.uid === record.uid && judgeDuty(stored, deps.memberName) === 'keeper';
-      await tearDownPool(deps.drivers, name, { ...record, isForAll }, signal);
+      // Its settings cannot be changed: with a mistake in them it would stay for good.
+      if (isSharedDriver(record.driver) && record.isBeingMade === true && stored?.status?.made !== true)
+        await giveUpPlace(deps, name, { ...record, isForAll }, signal);
+      else await tearDownPool(deps.drivers, name, { ...record, isForAll }, signal);
     },
   });
 }
@@ -68,7 +73,7 @@ async function requireEmpty({ driver, pool }: LocatedPool, signal: AbortSignal):
 export async function tearDownPool(
   drivers: StorageDrivers,
   name: string,
-  { isForAll = false, ...record }: PoolRecord & { readonly isForAll?: boolean },
+  { isForAll = false, ...record }: EndingPool,
   signal: AbortSignal,
 ): Promise<void> {
   const { driver, pool } = locatePool(drivers, name, record);
@@ -163,11 +168,11 @@ async function tidy(
   }
 }
 
-/** Where it could not be made and is not wanted any more. At most an empty directory is left, so nothing waits for it. */
+/** Where it could not be made and is not wanted any more. At most an empty directory or OSD pool is left, so nothing waits for it. */
 async function giveUpPlace(
   { drivers, logger }: PoolAgentDeps,
   name: string,
-  record: PoolRecord,
+  record: EndingPool,
   signal: AbortSignal,
 ): Promise<void> {
   try {

@@ -9,6 +9,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import { createBtrfsDriver } from '../../../src/hostagent/storage/btrfs/btrfs-driver.ts';
+import { createCephfsDriver } from '../../../src/hostagent/storage/ceph/fs/cephfs-driver.ts';
 import { createDirDriver } from '../../../src/hostagent/storage/dir/dir-driver.ts';
 import { createSmartCheck } from '../../../src/hostagent/storage/health/smart-check.ts';
 import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
@@ -19,6 +20,7 @@ import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
 
 const signal = new AbortController().signal;
 const name = 'fast';
+const someTime = '2026-01-01T00:00:00Z';
 const idMap = { base: 1_000_000, count: 65_536 };
 
 describe('hostagent/storage/pool-agent, on real directories', () => {
@@ -67,6 +69,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
       events: { record: () => undefined },
       drivers: {
         dir: createDirDriver(trees),
+        cephfs: createCephfsDriver({ ...trees, directory: at('pools') }),
         btrfs: createBtrfsDriver({ ...trees, directory: at('pools') }),
       },
       pools: {
@@ -92,6 +95,19 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
       },
       change: (wanted: string) => clusterApi.mergePatch(storagePools, { name }, wish(wanted), {}),
       resize: (size: string) => clusterApi.mergePatch(storagePools, { name }, { spec: { size } }, {}),
+      /** One pass over the pool as the leader shows it to its keeper. */
+      async runAsKeeper(made: boolean, deletion?: { readonly deletionTimestamp: string }) {
+        const pool = (await read()) ?? assert.fail('there is no pool');
+        const use = { type: 'InUse', status: 'True', reason: 'CleaningUp', message: '' } as const;
+        const conditions = [{ ...use, lastTransitionTime: someTime }];
+        cache.pool = {
+          ...pool,
+          metadata: { ...pool.metadata, ...deletion },
+          status: { ...pool.status, keeper: 'm1', made, conditions },
+        };
+        await reconcile(name, signal).catch(() => undefined);
+        return records.list();
+      },
       async forget() {
         await clusterApi.delete(storagePools, { name }, {});
         cache.pool = undefined;
@@ -109,6 +125,13 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.deepEqual(await world.records.list(), [name]);
     await world.forget();
     assert.deepEqual([readdirSync(at('closed')), await world.records.list()], [[], []]);
+  });
+
+  it('gives up a shared pool that it cannot reach only if nobody has made it', async () => {
+    const world = await open(name, { driver: 'cephfs', cephfs: { configFile: at('mistyped.conf') } });
+    assert.deepEqual(await world.runAsKeeper(false), [name]);
+    assert.deepEqual(await world.runAsKeeper(true, { deletionTimestamp: someTime }), [name]);
+    assert.deepEqual(await world.runAsKeeper(false, { deletionTimestamp: someTime }), []);
   });
 
   it('grows a pool in a file, and keeps it in use when it is told to shrink', async () => {
