@@ -95,10 +95,13 @@ export async function change(
     ...noArchive,
   ];
   await files.run('flock', words, new AbortController().signal, changeMs).catch((cause: unknown) => {
-    const isFull =
-      isHostError(cause) &&
-      /insufficient free|reached threshold|out of data space/i.test(cause.failed?.stderrTail ?? '');
-    throw isFull
+    const said = isHostError(cause) ? (cause.failed?.stderrTail ?? '') : '';
+    if (said.includes('device-mapper target(s) not detected'))
+      throw new HostError(
+        'NotSupported',
+        `using pool ${pool.name}: the kernel of this member lacks a module for LVM; it takes dm_mod, and dm_thin_pool or for thick volumes dm_snapshot`,
+      );
+    throw /insufficient free|reached threshold|out of data space/i.test(said)
       ? new HostError('NoSpace', `using pool ${pool.name}: it has no room for that`, { cause })
       : cause;
   });
