@@ -17,7 +17,9 @@ export const healthy: Step<Parted, ReadyDeps> = {
       .filter(({ name }) => online.has(name))
       .flatMap(({ name, state, warnings }) => {
         const warning =
-          state === 'Unavailable' ? { reason: state, message: 'the pool cannot be reached' } : warnings?.[0];
+          state === 'Unavailable' || state === 'Errored'
+            ? { reason: state, message: 'the pool cannot be reached' }
+            : warnings?.[0];
         return warning === undefined ? [] : [{ name, ...warning }];
       });
     const [first, ...others] = troubles;

@@ -21,6 +21,11 @@ describe('reconcilers/storagepool/healthy', () => {
       members: [{ name: 'a', state: 'Unavailable' }],
       want: { status: 'False', reason: 'Unavailable', message: 'a: the pool cannot be reached' },
     },
+    {
+      name: 'does not hold for a part that could not be made',
+      members: [{ name: 'a', state: 'Errored' }],
+      want: { status: 'False', reason: 'Errored', message: 'a: the pool cannot be reached' },
+    },
   ] as const;
   for (const { name, members, want } of cases) {
     it(name, async () => {
