@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { storageVolumes } from '../api/generated/resources.ts';
+import { storagePools, storageVolumes } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { isSharedDriver } from '../api/is-shared-driver.ts';
 import { nameInPool } from '../api/name-in-pool.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { UsageError } from './usage-error.ts';
@@ -58,6 +59,23 @@ export async function getVolume(
   throw new UsageError(
     `pool ${pool} has no volume "${name}" in namespace ${namespace}${target === undefined ? '' : ` on member ${target}`}${places[0] ?? ''}`,
   );
+}
+
+/** The one that an instance of that member means. In a shared pool it may belong to any member. */
+export async function getVolumeFor(
+  connection: ClusterConnection,
+  pool: string,
+  name: string,
+  member: string | undefined,
+): Promise<StorageVolume> {
+  try {
+    return await getVolume(connection, pool, name, { target: member });
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    const found = await connection.clusterApi.get(storagePools, { name: pool }, connection.signal);
+    if (found === undefined || !isSharedDriver(found.spec.driver)) throw error;
+    return getVolume(connection, pool, name, {});
+  }
 }
 
 function memberOf({ spec, status }: StorageVolume): string | undefined {

@@ -1,8 +1,9 @@
 import { findCondition } from '../../api/conditions.ts';
-import { storagePools } from '../../api/generated/resources.ts';
+import { instances, profiles, storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { formatTable } from '../../base/format-table.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { expandSpec } from '../instances/expand-spec.ts';
 import { readKeyValues } from '../key-values.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
@@ -18,6 +19,7 @@ const columns: readonly Column<StoragePool>[] = [
   { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
+const usersShown = 5;
 const gibibyte = 1024 ** 3;
 
 export async function listPools(
@@ -71,7 +73,34 @@ export async function createPool(
   console.error(`Storage pool ${name} is there on every member that is online`);
 }
 
-export async function deletePool({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
+export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {
+  const { clusterApi, signal } = connection;
+  // The API would accept the deletion, which cannot be taken back.
+  const users = await listUsers(connection, name);
+  if (users.length > 0) {
+    const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
+    throw new UsageError(`storage pool "${name}" is used by ${some}; move or delete them first`);
+  }
   await clusterApi.delete(storagePools, { name }, {}, signal);
   console.error(`Storage pool ${name} is deleted as soon as nothing uses it`);
+}
+
+/** From the specs, because the condition InUse lags, and counts what is being deleted. */
+async function listUsers(
+  { clusterApi, signal }: ClusterConnection,
+  pool: string,
+): Promise<readonly string[]> {
+  const [{ items }, shared, volumes] = await Promise.all([
+    clusterApi.list(instances, {}, signal),
+    clusterApi.list(profiles, {}, signal),
+    clusterApi.list(storageVolumes, {}, signal),
+  ]);
+  const rooted = items.filter((instance) => {
+    const own = shared.items.filter(({ metadata }) => metadata.namespace === instance.metadata.namespace);
+    const { devices = {} } = expandSpec(instance, own) ?? instance.spec;
+    return Object.values(devices).some(({ disk }) => disk?.pool === pool);
+  });
+  return [...rooted, ...volumes.items.filter(({ spec }) => spec.pool === pool)]
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .map(({ kind, metadata }) => `${kind} ${metadata.namespace ?? ''}/${metadata.name}`);
 }

@@ -16,7 +16,7 @@ import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';
 import { UsageError } from '../usage-error.ts';
-import { getVolume, makeVolume, type TargetFlags } from '../volume-access.ts';
+import { getVolume, getVolumeFor, makeVolume, type TargetFlags } from '../volume-access.ts';
 import { waitUntilReady } from '../wait-until-ready.ts';
 import { removeSnapshot } from './instance-snapshots.ts';
 
@@ -140,7 +140,7 @@ export async function attachVolume(
     spec: { devices = {} },
     status,
   } = await getInstance(connection, instance);
-  const { metadata, spec } = await getVolume(connection, pool, volume, { target: status?.member });
+  const { metadata, spec } = await getVolumeFor(connection, pool, volume, status?.member);
   const { path, device = volume } = readPlace(spec, place);
   if (devices[device] !== undefined) throw new UsageError(`${instance} has a device ${device} already`);
   const disk = { path, volume: metadata.name };
@@ -171,7 +171,7 @@ export async function detachVolume(
     spec: { devices = {} },
     status,
   } = await getInstance(connection, instance);
-  const { metadata } = await getVolume(connection, pool, volume, { target: status?.member });
+  const { metadata } = await getVolumeFor(connection, pool, volume, status?.member);
   const found = Object.entries(devices)
     .filter(([name, { disk }]) => disk?.volume === metadata.name && (device ?? name) === name)
     .map(([name]) => name);
