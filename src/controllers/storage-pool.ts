@@ -1,5 +1,6 @@
 import { storagePools as resource } from '../api/generated/resources.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
+import { keyOf } from '../api/resource.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
@@ -15,12 +16,18 @@ type StoragePoolDeps = DepartedPartsDeps & InUseDeps & ReadyDeps;
 
 export function createStoragePoolController(world: World, tools: ControllerTools): Controller {
   const { informers, references, listOnlineMembers } = world;
-  const { storagePools, profiles } = informers;
+  const { storagePools, storageVolumes, profiles } = informers;
   const { clock } = tools;
   const depsFor = (pool: StoragePool): StoragePoolDeps => ({
     listOnlineMembers,
     hasMember: world.hasMember,
-    listUsers: () => references.listUsers(resource, pool.metadata),
+    listUsers: () => [
+      ...references.listUsers(resource, pool.metadata),
+      ...storageVolumes
+        .list()
+        .filter(({ spec }) => spec.pool === pool.metadata.name)
+        .map((volume) => `volume ${keyOf(volume)}`),
+    ],
     listHolders: () => partHolders(pool.status?.members, listOnlineMembers()),
   });
   return createController<StoragePool, StoragePoolDeps>(
@@ -35,6 +42,7 @@ export function createStoragePoolController(world: World, tools: ControllerTools
         onAvailability(informers, storagePools, clock),
         onUserCount(world, resource, clock),
         onChange(profiles, storagePools, clock, { when: isOtherSpec }),
+        onChange(storageVolumes, storagePools, clock, { when: isOtherSpec }),
       ],
     },
     tools,

@@ -319,6 +319,23 @@ describe('controllers', function () {
     });
   });
 
+  it('counts a volume among the users of its pool, while it is there', async () => {
+    const use = async () => told(await cluster.get(storagePools, 'local'), 'InUse');
+    await cluster.create(storageVolumes, {
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'StorageVolume',
+      metadata: { namespace: 'default', name: 'data' },
+      spec: { pool: 'local' },
+    });
+    await waitUntil(async () => {
+      assert.match(await use(), /volume default\/data/);
+    });
+    await cluster.delete(storageVolumes, 'data');
+    await waitUntil(async () => {
+      assert.doesNotMatch(await use(), /volume/);
+    });
+  });
+
   it('keeps a pool while a profile uses it, and then until its members have cleaned up', async () => {
     await waitUntil(async () => {
       assert.equal(
