@@ -79,7 +79,8 @@ export class RbdMappings {
       const isServed = await clients[known.client].isServing(await this.#describe(tools, disk));
       return isServed ? disk : { ...disk, isSevered: true };
     };
-    return Promise.all(disks.map(mark));
+    // A record that cannot be read costs its own disk when that is attached, and not the pool.
+    return Promise.all(disks.map((disk) => mark(disk).catch(() => disk)));
   }
 
   /** Those of the pool that are mapped, and not among these. */
