@@ -153,6 +153,48 @@ describe('long: sharing a Ceph', () => {
     });
   });
 
+  describe('a disk that is being replaced', () => {
+    const on = describePool('replaced');
+    const snapshot = { volume: name, snapshot: 'first' };
+
+    before(() => on().apply({ action: 'createPool' }, create, { action: 'createSnapshot', ...snapshot }));
+    after(() => on().apply({ action: 'closePool' }));
+
+    it('is not deleted by a former member that lets go of it meanwhile', async () => {
+      const { commands } = open();
+      const [seen, replaced] = [Promise.withResolvers<undefined>(), Promise.withResolvers<undefined>()];
+      const former = await on('m2').openDriver({
+        async run(command, until) {
+          const answer = await commands.run(command, until);
+          if (!answer.includes('.next-')) return answer;
+          seen.resolve(undefined);
+          return replaced.promise.then(() => answer);
+        },
+      });
+      let detaching: Promise<unknown> | undefined;
+      const owner = await on('m1').openDriver({
+        async run(command, until) {
+          const answer = await commands.run(command, until);
+          if (!answer.includes('.next-')) return answer;
+          detaching ??= former.apply(on('m2').pool, detach, signal).catch((error: unknown) => error);
+          return seen.promise.then(() => answer);
+        },
+      });
+      await owner.apply(on().pool, { action: 'restoreSnapshot', ...snapshot }, signal);
+      replaced.resolve(undefined);
+      const failure = await (detaching ?? assert.fail('it had no successor'));
+      await on().find(name);
+      assert.ifError(failure);
+    });
+
+    it('gets no size of which the empty tables alone could fill the pool', async () => {
+      const sizeBytes = 2 * mib * mib;
+      const volume = { ...create.volume, name: 'default_huge_1', sizeBytes };
+      for (const step of [{ ...create, volume }, { action: 'limitVolume', name, sizeBytes } as const])
+        await assert.rejects(on().apply(step), /NoSpace.*ask for at most/);
+    });
+  });
+
   describe('an OSD pool', () => {
     it('is made as the pool says, measured, and deleted with it', async () => {
       const own = describePool('own', { ceph: { osdPool: 'named', placementGroups: 2, replicas: 1 } })();

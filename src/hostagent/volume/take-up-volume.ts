@@ -1,7 +1,8 @@
-import type { Saying } from '../../api/conditions.ts';
+import { findCondition, type Saying } from '../../api/conditions.ts';
 import { members, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isWrittenOff } from '../../api/outage.ts';
+import { readyCondition } from '../../api/report-condition.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/instance-disks.ts';
@@ -27,7 +28,7 @@ export async function takeUpVolume(
   const { pool } = stored.spec;
   const volume = volumeIdOf(stored);
   const record = await records.get(volume);
-  if (record?.epoch === epoch) return undefined;
+  if (record?.epoch === epoch) return sayArrived(stored);
   // What an earlier stay has mounted may have been taken over since. If it is still used, it has never left.
   if (record !== undefined)
     await disks.detach(pool, volume, signal).catch((error: unknown) => {
@@ -46,7 +47,13 @@ export async function takeUpVolume(
       message: `waits until member ${formerMembers.join(' or ')} has let go of it, or is fenced`,
     };
   await records.put(volume, { pool, isMade: true, epoch, restored });
-  return undefined;
+  return sayArrived(stored);
+}
+
+/** While it is called `Moving` the controller may hand it on, so nothing is done to it before that word is replaced. */
+function sayArrived({ status }: StorageVolume): Saying | undefined {
+  if (findCondition(status, readyCondition)?.reason !== 'Moving') return undefined;
+  return { status: 'False', reason: 'Arrived', message: 'has come to this member' };
 }
 
 /** By the API itself: a member that is cut off from the cluster may still reach the pool. */

@@ -1,4 +1,4 @@
-import { isTrue } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -25,8 +25,19 @@ export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
     // Somebody has to be there to resize it, or to delete it.
     const [to = isWrittenOff(getMember(member)) ? sharedPool.status?.keeper : undefined] = wanted;
     if (wanted.includes(member) || to === undefined || to === member) return settled;
+    if (mayBeReplaced(draft) && !isWrittenOff(getMember(member))) return settled;
     status.formerMembers = [...(status.formerMembers ?? []).filter((name) => name !== to), member];
     handVolumeTo(draft, to, nowMs());
     return settled;
   },
 };
+
+/**
+ * A restore or a resize puts a new disk in its place, and no lock holds meanwhile: of two members that finish that, the later
+ * deletes the new disk. So its member first has to say that it has done all that the spec wants.
+ */
+function mayBeReplaced({ metadata, status }: Draft<StorageVolume>): boolean {
+  const ready = findCondition(status, readyCondition);
+  if (ready === undefined || ready.reason === 'Moving') return false;
+  return ready.status !== 'True' || ready.observedGeneration !== metadata.generation;
+}

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { sharing } from '../../../../src/reconcilers/storagevolume/sharing.ts';
 import {
+  buildCondition,
   buildInstance,
   buildMember,
   buildPool,
@@ -8,12 +9,19 @@ import {
   runStep,
 } from '../../../support/build-objects.ts';
 
+const restoring = { conditions: [buildCondition('Ready', { status: 'False', reason: 'Restoring' })] };
+const outdated = { conditions: [buildCondition('Ready', { observedGeneration: 0 })] };
+
 describe('reconcilers/storagevolume/sharing', () => {
   // The members of its users; afterwards its own, and those that may still hold it.
   const cases = [
     ['stays without users', {}, [], 'a,'],
     ['stays with one of its users', {}, ['b', 'a'], 'a,'],
     ['follows them', {}, ['b'], 'b,a'],
+    ['follows them when it is ready', { conditions: Array.of(buildCondition('Ready')) }, ['b'], 'b,a'],
+    ['is restored first', restoring, ['b'], 'a,'],
+    ['waits until its member has seen its spec', outdated, ['b'], 'a,'],
+    ['waits for no member that is gone', { ...restoring, member: 'gone' }, ['b'], 'b,gone'],
     ['is made first', { path: undefined }, ['b'], 'a,'],
     ['remembers all that may hold it', { formerMembers: ['c'] as string[] }, ['b'], 'b,c,a'],
     ['goes to the keeper when its member is gone', { member: 'gone' }, [], 'k,gone'],
