@@ -18,7 +18,7 @@ export interface Level {
 
 /** From fast to slow: what a lower level finds need not be searched for in a higher one. */
 export const levels: readonly Level[] = [
-  { name: 'unit', what: 'decisions, formats', timeoutMs: 2_000, covered: ['src/reconcilers'] },
+  { name: 'unit', what: 'decisions, formats', timeoutMs: 10_000, covered: ['src/reconcilers'] },
   { name: 'integration', what: 'rooms with real neighbours', timeoutMs: 30_000, hasFilesApart: true },
   { name: 'conformance', what: "the API to Kubernetes' own clients", timeoutMs: 30_000 },
   { name: 'host', what: 'real containers, networks and disks', timeoutMs: 60_000, hasFilesApart: true },

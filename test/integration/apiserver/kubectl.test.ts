@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { createTestClient } from '../../support/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
 import { type Kubectl, createKubectl } from '../../support/run-kubectl.ts';
@@ -106,8 +107,16 @@ describe('apiserver with kubectl', function () {
       lastTransitionTime: '2026-01-01T00:00:00Z',
     };
     const waiting = run('wait --for=condition=Ready instance/web --timeout=10s');
-    const watching = kubectl.run(['get', 'instance', 'web', '-w', '--request-timeout=6s']);
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    // Given a name, kubectl drops the first event, and with it a change between its get and its watch.
+    using watching = kubectl.start([
+      'get',
+      'instances',
+      '--field-selector=metadata.name=web',
+      '-w',
+      '--no-headers',
+    ]);
+    const rows = createInterface(watching.stdout ?? assert.fail('no output'))[Symbol.asyncIterator]();
+    assert.doesNotMatch(String((await rows.next()).value), /Running/);
     const path = '/apis/muster.dev/v1alpha1/namespaces/default/instances/web/status';
     const observedGeneration = (await api.send('GET', path)).body.metadata.generation;
     const patched = await api.send(
@@ -119,7 +128,7 @@ describe('apiserver with kubectl', function () {
     await api.close();
     assert.equal(patched.code, 200, patched.text);
     assert.equal(await waiting, 'instance.muster.dev/web condition met\n');
-    assert.match((await watching).stdout, /Running/);
+    assert.match(String((await rows.next()).value), /Running/);
   });
 
   it('refuses what is wrong, in words that help', async () => {
