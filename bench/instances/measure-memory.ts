@@ -57,7 +57,7 @@ ${formatMarkdownTable(['', 'PSS with none', `PSS with ${count}`, 'PSS for each',
 
 /** Whether anything grows with use. */
 export async function measureWear(system: MusterSystem, image: string, isQuick: boolean): Promise<string> {
-  const [count, operations] = isQuick ? [6, 200] : [200, 10_000];
+  const [count, operations] = isQuick ? [6, 200] : [200, 20_000];
   const launch = { image, pool: 'btrfs' } as const;
   const names = await launchMany(system, launch, count);
   const rows: string[][] = [];
