@@ -60,6 +60,8 @@ export async function measureWear(system: MusterSystem, image: string, isQuick: 
   const [count, operations] = isQuick ? [6, 200] : [200, 20_000];
   const launch = { image, pool: 'btrfs' } as const;
   const names = await launchMany(system, launch, count);
+  // Events would take 23,000 operations to reach their limit, and hide until then what has none.
+  if (!isQuick) await system.fillEvents();
   const rows: string[][] = [];
   let before = await sampleHosts(system);
   for (let stretch = 1; stretch <= stretches; stretch += 1) {
@@ -92,7 +94,7 @@ export async function measureWear(system: MusterSystem, image: string, isQuick: 
     before = after;
   }
   await discard(system, names);
-  return `Muster with ${count} containers running, while three at a time go through a life of ${operationsPerLife} operations: launch, stop, start, eight
+  return `Muster with ${count} containers running and as many Events as it keeps, while three at a time go through a life of ${operationsPerLife} operations: launch, stop, start, eight
 execs, seven pushes, stop, delete. Figures of all members together; CPU is that of their lasting processes since the row before.
 
 ${formatMarkdownTable(['operations', 'writes', 'Events', 'PSS MB', 'of it dqlite', 'processes', 'open files', 'CPU s', 'launch ms'], rows)}`;

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { urlToHttpOptions } from 'node:url';
 
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
+import { events } from '../../src/api/builtin.ts';
 import { isTrue } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import {
@@ -22,10 +23,11 @@ import { createInformer } from '../../src/runtime/create-informer.ts';
 import { runRemote } from '../../src/runtime/run-remote.ts';
 import { startBenchCluster, type BenchCluster } from '../kit/bench-cluster.ts';
 import { sendRequest } from './send-request.ts';
-import { patienceMs, pools, type DiskSystem, type Launch } from './system.ts';
+import { forEachAtOnce, namesOf, patienceMs, pools, type DiskSystem, type Launch } from './system.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 const namespace = 'default';
+const keptEvents = 10_000;
 const instancesPath = `/apis/${apiVersion}/namespaces/${namespace}/instances`;
 
 export async function startMuster(members: number): Promise<MusterSystem> {
@@ -83,6 +85,16 @@ export class MusterSystem implements DiskSystem {
     const url = new URL('/api/v1/events?limit=1', this.endpoint.server);
     const answer = await sendRequest({ ...urlToHttpOptions(url), agent: this.#agent });
     return 1 + Number(/"remainingItemCount":(\d+)/.exec(answer)?.[1]);
+  }
+
+  /** Copies an Event of Muster's own until the cluster keeps no more of them. */
+  async fillEvents(): Promise<void> {
+    const signal = this.#over.signal;
+    const { items } = await this.#api.list(events, { namespace }, signal);
+    const { metadata, ...model } = items.at(-1) ?? assert.fail('there is no Event to copy');
+    await forEachAtOnce(namesOf(metadata.name, keptEvents), 32, async (name) => {
+      await this.#api.create(events, { ...model, metadata: { name, namespace } }, signal);
+    });
   }
 
   async readAccelerator(name: string): Promise<string> {
