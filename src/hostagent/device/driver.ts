@@ -26,7 +26,10 @@ export interface NicSpec {
   readonly id: string;
   /** Name inside the instance. */
   readonly name: string;
-  readonly bridge: string;
+  /** That the host's end is a port of. Without one, the network's script connects it: see `portScriptOf`. */
+  readonly bridge?: string;
+  /** The `interface` of its network, where that is not the bridge. */
+  readonly network?: string;
   readonly hwaddr: string;
   readonly mtu?: number;
   /** From other ports of the bridge that are so. */
@@ -230,11 +233,10 @@ export interface NodeAttachment extends Pick<NodeSpec, 'gid' | 'mode' | 'uid'> {
   readonly minor: number;
 }
 
-export interface NicAttachment extends Pick<NicSpec, 'altName' | 'isIsolated' | 'queueLength'> {
+export interface NicAttachment extends Pick<NicSpec, 'altName' | 'bridge' | 'isIsolated' | 'queueLength'> {
   readonly kind: 'nic';
   readonly hostName: string;
   readonly name: string;
-  readonly bridge: string;
   readonly hwaddr: string;
   readonly mtu?: number;
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { buildNetworkSpec } from '../network/build-network-spec.ts';
 import type { NetworkSpec } from '../network/driver.ts';
-import { isServedType, type NetworkDrivers } from '../network/network-agent.ts';
+import type { NetworkDrivers } from '../network/network-agent.ts';
 import { planNetwork } from '../network/plan.ts';
 import type { Card, DeviceDriver, DeviceTrouble, ResolvedNic } from './driver.ts';
 import { attachmentOf } from './nic.ts';
@@ -20,9 +20,8 @@ export function createNicDriver(drivers: NetworkDrivers, memberName: string): Ni
   const seenUp = new Map<string, NetworkSpec>();
   const takeAddresses: NicDriver['takeAddresses'] = async ({ network, host }, signal) => {
     const { name } = network.metadata;
-    const { type } = network.spec;
-    if (!isServedType(type, drivers)) return notReady(`network ${name} is of a type that is not served here`);
-    const driver = drivers[type];
+    const driver = drivers[network.spec.type];
+    if (driver === undefined) return notReady(`network ${name} is of a type that is not served here`);
     const wanted = buildNetworkSpec(network, memberName);
     if (!isDeepStrictEqual(seenUp.get(name), wanted)) {
       const missing = planNetwork(wanted, driver.render(wanted), await driver.observe(wanted, signal));

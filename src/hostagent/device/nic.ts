@@ -5,7 +5,7 @@ import { parseRate } from '../../api/quantity.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { deviceId, nicHwaddr } from '../instance/names.ts';
 import type { NetworkHost } from '../network/driver.ts';
-import { networkInterfaceName } from '../network/names.ts';
+import { wireCard } from '../network/wire-card.ts';
 import type { DeviceTrouble, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
 import { judgeNicWishes } from './nic-grants.ts';
 
@@ -20,15 +20,14 @@ export function resolveNic(
     const message = `network ${nic.network} does not allow it ${denied.join(', ')}; who may change the Network can, in its spec.grants`;
     return { reason: 'NotAllowed', message };
   }
-  const { bridge } = networkSettings(network);
   const host = buildNetworkHost(instance, device, nic, network);
   const spec: NicSpec = {
     type: 'nic',
     id: host.id,
     name: nic.name ?? device,
     hwaddr: host.hwaddr,
-    bridge: networkInterfaceName(network.metadata.name),
-    mtu: nic.mtu ?? bridge.mtu,
+    ...wireCard(network),
+    ...(nic.mtu === undefined ? {} : { mtu: nic.mtu }),
     ...(nic.isolated === true ? { isIsolated: true } : {}),
     ...(nic.queueLength === undefined ? {} : { queueLength: nic.queueLength }),
     ...(nic.hostName === undefined ? {} : { altName: nic.hostName }),

@@ -48,7 +48,11 @@ export async function hasPortsOn(
     const observed = await driver.observe(name, signal);
     const isUp = observed !== undefined && observed.state !== 'Stopped';
     const { devices = [] } = observed?.runsWith ?? observed?.spec ?? {};
-    if (isUp && devices.some((device) => device.type === 'nic' && device.bridge === bridge)) return true;
+    if (
+      isUp &&
+      devices.some((device) => device.type === 'nic' && (device.network ?? device.bridge) === bridge)
+    )
+      return true;
   }
   return false;
 }

@@ -1,6 +1,8 @@
+import type { Network } from '../../api/generated/network.ts';
+
 /** What one kind of network implements. Deciding what to do is `plan.ts`; drivers look and act. */
 export interface NetworkDriver {
-  readonly type: 'bridge';
+  readonly type: Network['spec']['type'];
 
   /** What the network consists of on this host, in the order in which it can work. Pure. */
   render(spec: NetworkSpec): readonly Piece[];

@@ -19,7 +19,9 @@ import type {
 } from './driver.ts';
 import { planHosts, planNetwork, planNetworkRemoval } from './plan.ts';
 
-export type NetworkDrivers = Readonly<Record<NetworkDriver['type'], NetworkDriver>>;
+export type NetworkDrivers = Readonly<
+  Record<'bridge', NetworkDriver> & Partial<Record<NetworkDriver['type'], NetworkDriver>>
+>;
 
 export interface NetworkRecord {
   readonly uid: string;
@@ -61,7 +63,7 @@ export async function tearDownNetwork(
   signal: AbortSignal,
 ): Promise<void> {
   const network: NetworkRef = { name, uid, interface: interfaceName, takenInterfaces };
-  const driver = drivers[type];
+  const driver = requireDriver(drivers, type, `removing network ${name}`);
   for (const step of planNetworkRemoval(await driver.observe(network, signal), uid)) {
     await driver.apply(network, step, signal);
   }
@@ -75,16 +77,10 @@ async function createNetwork(
 ): Promise<NetworkStatusMember> {
   const { name } = stored.metadata;
   const { type } = stored.spec;
-  if (!isServedType(type, drivers)) {
-    throw new HostError(
-      'NotSupported',
-      `creating network ${name}: this member has no networks of type ${type}`,
-    );
-  }
+  const driver = requireDriver(drivers, type, `creating network ${name}`);
   const isWaiting = !isAllocated(stored);
   const waiting = { name: memberName, state: 'Pending', message: 'waits for a subnet of its own' } as const;
   if (isWaiting && !(record !== undefined && isRefused(stored))) return waiting;
-  const driver = drivers[type];
   const spec = buildNetworkSpec(stored, memberName);
   const { externalInterfaces } = spec;
   const known: NetworkRecord = { uid: spec.uid, type, interface: spec.interface };
@@ -144,6 +140,8 @@ function isRefused({ status }: Network): boolean {
   return findCondition(status, 'Allocated')?.status === 'False';
 }
 
-export function isServedType(type: string, drivers: NetworkDrivers): type is NetworkDriver['type'] {
-  return type in drivers;
+function requireDriver(drivers: NetworkDrivers, type: NetworkDriver['type'], doing: string): NetworkDriver {
+  const driver = drivers[type];
+  if (driver !== undefined) return driver;
+  throw new HostError('NotSupported', `${doing}: this member has no networks of type ${type}`);
 }

@@ -13,7 +13,7 @@ import { createTestHost } from './test-host.ts';
 
 export const machineName = 'default_vm';
 export const machineLimits = { cpuCount: 1, memoryBytes: 128 * 2 ** 20, diskBytes: 2 * 2 ** 20 };
-export const machineCard: NicSpec = {
+export const machineCard: NicSpec & { readonly bridge: string } = {
   type: 'nic',
   id: 'tap0',
   name: 'eth0',

@@ -3,17 +3,19 @@
  *
  * A pair of interfaces: one end on the bridge, the other one in the container. An MTU of 0 is the kernel's own. RULES is a file for
  * nft: what the container may send is settled before anybody hears it, and without rules it is not attached. FLAGS is i for
- * an isolated port, or "-".
+ * an isolated port, or "-". Where BRIDGE is empty, the script RULES.up connects the host's end and brings it up.
  */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <libmnl/libmnl.h>
+#include <limits.h>
 #include <linux/rtnetlink.h>
 #include <linux/veth.h>
 #include <net/if.h>
 #include <netinet/ether.h>
 #include <sched.h>
 #include <spawn.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -91,14 +93,14 @@ static void add_name(const char *host_end, const char *name)
 	fail(cause == EEXIST ? "another interface of this member is called" : "naming interface", name);
 }
 
-static void load_rules(char *file)
+static void run(char **words)
 {
 	pid_t pid;
 	int status;
-	errno = posix_spawnp(&pid, "nft", NULL, NULL, (char *[]){ "nft", "-f", file, NULL }, environ);
+	errno = posix_spawnp(&pid, words[0], NULL, NULL, words, environ);
 	if (errno != 0)
-		fail("starting", "nft");
-	must(waitpid(pid, &status, 0), "waiting for", "nft");
+		fail("starting", words[0]);
+	must(waitpid(pid, &status, 0), "waiting for", words[0]);
 	/* It has said why. */
 	if (status != 0)
 		exit(EXIT_FAILURE);
@@ -127,12 +129,28 @@ static struct nlmsghdr *begin_raising(const char *name, unsigned queue_length)
 	return request;
 }
 
+static void connect_by_script(const char *pid, int network, char **args, unsigned queue_length)
+{
+	char script[PATH_MAX];
+	snprintf(script, sizeof script, "%s.up", args[5]);
+	if (queue_length != 0) {
+		struct nlmsghdr *request = begin_request(RTM_SETLINK, args[0], 0);
+		mnl_attr_put_u32(request, IFLA_TXQLEN, queue_length);
+		must(send_request(request), "setting the queue of", args[0]);
+	}
+	int host = open_namespace("self", "net");
+	must(setns(network, CLONE_NEWNET), "entering", "the container");
+	must(send_request(begin_raising(args[2], queue_length)), "bringing up", args[2]);
+	must(setns(host, CLONE_NEWNET), "leaving", "the container");
+	run((char *[]){ "sh", script, (char *)pid, NULL });
+}
+
 void plug_nic(const char *pid, char **args)
 {
 	const char *host_end = args[0], *bridge = args[1], *name = args[2];
 	int network = open_namespace(pid, "net");
 	unsigned master = if_nametoindex(bridge);
-	if (master == 0)
+	if (master == 0 && *bridge != '\0')
 		fail("looking for bridge", bridge);
 	/* Of a boot before: the kernel takes its time to remove it. */
 	if (send_request(begin_request(RTM_DELLINK, host_end, 0)) < 0 && errno != ENODEV)
@@ -140,8 +158,12 @@ void plug_nic(const char *pid, char **args)
 	make_pair(host_end, network, name, args[3], strtoul(args[4], NULL, 10));
 	if (args[6] != NULL && args[8] != NULL)
 		add_name(host_end, args[8]);
-	load_rules(args[5]);
+	run((char *[]){ "nft", "-f", args[5], NULL });
 	unsigned queue_length = args[6] == NULL ? 0 : strtoul(args[7], NULL, 10);
+	if (master == 0) {
+		connect_by_script(pid, network, args, queue_length);
+		return;
+	}
 	if (args[6] != NULL && strchr(args[6], 'i') != NULL)
 		isolate(host_end, master);
 	struct nlmsghdr *request = begin_raising(host_end, queue_length);

@@ -77,7 +77,7 @@ export function plugCommand(
 }
 
 function listNicWords(nic: NicAttachment, ports: string): readonly string[] {
-  const { hostName, bridge, name, hwaddr, mtu = 0, isIsolated, queueLength, altName } = nic;
+  const { hostName, bridge = '', name, hwaddr, mtu = 0, isIsolated, queueLength, altName } = nic;
   const words = [hostName, bridge, name, hwaddr, `${mtu}`, join(ports, hostName)];
   if (isIsolated === true || queueLength !== undefined || altName !== undefined)
     words.push(formatFlags({ i: isIsolated }), `${queueLength ?? 0}`);

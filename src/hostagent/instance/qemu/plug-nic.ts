@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { NicSpec } from '../../device/driver.ts';
+import { portScriptCommand } from '../../network/port-script.ts';
 import { ignoreRefusal } from './change-machine.ts';
 import type { Slots } from './machine-shape.ts';
 import type { MachineTools } from './machine-tools.ts';
@@ -36,6 +37,11 @@ export async function connectTap(
   await commands.run({ program: 'nft', args: ['-f', join(portsDirectory, id)] }, signal);
   const size = mtu === undefined ? [] : ['mtu', `${mtu}`];
   const queue = queueLength === undefined ? [] : ['txqueuelen', `${queueLength}`];
+  if (bridge === undefined) {
+    await commands.run({ program: 'ip', args: ['link', 'set', 'dev', id, ...size, ...queue] }, signal);
+    await commands.run(portScriptCommand(portsDirectory, id), signal);
+    return;
+  }
   const isolation =
     isIsolated === true
       ? [

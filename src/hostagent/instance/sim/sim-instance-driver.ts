@@ -178,7 +178,7 @@ function readAddresses({ instances, networks }: SimHost, name: string): readonly
   const devices = instances.get(name)?.running?.devices ?? [];
   const nics = devices.filter((device) => device.type === 'nic');
   return nics.flatMap((nic) => {
-    const network = networks.get(nic.bridge);
+    const network = networks.get(nic.network ?? nic.bridge ?? '');
     if (network?.gateway === undefined) return [];
     const address = network.hosts[nic.id]?.ipv4Address ?? leaseOf(network.gateway, nic);
     return [{ interface: nic.name, family: 'inet' as const, address }];

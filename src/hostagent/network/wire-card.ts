@@ -1,0 +1,11 @@
+import { networkSettings } from '../../api/defaults.ts';
+import type { Network } from '../../api/generated/network.ts';
+import type { NicSpec } from '../device/driver.ts';
+import { networkInterfaceName } from './names.ts';
+
+/** How the cards of a network are plugged, and the size of their packets unless they name one. */
+export function wireCard(network: Network): Pick<NicSpec, 'bridge' | 'mtu' | 'network'> {
+  const name = networkInterfaceName(network.metadata.name);
+  if (network.spec.type === 'bridge') return { bridge: name, mtu: networkSettings(network).bridge.mtu };
+  return { network: name };
+}
