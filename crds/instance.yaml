@@ -1153,6 +1153,18 @@ spec:
                               Whether the bridge passes nothing between it and other cards that are isolated too. Default false. LXD:
                               security.port_isolation.
                             type: boolean
+                          acls:
+                            description: >-
+                              NetworkACLs of the same namespace that guard it, besides those that select the instance.
+                              While one is missing, nothing passes. LXD: security.acls.
+                            type: array
+                            maxItems: 16
+                            x-kubernetes-list-type: set
+                            items:
+                              description: The name of a NetworkACL.
+                              type: string
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                           queueLength:
                             description: 'How many packets may wait to be sent. Default 1000. LXD: queue.tx.length.'
                             type: integer

@@ -239,12 +239,36 @@ spec:
                           type: string
                           maxLength: 43
                           format: cidr
+                      listenAddresses:
+                        description: >-
+                          Subnets from which NetworkForwards may take their listen address. For these, NAME in instances
+                          is that of the forward.
+                        type: array
+                        maxItems: 100
+                        x-kubernetes-list-type: set
+                        items:
+                          description: An IPv4 or IPv6 subnet.
+                          type: string
+                          maxLength: 43
+                          format: cidr
                       maxPriority:
                         description: The highest priority that they may give their packets. Default 0.
                         type: integer
                         format: int32
                         minimum: 0
                         maximum: 65535
+                acls:
+                  description: >-
+                    NetworkACLs of the namespace muster-system that guard every card on this network. No other ACL can allow
+                    what they forbid. While one is missing, nothing passes. LXD: security.acls.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: set
+                  items:
+                    description: The name of a NetworkACL.
+                    type: string
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 unfilteredInstances:
                   description: >-
                     Instances that may send with any MAC and IP address on this network and act as its router or DHCP

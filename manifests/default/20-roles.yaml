@@ -98,6 +98,9 @@ rules:
     resources: [disruptionbudgets, instancesets, instancesets/scale]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
   - apiGroups: [muster.dev]
+    resources: [networkacls, networkaddresssets, networkforwards]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [muster.dev]
     resources: [images/content]
     verbs: [get, update]
   - apiGroups: [muster.dev]
@@ -161,6 +164,9 @@ rules:
       - instances
       - instancesets
       - members
+      - networkacls
+      - networkaddresssets
+      - networkforwards
       - networks
       - placementgroups
       - profiles

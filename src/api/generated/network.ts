@@ -34,6 +34,12 @@ export interface NetworkSpec {
    */
   grants?: NetworkGrant[] | undefined;
   /**
+   * NetworkACLs of the namespace muster-system that guard every card on this network. No other ACL can allow what they forbid. While one is missing, nothing passes. LXD: security.acls.
+   *
+   * @maxItems 16
+   */
+  acls?: string[] | undefined;
+  /**
    * Instances that may send with any MAC and IP address on this network and act as its router or DHCP server, such as gateways, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all. Every other one sends only with the addresses that are its own: its MAC address, the IP address that it was lent or that is reserved for it, and the IPv6 address that follows from its MAC address. Default none. LXD: security.mac_filtering, security.ipv4_filtering, security.ipv6_filtering, which are always on here.
    *
    * @maxItems 1000
@@ -149,6 +155,12 @@ export interface NetworkGrant {
    * @maxItems 100
    */
   routes?: string[] | undefined;
+  /**
+   * Subnets from which NetworkForwards may take their listen address. For these, NAME in instances is that of the forward.
+   *
+   * @maxItems 100
+   */
+  listenAddresses?: string[] | undefined;
   /**
    * The highest priority that they may give their packets. Default 0.
    */

@@ -438,6 +438,12 @@ export interface ProfileDeviceNic {
    */
   isolated?: boolean | undefined;
   /**
+   * NetworkACLs of the same namespace that guard it, besides those that select the instance. While one is missing, nothing passes. LXD: security.acls.
+   *
+   * @maxItems 16
+   */
+  acls?: string[] | undefined;
+  /**
    * How many packets may wait to be sent. Default 1000. LXD: queue.tx.length.
    */
   queueLength?: number | undefined;

@@ -12,6 +12,9 @@ import type { InstanceSet } from './instance-set.ts';
 import type { Instance } from './instance.ts';
 import type { MaintenanceReview } from './maintenance-review.ts';
 import type { Member } from './member.ts';
+import type { NetworkACL } from './network-acl.ts';
+import type { NetworkAddressSet } from './network-address-set.ts';
+import type { NetworkForward } from './network-forward.ts';
 import type { Network } from './network.ts';
 import type { PlacementGroup } from './placement-group.ts';
 import type { Profile } from './profile.ts';
@@ -101,6 +104,27 @@ export const members: Resource<Member> = {
   kind: 'Member',
   plural: 'members',
   namespaced: false,
+};
+
+export const networkACLs: Resource<NetworkACL> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'NetworkACL',
+  plural: 'networkacls',
+  namespaced: true,
+};
+
+export const networkAddressSets: Resource<NetworkAddressSet> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'NetworkAddressSet',
+  plural: 'networkaddresssets',
+  namespaced: true,
+};
+
+export const networkForwards: Resource<NetworkForward> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'NetworkForward',
+  plural: 'networkforwards',
+  namespaced: true,
 };
 
 export const networks: Resource<Network> = {

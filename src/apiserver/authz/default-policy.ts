@@ -9,6 +9,7 @@ const writeVerbs = ['create', 'delete', 'deletecollection', 'patch', 'update'];
 const allVerbs = [...readVerbs, ...writeVerbs];
 const healthPaths = ['/healthz', '/livez', '/livez/*', '/readyz', '/readyz/*', '/version', '/version/'];
 const discoveryPaths = ['/api', '/api/*', '/apis', '/apis/*', '/openapi', '/openapi/*', ...healthPaths];
+const networkPolicies = ['networkacls', 'networkaddresssets', 'networkforwards'];
 
 // Resources by name, never "*": that has a namespace's own quota in it, and what hosts report as status, which says
 // whose image is whose.
@@ -34,6 +35,7 @@ const viewing: readonly Partial<PolicyRule>[] = [
       ...['clustergroups', 'clusterlinks', 'clusters', 'identities', 'imageremotes', 'images', 'instances'],
       ...[
         'members',
+        ...networkPolicies,
         'networks',
         'placementgroups',
         'instancesets',
@@ -60,6 +62,7 @@ const editing: readonly Partial<PolicyRule>[] = [
     apiGroups: ['muster.dev'],
     resources: ['disruptionbudgets', 'instancesets', 'instancesets/scale'],
   },
+  { verbs: allVerbs, apiGroups: ['muster.dev'], resources: networkPolicies },
   { verbs: ['get', 'update'], apiGroups: ['muster.dev'], resources: ['images/content'] },
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['snapshots/content'] },
   {

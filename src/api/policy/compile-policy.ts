@@ -1,0 +1,108 @@
+import { compareText } from '../../base/compare-text.ts';
+import type { NetworkACL } from '../generated/network-acl.ts';
+import { selects } from '../label-selector.ts';
+import { systemNamespace } from '../names.ts';
+import { keyOf } from '../resource.ts';
+import { closedTier, compileTier, listRules } from './compile-tier.ts';
+import type { CardGroup, CompiledPolicy, Direction, PolicyCard, Tier } from './compiled-policy.ts';
+import { nameAfter, PeerSets, type PeerSources } from './peer-sets.ts';
+
+export interface PolicySources extends PeerSources {
+  /** The Network's `spec.acls`. */
+  readonly networkAcls: readonly string[];
+  /** Of all namespaces. */
+  readonly acls: readonly NetworkACL[];
+}
+
+/** The ACLs that guard a card in one tier, in the order in which they are read. */
+interface Guards {
+  readonly acls: readonly NetworkACL[];
+  readonly missing: readonly string[];
+}
+
+const defaultPriority = 100;
+/** Of one tier and direction: a member has to load them, and to go through them for each packet. */
+export const mostMatches = 1_000;
+
+/** Rules for the cards in `guarded`, or for all. */
+export function compilePolicy(sources: PolicySources, guarded = sources.cards): CompiledPolicy {
+  const aclsIn = Map.groupBy(sources.acls.toSorted(byPriority), ({ metadata }) => metadata.namespace);
+  const ofNetwork = findGuards(aclsIn.get(systemNamespace), systemNamespace, sources.networkAcls);
+  const peers = new PeerSets(sources);
+  const groups = new Map<string, CardGroup & { readonly cards: string[] }>();
+  for (const { id, namespace, acls, labels } of guarded) {
+    const own = findGuards(aclsIn.get(namespace), namespace, acls, labels);
+    const tiers = [ofNetwork, own].filter((tier) => tier.acls.length + tier.missing.length > 0);
+    if (tiers.length === 0) continue;
+    const name = nameAfter([namespace, own.acls.map(keyOf), own.missing]);
+    const group = groups.get(name) ?? { name, cards: [], ...compileGroup(tiers, namespace, peers) };
+    groups.set(name, group);
+    group.cards.push(id);
+  }
+  const sorted = [...groups.values()]
+    .map((group) => ({ ...group, cards: group.cards.toSorted() }))
+    .toSorted((one, other) => compareText(one.name, other.name));
+  const problems = [...ofNetwork.missing.map(sayMissing), ...sorted.flatMap((group) => group.problems)];
+  return { groups: sorted, sets: peers.sets, problems: [...new Set(problems)] };
+}
+
+/** Whether `compilePolicy` could have anything for it; cheap. */
+export function isGuarded(
+  { namespace, acls, labels }: Pick<PolicyCard, 'acls' | 'labels' | 'namespace'>,
+  sources: Pick<PolicySources, 'acls' | 'networkAcls'>,
+): boolean {
+  return (
+    acls.length + sources.networkAcls.length > 0 ||
+    sources.acls.some((acl) => acl.metadata.namespace === namespace && selectsLabels(acl, labels))
+  );
+}
+
+function findGuards(
+  present: readonly NetworkACL[] | undefined,
+  namespace: string,
+  named: readonly string[],
+  labels?: PolicyCard['labels'],
+): Guards {
+  const acls = (present ?? []).filter(
+    (acl) => named.includes(acl.metadata.name) || (labels !== undefined && selectsLabels(acl, labels)),
+  );
+  const missing = named.filter((name) => acls.every(({ metadata }) => metadata.name !== name));
+  return { acls, missing: missing.map((name) => `${namespace}/${name}`).toSorted() };
+}
+
+function selectsLabels({ spec }: NetworkACL, labels: PolicyCard['labels']): boolean {
+  return spec.instanceSelector !== undefined && selects(spec.instanceSelector, labels);
+}
+
+function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSets) {
+  const problems = tiers.flatMap(({ missing }) => missing.map(sayMissing));
+  const compile = (direction: Direction): readonly Tier[] =>
+    tiers.flatMap(({ acls, missing }) => {
+      if (missing[0] !== undefined) return [closedTier(`${missing[0]} is missing`)];
+      const speaking = acls.filter(({ spec }) => spec[direction] !== undefined);
+      if (speaking.length === 0) return [];
+      if (countMatches(speaking, direction) <= mostMatches)
+        return [compileTier(speaking, direction, { namespace, peers, problems })];
+      const names = speaking.slice(0, 3).map(keyOf).join(', ');
+      problems.push(
+        `the ACLs of a card (${names}) have more than ${mostMatches} pairs of peers and ports for ${direction}, so nothing passes; address sets take fewer`,
+      );
+      return [closedTier('too many rules')];
+    });
+  return { ingress: compile('ingress'), egress: compile('egress'), problems };
+}
+
+export function countMatches(acls: readonly NetworkACL[], direction: Direction): number {
+  return acls
+    .flatMap((acl) => listRules(acl, direction))
+    .reduce((sum, { peers, ports }) => sum + (peers?.length ?? 1) * (ports?.length ?? 1), 0);
+}
+
+function sayMissing(key: string): string {
+  return `NetworkACL ${key} does not exist, so nothing passes the cards that it should guard`;
+}
+
+function byPriority(one: NetworkACL, other: NetworkACL): number {
+  const difference = (one.spec.priority ?? defaultPriority) - (other.spec.priority ?? defaultPriority);
+  return difference || compareText(one.metadata.name, other.metadata.name);
+}

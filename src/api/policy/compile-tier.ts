@@ -1,0 +1,84 @@
+import type {
+  NetworkACL,
+  NetworkACLIngressRule,
+  NetworkACLIngressRulePort,
+} from '../generated/network-acl.ts';
+import { defaultNamespace } from '../names.ts';
+import { keyOf } from '../resource.ts';
+import type { Action, CompiledRule, Direction, Service, Tier } from './compiled-policy.ts';
+import type { Peer, PeerSets } from './peer-sets.ts';
+
+interface TierTools {
+  /** Of the cards that are guarded. */
+  readonly namespace: string;
+  readonly peers: PeerSets;
+  readonly problems: string[];
+}
+
+type Rule = Omit<NetworkACLIngressRule, 'from'> & { readonly peers: readonly Peer[] | undefined };
+
+const strictestFirst: readonly Action[] = ['Drop', 'Reject', 'Allow'];
+
+/** Each of the ACLs says something about the direction. */
+export function compileTier(acls: readonly NetworkACL[], direction: Direction, tools: TierTools): Tier {
+  const rules = acls.flatMap((acl) =>
+    listRules(acl, direction).flatMap((rule, index) =>
+      compileRule(acl, rule, `${keyOf(acl)} ${direction} ${index + 1}`, tools),
+    ),
+  );
+  const defaults = acls.map((acl) => ({
+    action: acl.spec[direction]?.defaultAction ?? 'Reject',
+    isLogged: acls.some(({ spec }) => spec[direction]?.logDefault === true),
+    origin: `${keyOf(acl)} ${direction} default`,
+  }));
+  const rank = ({ action }: CompiledRule): number => strictestFirst.indexOf(action);
+  return [...rules, ...defaults.toSorted((one, other) => rank(one) - rank(other)).slice(0, 1)];
+}
+
+export function closedTier(origin: string): Tier {
+  return [{ action: 'Drop', isLogged: false, origin }];
+}
+
+export function listRules({ spec }: NetworkACL, direction: Direction): readonly Rule[] {
+  return direction === 'ingress'
+    ? (spec.ingress?.rules ?? []).map(({ from, ...rule }) => ({ ...rule, peers: from }))
+    : (spec.egress?.rules ?? []).map(({ to, ...rule }) => ({ ...rule, peers: to }));
+}
+
+/** A set that is missing holds nobody for a rule that allows, and everybody for one that forbids. */
+function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierTools): CompiledRule[] {
+  const { action, log = false, ports, peers = [] } = rule;
+  const namespaces = { ofAcl: acl.metadata.namespace ?? defaultNamespace, ofCard: tools.namespace };
+  const names = peers.map((peer) => tools.peers.add(peer, namespaces));
+  const missing = peers.filter((_, index) => names[index] === undefined);
+  for (const { addressSet = '' } of missing) {
+    const meaning = action === 'Allow' ? 'allows nobody by it' : 'stops everybody';
+    tools.problems.push(
+      `NetworkAddressSet ${namespaces.ofAcl}/${addressSet} is missing or not ready, so rule ${origin} ${meaning}`,
+    );
+  }
+  const found = [...new Set(names.filter((name) => name !== undefined))];
+  const isAnybody = peers.length === 0 || (missing.length > 0 && action !== 'Allow');
+  if (!isAnybody && found.length === 0) return [];
+  return [
+    {
+      ...{ action, isLogged: log, origin },
+      ...(isAnybody ? {} : { peers: found }),
+      ...(ports === undefined ? {} : { services: ports.map(toService) }),
+    },
+  ];
+}
+
+function toService({ protocol, port, endPort, icmpType, icmpCode }: NetworkACLIngressRulePort): Service {
+  if (protocol !== 'ICMP' && protocol !== 'ICMPv6')
+    return {
+      protocol: protocol === 'UDP' ? 'udp' : 'tcp',
+      first: port ?? 0,
+      last: endPort ?? port ?? 65_535,
+    };
+  return {
+    protocol: protocol === 'ICMP' ? 'icmp' : 'icmpv6',
+    ...(icmpType === undefined ? {} : { type: icmpType }),
+    ...(icmpCode === undefined ? {} : { code: icmpCode }),
+  };
+}

@@ -1,0 +1,115 @@
+import { canonicalIp } from '../../base/canonical-ip.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { containsSubnet } from '../../base/subnets.ts';
+import { isTrue } from '../conditions.ts';
+import type { NetworkForward } from '../generated/network-forward.ts';
+import type { Network } from '../generated/network.ts';
+import { namesInstance } from '../host-access.ts';
+import { selects } from '../label-selector.ts';
+import { keyOf } from '../resource.ts';
+import type { PolicyCard } from './compiled-policy.ts';
+
+/** A forward as every backend has to carry it out. */
+export interface CompiledForward {
+  /** `NAMESPACE/NAME` */
+  readonly key: string;
+  readonly listenAddress: string;
+  /** Absent: all protocols and ports. Accepted forwards do not overlap, but for a moment after a change. */
+  readonly ports?: readonly ForwardedPorts[];
+  /** Ready, and of the listen address's family. Without any, connections are rejected. */
+  readonly targets: readonly { readonly card: string; readonly address: string }[];
+  readonly healthCheck?: Readonly<Record<keyof typeof healthCheckDefaults, number>>;
+}
+
+export interface ForwardedPorts {
+  readonly protocol: 'tcp' | 'udp';
+  readonly first: number;
+  readonly last: number;
+  /** Absent: the port stays. */
+  readonly targetPort?: number;
+}
+
+export const acceptedCondition = 'Accepted';
+const healthCheckDefaults = { intervalSeconds: 10, timeoutSeconds: 5, successCount: 3, failureCount: 3 };
+
+/**
+ * Those of the forwards that the network serves. Their status says which instances are ready; their addresses are taken
+ * from the cards, since that of an instance that is gone may be another tenant's by now.
+ */
+export function compileForwards(
+  network: Network,
+  forwards: readonly NetworkForward[],
+  cards: readonly PolicyCard[],
+): readonly CompiledForward[] {
+  const cardsIn = Map.groupBy(cards, ({ namespace }) => namespace);
+  return forwards
+    .filter((forward) => isServed(forward, network))
+    .map((forward) => compileForward(forward, cardsIn.get(forward.metadata.namespace ?? '')))
+    .toSorted((one, other) => compareText(one.key, other.key));
+}
+
+/** The grant is looked at again: what is taken back ends also while no controller runs. */
+export function isServed(forward: NetworkForward, network: Network): boolean {
+  return (
+    forward.spec.network === network.metadata.name &&
+    isTrue(forward.status, acceptedCondition) &&
+    isGranted(forward, network)
+  );
+}
+
+export function isGranted({ metadata, spec }: NetworkForward, network: Network): boolean {
+  return (network.spec.grants ?? []).some(
+    ({ instances, listenAddresses = [] }) =>
+      namesInstance(instances, metadata) &&
+      listenAddresses.some((subnet) => containsSubnet(subnet, spec.listenAddress)),
+  );
+}
+
+/** The address of the card that the forward leads to, if it is one of its targets; ready or not. */
+export function findTargetAddress(
+  { metadata, spec }: NetworkForward,
+  card: Pick<PolicyCard, 'addresses' | 'instance' | 'labels' | 'namespace'>,
+): string | undefined {
+  if (card.namespace !== metadata.namespace) return undefined;
+  const own = card.addresses.filter((one) => one.includes(':') === spec.listenAddress.includes(':'));
+  const isChosen = spec.targets.some(
+    ({ instance, instanceSelector }) =>
+      instance === card.instance ||
+      (instanceSelector !== undefined && selects(instanceSelector, card.labels)),
+  );
+  const named = spec.targets.flatMap(({ address }) => (address === undefined ? [] : canonicalIp(address)));
+  return own.find((address) => named.includes(address)) ?? (isChosen ? own[0] : undefined);
+}
+
+export function listForwardedPorts({ spec }: NetworkForward): readonly ForwardedPorts[] | undefined {
+  return spec.ports?.map(({ protocol, port, endPort = port, targetPort }) => ({
+    ...{ protocol: protocol === 'UDP' ? 'udp' : 'tcp', first: port, last: endPort },
+    ...(targetPort === undefined ? {} : { targetPort }),
+  }));
+}
+
+function compileForward(forward: NetworkForward, cards: readonly PolicyCard[] = []): CompiledForward {
+  const { listenAddress, healthCheck } = forward.spec;
+  const ready = new Set(forward.status?.targets?.map(({ instance }) => instance));
+  const ports = listForwardedPorts(forward);
+  const targets = cards.flatMap((card) => {
+    const address = ready.has(card.instance) ? findTargetAddress(forward, card) : undefined;
+    return address === undefined ? [] : [{ card: card.id, address }];
+  });
+  const setting = (name: keyof typeof healthCheckDefaults) =>
+    healthCheck?.[name] ?? healthCheckDefaults[name];
+  return {
+    key: keyOf(forward),
+    listenAddress: canonicalIp(listenAddress),
+    targets: targets.toSorted((one, other) => compareText(one.card, other.card)),
+    ...(ports && { ports }),
+    ...(healthCheck && {
+      healthCheck: {
+        intervalSeconds: setting('intervalSeconds'),
+        timeoutSeconds: setting('timeoutSeconds'),
+        successCount: setting('successCount'),
+        failureCount: setting('failureCount'),
+      },
+    }),
+  };
+}

@@ -1,0 +1,74 @@
+import { createHash } from 'node:crypto';
+import { mergeSubnets, parseRange } from '../../base/address-ranges.ts';
+import type { NetworkACLIngressRuleFrom } from '../generated/network-acl.ts';
+import type { NetworkAddressSet } from '../generated/network-address-set.ts';
+import { selects, type Labels } from '../label-selector.ts';
+import type { PolicyCard } from './compiled-policy.ts';
+
+export type Peer = NetworkACLIngressRuleFrom;
+
+export interface PeerSources {
+  /** All that selectors can match. */
+  readonly cards: readonly PolicyCard[];
+  readonly getAddressSet: (namespace: string, name: string) => NetworkAddressSet | undefined;
+  /** Undefined where the namespace is not known. */
+  readonly getNamespaceLabels: (namespace: string) => Labels | undefined;
+}
+
+/** Works out the addresses of each peer once, however many rules name it. */
+export class PeerSets {
+  readonly sets = new Map<string, readonly string[]>();
+  readonly #sources: PeerSources;
+  readonly #cardsIn: ReadonlyMap<string, readonly PolicyCard[]>;
+  readonly #missing = new Set<string>();
+
+  constructor(sources: PeerSources) {
+    this.#sources = sources;
+    this.#cardsIn = Map.groupBy(sources.cards, ({ namespace }) => namespace);
+  }
+
+  /** The name of its set; undefined where it names an address set that cannot be used. */
+  add(peer: Peer, namespaces: { readonly ofAcl: string; readonly ofCard: string }): string | undefined {
+    const scope = peer.addressSet === undefined ? namespaces.ofCard : namespaces.ofAcl;
+    const isEverywhere = peer.ipBlock !== undefined || peer.namespaceSelector !== undefined;
+    const name = nameAfter([isEverywhere ? '' : scope, peer]);
+    if (this.sets.has(name)) return name;
+    const subnets = this.#missing.has(name) ? undefined : this.#resolve(peer, scope);
+    if (subnets === undefined) this.#missing.add(name);
+    else this.sets.set(name, subnets);
+    return subnets && name;
+  }
+
+  #resolve(peer: Peer, namespace: string): readonly string[] | undefined {
+    const { addressSet, ipBlock, instanceSelector = {}, namespaceSelector } = peer;
+    if (ipBlock !== undefined) return mergeSubnets([ipBlock.cidr], ipBlock.except);
+    if (addressSet !== undefined) {
+      const set = this.#sources.getAddressSet(namespace, addressSet);
+      return isUsable(set) ? mergeSubnets(set.spec.addresses ?? []) : undefined;
+    }
+    const isChosen = (name: string): boolean => {
+      if (namespaceSelector === undefined) return name === namespace;
+      const labels = this.#sources.getNamespaceLabels(name);
+      return selects(namespaceSelector, { ...labels, 'kubernetes.io/metadata.name': name });
+    };
+    return mergeSubnets(
+      [...this.#cardsIn]
+        .flatMap(([name, cards]) => (isChosen(name) ? cards : []))
+        .filter(({ labels }) => selects(instanceSelector, labels))
+        .flatMap(({ addresses, otherAddresses }) => [...addresses, ...otherAddresses]),
+    );
+  }
+}
+
+/** To leave out the entry that is wrong could let through whom it was meant to stop. */
+export function isUsable(set: NetworkAddressSet | undefined): set is NetworkAddressSet {
+  return set !== undefined && findBadEntry(set) === undefined;
+}
+
+export function findBadEntry({ spec }: NetworkAddressSet): string | undefined {
+  return spec.addresses?.find((entry) => parseRange(entry) === undefined);
+}
+
+export function nameAfter(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 24);
+}

@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { compilePolicy, isGuarded } from '../../../../src/api/policy/compile-policy.ts';
+import { flattenTiers, type CompiledPolicy } from '../../../../src/api/policy/compiled-policy.ts';
+import { judgePacket } from '../../../../src/api/policy/judge-packet.ts';
+import { mergeSubnets } from '../../../../src/base/address-ranges.ts';
+import { aclScenes } from '../../../support/policy/acl-cases.ts';
+import { addressOf, describeAclCases } from '../../../support/policy/acl-contract.ts';
+import { buildAcl, buildAddressSet, castSources } from '../../../support/policy/cast.ts';
+
+describe('api/policy/compile-policy', () => {
+  let policy: CompiledPolicy;
+  describeAclCases(
+    () => ({
+      apply: (objects) => Promise.resolve(void (policy = compilePolicy(castSources(objects)))),
+      probe({ from, to, family, protocol, port }, destination) {
+        const packet = { source: addressOf({ to: from, family }), destination, protocol, port };
+        const rules = [
+          ...judgePacket(policy, from, 'egress', packet),
+          ...judgePacket(policy, to, 'ingress', packet),
+        ];
+        const action = rules.find((rule) => rule.action !== 'Allow')?.action ?? 'Allow';
+        return Promise.resolve(({ Allow: 'passes', Drop: 'dropped', Reject: 'rejected' } as const)[action]);
+      },
+    }),
+    0,
+  );
+
+  it('knows cheaply which cards are guarded', () => {
+    for (const sources of aclScenes.map(castSources)) {
+      const grouped = compilePolicy(sources).groups.flatMap(({ cards }) => cards);
+      const guarded = sources.cards.filter((card) => isGuarded(card, sources)).map(({ id }) => id);
+      assert.deepEqual(guarded.toSorted(), grouped.toSorted());
+    }
+  });
+
+  it('says what is missing, and takes a set with a wrong entry for missing', () => {
+    const acls = [
+      buildAcl('shop/a', { ingress: { rules: [{ action: 'Drop', from: [{ addressSet: 'bad' }] }] } }),
+    ];
+    const addressSets = [buildAddressSet('shop/bad', ['10.0.0.1', '10.0.0.256'])];
+    const sources = castSources({ acls, addressSets, networkAcls: ['base'], cardAcls: { db: ['a'] } });
+    assert.deepEqual(compilePolicy(sources).problems, [
+      'NetworkACL muster-system/base does not exist, so nothing passes the cards that it should guard',
+      'NetworkAddressSet shop/bad is missing or not ready, so rule shop/a ingress 1 stops everybody',
+    ]);
+  });
+
+  it('closes a card that has more rules than a member should load', () => {
+    const ports = Array.from({ length: 20 }, (_, index) => ({ port: index + 1 }));
+    const rules = Array.from({ length: 51 }, () => ({ action: 'Allow' as const, ports }));
+    const sources = castSources({ acls: [buildAcl('ops/a', { instanceSelector: {}, egress: { rules } })] });
+    const { groups, problems } = compilePolicy(sources);
+    assert.deepEqual(groups[0]?.egress, [[{ action: 'Drop', isLogged: false, origin: 'too many rules' }]]);
+    assert.match(problems.join(), /more than 1000 pairs/);
+  });
+
+  it('makes one list of two tiers', () => {
+    const rule = (action: 'Allow' | 'Drop', origin: string) => ({
+      action,
+      origin,
+      isLogged: false,
+      peers: [origin],
+    });
+    const flat = flattenTiers([
+      [rule('Allow', 'a'), rule('Drop', 'b')],
+      [rule('Drop', 'c'), rule('Allow', 'd')],
+    ]);
+    assert.deepEqual(
+      flat.map(({ action, matches }) => `${action} ${matches.flatMap(({ peers }) => peers).join('')}`),
+      ['Drop ac', 'Allow ad', 'Drop b'],
+    );
+  });
+
+  const subnets: readonly (readonly [string[], string[], string[]])[] = [
+    [['10.0.0.1', '10.0.0.0', '10.0.0.1/32'], [], ['10.0.0.0/31']],
+    [['FD00::5/64', '10.0.0.9/8', '10.1.0.0/16'], [], ['10.0.0.0/8', 'fd00::/64']],
+    [['0.0.0.0/0', '::/0'], [], ['0.0.0.0/0', '::/0']],
+    [['10.0.0.0/29'], ['10.0.0.2', '10.0.0.6/31', '::/0'], ['10.0.0.0/31', '10.0.0.3/32', '10.0.0.4/31']],
+    [['10.0.0.0/24'], ['10.0.0.0/8'], []],
+    [['fe80::1%x', '10.0.0.0/33', '1.2.3', '1.2.3.4 }', ''], [], []],
+  ];
+  for (const [texts, except, want] of subnets) {
+    it(`spells ${texts.join(' ')} without ${except.join(' ') || 'nothing'} anew`, () => {
+      assert.deepEqual(mergeSubnets(texts, except), want);
+    });
+  }
+});
