@@ -25,6 +25,10 @@ spec:
           type: string
           description: bridge, ovn and so on.
           jsonPath: .spec.type
+        - name: Mode
+          type: string
+          description: How the bridges of the members are joined, if they are.
+          jsonPath: .spec.bridge.mode
         - name: IPv4
           type: string
           description: The gateway's IPv4 address and the subnet's size.
@@ -57,8 +61,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A network that instances are attached to, on every member under the same name. A bridge is a layer of its
-            own on each member: the same subnet and gateway everywhere, joined only through external interfaces.
+            A network that instances are attached to, on every member under the same name. A bridge has the same subnet
+            and gateway everywhere; bridge.mode says whether it spans the members.
           type: object
           required: [spec]
           properties:
@@ -100,6 +104,13 @@ spec:
                 bridge:
                   description: Settings of type bridge.
                   type: object
+                  x-kubernetes-validations:
+                    - rule: "!has(self.hwaddr) || !has(self.mode) || self.mode == 'standard'"
+                      message: bridges that are joined have a MAC address each; remove hwaddr, or take the mode standard
+                    - rule: "!has(self.tunnelId) || has(self.mode) && self.mode in ['vxlan', 'gre', 'fan']"
+                      message: tunnelId is for the modes vxlan, gre and fan
+                    - rule: "!has(self.tunnelPort) || has(self.mode) && self.mode in ['vxlan', 'fan']"
+                      message: tunnelPort is for the modes vxlan and fan
                   properties:
                     driver:
                       description: >-
@@ -110,14 +121,30 @@ spec:
                       x-muster-served: [native]
                     mode:
                       description: >-
-                        standard: a subnet of its own. fan: an overlay over all members, computed from their addresses.
-                        Default standard. LXD: bridge.mode.
+                        standard: each member has a bridge by itself, and its instances do not reach those of others.
+                        Every other mode makes one network of all, in which an instance keeps its addresses when it
+                        moves. vxlan, gre: joined by tunnels between all members. fan: as vxlan, and an instance gets an
+                        address that tells the member on which it began. external: joined by the externalInterfaces of
+                        the members. Default standard. LXD: bridge.mode, tunnel.NAME.protocol.
                       type: string
-                      enum: [standard, fan]
-                      x-muster-served: [standard]
+                      enum: [standard, vxlan, gre, fan, external]
+                    tunnelId:
+                      description: >-
+                        What tells its packets from those of other networks: the VNI of VXLAN, the key of GRE. By default
+                        a free one is chosen, which is in status.tunnelId. LXD: tunnel.NAME.id.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 16777215
+                    tunnelPort:
+                      description: 'The UDP port of VXLAN. Default 4789. LXD: tunnel.NAME.port.'
+                      type: integer
+                      format: int32
+                      minimum: 1024
+                      maximum: 65535
                     mtu:
                       description: >-
-                        The largest packet, in bytes; 1280 to 9216, default 1500. LXD: bridge.mtu.
+                        The largest packet, in bytes; 1280 to 9216. Default 1500, less what a tunnel needs of that. LXD: bridge.mtu.
                       type: integer
                       format: int32
                       minimum: 1280
@@ -125,7 +152,7 @@ spec:
                     hwaddr:
                       description: >-
                         The bridge's MAC address. By default worked out from the cluster and the network, so that it is
-                        the same on every member and survives a restart. LXD: bridge.hwaddr.
+                        the same on every member and survives a restart. Only in the mode standard. LXD: bridge.hwaddr.
                       type: string
                       pattern: ^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$
                 ipv4:
@@ -135,14 +162,22 @@ spec:
                     address:
                       description: >-
                         The gateway's address and the subnet's size as in "10.5.0.1/24"; "auto" to have a free private
-                        /24 chosen; "none" for no IPv4. Default auto. The choice made is in status.ipv4Address and
-                        stays. LXD: ipv4.address.
+                        /24 chosen (a /20 if it spans the members, 240.0.0.1/8 for a fan); "none" for no IPv4. Default auto.
+                        The choice made is in status.ipv4Address and stays. LXD: ipv4.address, fan.overlay_subnet.
                       type: string
                       pattern: ^(auto|none|((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])/([89]|[12][0-9]|30))$
                     nat:
                       description: >-
                         Whether what leaves the subnet gets the member's own address, so that instances reach the world.
                         Default true. LXD: ipv4.nat.
+                      type: boolean
+                    natAddress:
+                      description: 'The address that it gets in place of the member’s. LXD: ipv4.nat.address.'
+                      type: string
+                      format: ipv4
+                      pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$
+                    routing:
+                      description: 'Whether anything passes between the subnet and the world. Default true. LXD: ipv4.routing.'
                       type: boolean
                     dhcp:
                       description: >-
@@ -182,6 +217,19 @@ spec:
                         Whether what leaves the subnet gets the member's own address. Default true with a unique-local
                         subnet, else false. LXD: ipv6.nat.
                       type: boolean
+                    natAddress:
+                      description: 'The address that it gets in place of the member’s. LXD: ipv6.nat.address.'
+                      type: string
+                      format: ipv6
+                      pattern: ^[0-9a-f:]{3,39}$
+                    routing:
+                      description: 'Whether anything passes between the subnet and the world. Default true. LXD: ipv6.routing.'
+                      type: boolean
+                    dhcpStateful:
+                      description: >-
+                        Whether DHCPv6 hands out the addresses. Otherwise an instance makes its own from its MAC address, and
+                        one that is reserved for it has to be set inside. Default false. LXD: ipv6.dhcp.stateful.
+                      type: boolean
                     dhcp:
                       description: >-
                         Whether router advertisements and DHCPv6 tell instances their address. Default true. LXD:
@@ -194,7 +242,7 @@ spec:
                   properties:
                     domain:
                       description: >-
-                        The domain in which instances are found by name, on this member. Default "muster". LXD:
+                        The domain in which instances are found by name. Default "muster". LXD:
                         dns.domain.
                       type: string
                       minLength: 1
@@ -207,6 +255,42 @@ spec:
                       type: string
                       enum: [managed, dynamic, none]
                       x-muster-served: [managed, none]
+                    search:
+                      description: 'Domains in which instances look for a name after that of their namespace. LXD: dns.search.'
+                      type: array
+                      maxItems: 5
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A domain.
+                        type: string
+                        maxLength: 40
+                        pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
+                namespaces:
+                  description: >-
+                    The namespaces whose instances may be attached. With this list the network is private: nothing passes
+                    between it and other networks of the cluster, but for its peers and forwards. Default: all may. LXD:
+                    restricted.networks.access of a project.
+                  type: array
+                  minItems: 1
+                  maxItems: 1000
+                  x-kubernetes-list-type: set
+                  items:
+                    description: The name of a namespace.
+                    type: string
+                    maxLength: 63
+                    pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                peers:
+                  description: >-
+                    Networks of the same type whose instances reach those of this one directly, and find them by name. It
+                    holds once each names the other. LXD: network peers.
+                  type: array
+                  maxItems: 100
+                  x-kubernetes-list-type: set
+                  items:
+                    description: The name of a Network.
+                    type: string
+                    maxLength: 15
+                    pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
                 grants:
                   description: >-
                     What network cards may ask for beyond addresses of their own. What is taken back ends at once. LXD:
@@ -319,6 +403,15 @@ spec:
                         minLength: 1
                         maxLength: 15
                         pattern: ^[^/\s:]+$
+                      tunnelAddress:
+                        description: >-
+                          The address of the member at which its tunnels end. Default: the one by which other members reach
+                          it. LXD: tunnel.NAME.local.
+                        type: string
+                        maxLength: 39
+                        x-kubernetes-validations:
+                          - rule: isIP(self)
+                            message: has to be an IPv4 or IPv6 address
                       externalInterfaces:
                         description: >-
                           Interfaces of the member that become ports of the bridge. They must have no address. LXD:
@@ -350,6 +443,44 @@ spec:
                 ipv6Address:
                   description: The gateway's IPv6 address and the subnet's size; absent without IPv6.
                   type: string
+                tunnelId:
+                  description: The VNI or key of its tunnels.
+                  type: integer
+                  format: int32
+                nodes:
+                  description: >-
+                    Of bridges that are joined: what each member is called in the network. The gateway's address is that of
+                    all, and does not pass between them.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    description: One member as a host of the network.
+                    type: object
+                    required: [name, hwaddr]
+                    properties:
+                      name:
+                        description: The name of the Member.
+                        type: string
+                      hwaddr:
+                        description: The MAC address of its bridge.
+                        type: string
+                      ipv4Address:
+                        description: Its own IPv4 address; absent without IPv4, or when none is left.
+                        type: string
+                      ipv6Address:
+                        description: Its own IPv6 address.
+                        type: string
+                      tunnelAddress:
+                        description: Where its tunnels end.
+                        type: string
+                peers:
+                  description: Those of spec.peers that name this network too, and are of its type and reach.
+                  type: array
+                  x-kubernetes-list-type: set
+                  items:
+                    description: The name of a Network.
+                    type: string
                 members:
                   description: The network on each member. Each entry is written by that member.
                   type: array
@@ -378,8 +509,8 @@ spec:
                         type: string
                 conditions:
                   description: >-
-                    Allocated is True once the subnet is chosen; Ready when every member that is online has Created its
-                    part; InUse while an instance or a profile names the network. Each condition has one owner and says
+                    Allocated is True once the subnet is chosen; Peered when all peers answer; Ready when every member that is online has Created its part;
+                    InUse while an instance or a profile names the network. Each condition has one owner and says
                     in its message what is missing and what would help.
                   type: array
                   x-kubernetes-list-type: map

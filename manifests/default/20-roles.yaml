@@ -167,6 +167,7 @@ rules:
       - networkacls
       - networkaddresssets
       - networkforwards
+      - networkports
       - networks
       - placementgroups
       - profiles

@@ -111,24 +111,33 @@ export interface NetworkSettings {
   readonly dns: ReturnType<typeof dnsSettings>;
 }
 
-export function networkSettings({ spec }: Network): NetworkSettings {
+export function networkSettings({ spec, status }: Network): NetworkSettings {
+  const isOverIpv6 = status?.nodes?.some(({ tunnelAddress }) => tunnelAddress?.includes(':')) ?? false;
   return {
-    bridge: bridgeSettings(spec.bridge),
+    bridge: bridgeSettings(isOverIpv6, spec.bridge),
     ipv4: ipv4Settings(spec.ipv4),
     ipv6: ipv6Settings(spec.ipv6),
     dns: dnsSettings(spec.dns),
   };
 }
 
+/** What a tunnel puts around a frame besides an IP header: the frame's own header, and UDP with VXLAN or GRE with a key. */
+const tunnelBytes = { vxlan: 30, fan: 30, gre: 22, standard: undefined, external: undefined } as const;
+
 /** `hwaddr` has no default here: it is worked out of the cluster's id and the network's name. */
-function bridgeSettings({ driver, mode, mtu, hwaddr }: NonNullable<NetworkSpec['bridge']> = {}) {
-  return { driver: driver ?? 'native', mode: mode ?? 'standard', mtu: mtu ?? 1_500, hwaddr } as const;
+function bridgeSettings(isOverIpv6: boolean, bridge: NonNullable<NetworkSpec['bridge']> = {}) {
+  const { driver = 'native', mode = 'standard', tunnelPort = 4_789, hwaddr, tunnelId } = bridge;
+  const ownBytes = tunnelBytes[mode];
+  const mtu = bridge.mtu ?? (ownBytes === undefined ? 1_500 : 1_500 - ownBytes - (isOverIpv6 ? 40 : 20));
+  return { driver, mode, mtu, hwaddr, tunnelId, tunnelPort } as const;
 }
 
 function ipv4Settings(ipv4: NonNullable<NetworkSpec['ipv4']> = {}) {
   return {
     address: ipv4.address ?? 'auto',
     nat: ipv4.nat ?? true,
+    natAddress: ipv4.natAddress,
+    routing: ipv4.routing ?? true,
     dhcp: ipv4.dhcp ?? true,
     dhcpRanges: ipv4.dhcpRanges ?? [],
     dhcpExpirySeconds: ipv4.dhcpExpirySeconds ?? 3_600,
@@ -136,10 +145,11 @@ function ipv4Settings(ipv4: NonNullable<NetworkSpec['ipv4']> = {}) {
 }
 
 /** Whether `nat` is on by default depends on the subnet that is chosen. */
-function ipv6Settings({ address, nat, dhcp }: NonNullable<NetworkSpec['ipv6']> = {}) {
-  return { address: address ?? 'none', nat, dhcp: dhcp ?? true } as const;
+function ipv6Settings(ipv6: NonNullable<NetworkSpec['ipv6']> = {}) {
+  const { address = 'none', nat, natAddress, routing = true, dhcp = true, dhcpStateful = false } = ipv6;
+  return { address, nat, natAddress, routing, dhcp, dhcpStateful } as const;
 }
 
-function dnsSettings({ domain, mode }: NonNullable<NetworkSpec['dns']> = {}) {
-  return { domain: domain ?? 'muster', mode: mode ?? 'managed' } as const;
+function dnsSettings({ domain, mode, search }: NonNullable<NetworkSpec['dns']> = {}) {
+  return { domain: domain ?? 'muster', mode: mode ?? 'managed', search: search ?? [] } as const;
 }

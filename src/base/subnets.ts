@@ -1,4 +1,5 @@
 import ipaddr from 'ipaddr.js';
+import { canonicalIp } from './canonical-ip.ts';
 
 /** Each is a subnet or a single address. What is neither contains nothing, and lies in nothing. */
 export function containsSubnet(outer: string, inner: string): boolean {
@@ -15,6 +16,11 @@ export function overlaps(one: string, other: string): boolean {
 export function canonicalSubnet(subnet: string): string {
   const family = subnet.includes(':') ? ipaddr.IPv6 : ipaddr.IPv4;
   return `${family.networkAddressFromCIDR(subnet).toString()}/${ipaddr.parseCIDR(subnet)[1]}`;
+}
+
+/** `10.5.0.1` of `10.5.0.1/24`. */
+export function hostOfCidr(cidr: string): string {
+  return canonicalIp(cidr.replace(/\/\d+$/, ''));
 }
 
 function parse(text: string): ReturnType<typeof ipaddr.parseCIDR> | undefined {

@@ -19,11 +19,13 @@ import { createHealingController } from './healing/healing.ts';
 import { createStandbyController } from './healing/standby.ts';
 import { createImageController } from './image.ts';
 import type { ControllerInformers } from './informers.ts';
+import { createInstancePortsController } from './instance-ports.ts';
 import { createInstanceSetController } from './instance-set.ts';
 import { createInstanceController } from './instance.ts';
 import { createMaintenanceReviewController } from './maintenance-review.ts';
 import { createMaintenanceController } from './maintenance.ts';
 import { createMemberController } from './member.ts';
+import { createNetworkPortController } from './network-port.ts';
 import { createNetworkController } from './network.ts';
 import { createPlacementGroupController } from './placement-group.ts';
 import { createProfileController } from './profile.ts';
@@ -126,6 +128,8 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createStoragePoolController(world, tools),
     createStorageVolumeController(world, tools),
     createNetworkController(world, tools),
+    createInstancePortsController(world, clusterApi, tools),
+    createNetworkPortController(world, tools),
   ];
   return {
     counts: () => Object.fromEntries(controllers.map(({ name, counts }) => [name, counts])),

@@ -7,6 +7,7 @@ import type { InstanceSet } from '../api/generated/instance-set.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { MaintenanceReview } from '../api/generated/maintenance-review.ts';
 import type { Member } from '../api/generated/member.ts';
+import type { NetworkPort } from '../api/generated/network-port.ts';
 import type { Network } from '../api/generated/network.ts';
 import type { PlacementGroup } from '../api/generated/placement-group.ts';
 import type { Profile } from '../api/generated/profile.ts';
@@ -17,6 +18,7 @@ import {
   images,
   instances,
   members,
+  networkPorts,
   networks,
   placementGroups,
   profiles,
@@ -50,6 +52,7 @@ export interface ControllerInformers {
   readonly storagePools: Informer<StoragePool>;
   readonly storageVolumes: Informer<StorageVolume>;
   readonly networks: Informer<Network>;
+  readonly networkPorts: Informer<NetworkPort>;
 }
 
 export function createControllerInformers(options: InformerOptions): ControllerInformers {
@@ -69,5 +72,6 @@ export function createControllerInformers(options: InformerOptions): ControllerI
     storagePools: createInformer(storagePools, options),
     storageVolumes: createInformer(storageVolumes, options),
     networks: createInformer(networks, options),
+    networkPorts: createInformer(networkPorts, options),
   };
 }

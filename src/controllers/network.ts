@@ -1,27 +1,35 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import { networks as resource } from '../api/generated/resources.ts';
+import { isJoinedBridge } from '../api/network.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { allocation, type AllocationDeps } from '../reconcilers/network/allocation.ts';
 import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
+import { joined, type JoinedDeps } from '../reconcilers/network/joined.ts';
+import { peering, type PeeringDeps } from '../reconcilers/network/peering.ts';
 import { claimsOf } from '../reconcilers/network/subnet-claims.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
+import { isOtherLayout } from './views/network-changes.ts';
 import { partHolders } from './views/part-holders.ts';
-import { onAvailability, onChange, onUserCount } from './views/wakers.ts';
+import { onAvailability, onChange, onUserCount, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type NetworkDeps = AllocationDeps & DepartedPartsDeps & InUseDeps & ReadyDeps;
+type NetworkDeps = AllocationDeps & DepartedPartsDeps & InUseDeps & JoinedDeps & PeeringDeps & ReadyDeps;
 
 export function createNetworkController(world: World, tools: ControllerTools): Controller {
-  const { informers, references, listOnlineMembers } = world;
-  const { networks, profiles } = informers;
+  const { claims, informers, references, listOnlineMembers } = world;
+  const { members, networkPorts, networks, profiles } = informers;
   const { clock } = tools;
   const depsFor = (network: Network): NetworkDeps => ({
+    claims,
     listOnlineMembers,
+    listMembers: () => members.list(),
+    getNetwork: (name) => networks.get(name),
     hasMember: world.hasMember,
     listNetworks: () => networks.list(),
     listForeignSubnets: () => hostAddresses(informers).map((address) => `${address}/16`),
@@ -34,15 +42,22 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       resource,
       informer: networks,
       metadataSteps: [protection],
-      statusSteps: [departedParts, inUse, allocation, ready],
+      statusSteps: [departedParts, inUse, peering, allocation, joined, ready],
       deletionSteps: [departedParts, inUse],
       depsFor,
       summarize: (_stored, _draft, unsettled) => unsettled,
+      undo(key) {
+        if (networks.get(key) === undefined) claims.set(key, []);
+      },
       alsoOn: [
         onAvailability(informers, networks, clock),
         onUserCount(world, resource, clock),
         onChange(profiles, networks, clock, { when: isOtherSpec }),
-        onChange(networks, networks, clock, { when: isSubnetChange }),
+        onChange(networks, networks, clock, {
+          when: (change) => isOtherLayout(change) || isSubnetChange(change),
+        }),
+        onChange(members, networks, clock, { when: isOtherAddress, concerns: isJoinedBridge }),
+        onRelief(networkPorts, networks, clock, { when: isOtherSpec, waits: lacksNodeAddress }),
       ],
     },
     tools,
@@ -53,6 +68,19 @@ export function createNetworkController(world: World, tools: ControllerTools): C
 function isSubnetChange({ before, after }: InformerChange<Network>): boolean {
   const subnetsOf = (network: Network | undefined) => (network === undefined ? [] : claimsOf(network));
   return !isDeepStrictEqual(subnetsOf(before), subnetsOf(after));
+}
+
+function isOtherAddress({ before, after }: InformerChange<Member>): boolean {
+  const addressesOf = (one: Member | undefined) => [
+    one?.spec.address,
+    one?.status?.address,
+    one?.status?.addresses,
+  ];
+  return !isDeepStrictEqual(addressesOf(before), addressesOf(after));
+}
+
+function lacksNodeAddress({ status }: Network): boolean {
+  return status?.ipv4Address !== undefined && status.nodes?.some((node) => !node.ipv4Address) === true;
 }
 
 /** Members tell their addresses without masks; to choose a subnet, a /16 around each keeps clear of most sites. */

@@ -32,6 +32,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     arriving: _arriving,
     leaving: _leaving,
     standbys: _standbys,
+    ports: _ports,
     ...needed
   } = informers;
   await Promise.race([

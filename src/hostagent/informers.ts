@@ -4,6 +4,7 @@ import {
   images,
   instances,
   members,
+  networkPorts,
   networks,
   profiles,
   snapshots,
@@ -14,13 +15,13 @@ import type { Member } from '../api/generated/member.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { isUnheard } from '../api/is-unheard.ts';
 import { discardAnnotation } from '../api/names.ts';
-import { formatKey, keyOf, type Resource } from '../api/resource.ts';
+import { formatKey, keyOf, type Resource, keyBeside } from '../api/resource.ts';
 import type { InformerOptions } from '../runtime/create-informer.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import type { AgentTools } from './agent-tools.ts';
-import { concernsNetworks } from './instance/network-ports.ts';
+import { concernsNetworks, listConcernedNetworks } from './instance/network-ports.ts';
 import { concernsInstancesOn, concernsPartOf } from './member-part-agent.ts';
 import { concernsHost } from './member/member-agent.ts';
 
@@ -48,6 +49,7 @@ export function createInformers(createInformer: InformerFactory, memberName: str
     volumes: createInformer(storageVolumes, { fieldSelector: `status.member=${memberName}` }),
     clusterVolumes: createInformer(storageVolumes, { fieldSelector: 'status.scope=Cluster' }),
     networks: createInformer(networks),
+    ports: createInformer(networkPorts),
     clusters: createInformer(clusters),
     members: createInformer(members, { fieldSelector: `metadata.name=${memberName}` }),
   };
@@ -65,6 +67,7 @@ export function followRelations(
     profiles,
     pools,
     networks,
+    ports,
     members,
     snapshots,
     volumes,
@@ -97,6 +100,9 @@ export function followRelations(
               .map(keyOf),
       ),
       onChangeOf(networks, instances, servesThis),
+      relatedKeys(ports, ({ after }) =>
+        after?.spec.member === memberName ? [keyBeside(after, after.spec.instance)] : [],
+      ),
       ownKeys(arriving, ({ after }) => after?.status?.member !== memberName),
       ownKeys(leaving, ({ after }) => after?.status?.member !== memberName),
       onChangeOf(volumes, instances, isNewsToUsers),
@@ -119,6 +125,7 @@ export function followRelations(
     networkKeys: mergeKeys(
       ownKeys(networks, concernsThis),
       onChangeOf(instances, networks, concernsNetworks),
+      relatedKeys(ports, (change) => listConcernedNetworks(change, memberName), { quietMs, clock }),
     ),
     // A bridge that is just being made looks like one of the host's own.
     memberKeys: mergeKeys(

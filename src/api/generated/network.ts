@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A network that instances are attached to, on every member under the same name. A bridge is a layer of its own on each member: the same subnet and gateway everywhere, joined only through external interfaces.
+ * A network that instances are attached to, on every member under the same name. A bridge has the same subnet and gateway everywhere; bridge.mode says whether it spans the members.
  */
 export interface Network {
   apiVersion: string;
@@ -27,6 +27,19 @@ export interface NetworkSpec {
   ipv4?: NetworkIpv4 | undefined;
   ipv6?: NetworkIpv6 | undefined;
   dns?: NetworkDns | undefined;
+  /**
+   * The namespaces whose instances may be attached. With this list the network is private: nothing passes between it and other networks of the cluster, but for its peers and forwards. Default: all may. LXD: restricted.networks.access of a project.
+   *
+   * @minItems 1
+   * @maxItems 1000
+   */
+  namespaces?: string[] | undefined;
+  /**
+   * Networks of the same type whose instances reach those of this one directly, and find them by name. It holds once each names the other. LXD: network peers.
+   *
+   * @maxItems 100
+   */
+  peers?: string[] | undefined;
   /**
    * What network cards may ask for beyond addresses of their own. What is taken back ends at once. LXD: restricted.networks.subnets of a project.
    *
@@ -69,15 +82,23 @@ export interface NetworkBridge {
    */
   driver?: ('native' | 'openvswitch') | undefined;
   /**
-   * standard: a subnet of its own. fan: an overlay over all members, computed from their addresses. Default standard. LXD: bridge.mode.
+   * standard: each member has a bridge by itself, and its instances do not reach those of others. Every other mode makes one network of all, in which an instance keeps its addresses when it moves. vxlan, gre: joined by tunnels between all members. fan: as vxlan, and an instance gets an address that tells the member on which it began. external: joined by the externalInterfaces of the members. Default standard. LXD: bridge.mode, tunnel.NAME.protocol.
    */
-  mode?: ('standard' | 'fan') | undefined;
+  mode?: ('standard' | 'vxlan' | 'gre' | 'fan' | 'external') | undefined;
   /**
-   * The largest packet, in bytes; 1280 to 9216, default 1500. LXD: bridge.mtu.
+   * What tells its packets from those of other networks: the VNI of VXLAN, the key of GRE. By default a free one is chosen, which is in status.tunnelId. LXD: tunnel.NAME.id.
+   */
+  tunnelId?: number | undefined;
+  /**
+   * The UDP port of VXLAN. Default 4789. LXD: tunnel.NAME.port.
+   */
+  tunnelPort?: number | undefined;
+  /**
+   * The largest packet, in bytes; 1280 to 9216. Default 1500, less what a tunnel needs of that. LXD: bridge.mtu.
    */
   mtu?: number | undefined;
   /**
-   * The bridge's MAC address. By default worked out from the cluster and the network, so that it is the same on every member and survives a restart. LXD: bridge.hwaddr.
+   * The bridge's MAC address. By default worked out from the cluster and the network, so that it is the same on every member and survives a restart. Only in the mode standard. LXD: bridge.hwaddr.
    */
   hwaddr?: string | undefined;
 }
@@ -86,13 +107,21 @@ export interface NetworkBridge {
  */
 export interface NetworkIpv4 {
   /**
-   * The gateway's address and the subnet's size as in "10.5.0.1/24"; "auto" to have a free private /24 chosen; "none" for no IPv4. Default auto. The choice made is in status.ipv4Address and stays. LXD: ipv4.address.
+   * The gateway's address and the subnet's size as in "10.5.0.1/24"; "auto" to have a free private /24 chosen (a /20 if it spans the members, 240.0.0.1/8 for a fan); "none" for no IPv4. Default auto. The choice made is in status.ipv4Address and stays. LXD: ipv4.address, fan.overlay_subnet.
    */
   address?: string | undefined;
   /**
    * Whether what leaves the subnet gets the member's own address, so that instances reach the world. Default true. LXD: ipv4.nat.
    */
   nat?: boolean | undefined;
+  /**
+   * The address that it gets in place of the member’s. LXD: ipv4.nat.address.
+   */
+  natAddress?: string | undefined;
+  /**
+   * Whether anything passes between the subnet and the world. Default true. LXD: ipv4.routing.
+   */
+  routing?: boolean | undefined;
   /**
    * Whether instances get their address by DHCP. Default true. LXD: ipv4.dhcp.
    */
@@ -121,6 +150,18 @@ export interface NetworkIpv6 {
    */
   nat?: boolean | undefined;
   /**
+   * The address that it gets in place of the member’s. LXD: ipv6.nat.address.
+   */
+  natAddress?: string | undefined;
+  /**
+   * Whether anything passes between the subnet and the world. Default true. LXD: ipv6.routing.
+   */
+  routing?: boolean | undefined;
+  /**
+   * Whether DHCPv6 hands out the addresses. Otherwise an instance makes its own from its MAC address, and one that is reserved for it has to be set inside. Default false. LXD: ipv6.dhcp.stateful.
+   */
+  dhcpStateful?: boolean | undefined;
+  /**
    * Whether router advertisements and DHCPv6 tell instances their address. Default true. LXD: ipv6.dhcp.
    */
   dhcp?: boolean | undefined;
@@ -130,13 +171,19 @@ export interface NetworkIpv6 {
  */
 export interface NetworkDns {
   /**
-   * The domain in which instances are found by name, on this member. Default "muster". LXD: dns.domain.
+   * The domain in which instances are found by name. Default "muster". LXD: dns.domain.
    */
   domain?: string | undefined;
   /**
    * managed: a name for each instance, by its own name and namespace. dynamic: the name that the instance tells, which could be another's. none: no names. Default managed. LXD: dns.mode.
    */
   mode?: ('managed' | 'dynamic' | 'none') | undefined;
+  /**
+   * Domains in which instances look for a name after that of their namespace. LXD: dns.search.
+   *
+   * @maxItems 5
+   */
+  search?: string[] | undefined;
 }
 /**
  * What the cards of some instances may have.
@@ -179,6 +226,10 @@ export interface NetworkMember {
    */
   parent?: string | undefined;
   /**
+   * The address of the member at which its tunnels end. Default: the one by which other members reach it. LXD: tunnel.NAME.local.
+   */
+  tunnelAddress?: string | undefined;
+  /**
    * Interfaces of the member that become ports of the bridge. They must have no address. LXD: bridge.external_interfaces.
    *
    * @maxItems 32
@@ -202,13 +253,50 @@ export interface NetworkStatus {
    */
   ipv6Address?: string | undefined;
   /**
+   * The VNI or key of its tunnels.
+   */
+  tunnelId?: number | undefined;
+  /**
+   * Of bridges that are joined: what each member is called in the network. The gateway's address is that of all, and does not pass between them.
+   */
+  nodes?: NetworkStatusNode[] | undefined;
+  /**
+   * Those of spec.peers that name this network too, and are of its type and reach.
+   */
+  peers?: string[] | undefined;
+  /**
    * The network on each member. Each entry is written by that member.
    */
   members?: NetworkStatusMember[] | undefined;
   /**
-   * Allocated is True once the subnet is chosen; Ready when every member that is online has Created its part; InUse while an instance or a profile names the network. Each condition has one owner and says in its message what is missing and what would help.
+   * Allocated is True once the subnet is chosen; Peered when all peers answer; Ready when every member that is online has Created its part; InUse while an instance or a profile names the network. Each condition has one owner and says in its message what is missing and what would help.
    */
   conditions?: Condition[] | undefined;
+}
+/**
+ * One member as a host of the network.
+ */
+export interface NetworkStatusNode {
+  /**
+   * The name of the Member.
+   */
+  name: string;
+  /**
+   * The MAC address of its bridge.
+   */
+  hwaddr: string;
+  /**
+   * Its own IPv4 address; absent without IPv4, or when none is left.
+   */
+  ipv4Address?: string | undefined;
+  /**
+   * Its own IPv6 address.
+   */
+  ipv6Address?: string | undefined;
+  /**
+   * Where its tunnels end.
+   */
+  tunnelAddress?: string | undefined;
 }
 /**
  * One member's part.

@@ -15,6 +15,7 @@ import type { Member } from './member.ts';
 import type { NetworkACL } from './network-acl.ts';
 import type { NetworkAddressSet } from './network-address-set.ts';
 import type { NetworkForward } from './network-forward.ts';
+import type { NetworkPort } from './network-port.ts';
 import type { Network } from './network.ts';
 import type { PlacementGroup } from './placement-group.ts';
 import type { Profile } from './profile.ts';
@@ -124,6 +125,13 @@ export const networkForwards: Resource<NetworkForward> = {
   apiVersion: 'muster.dev/v1alpha1',
   kind: 'NetworkForward',
   plural: 'networkforwards',
+  namespaced: true,
+};
+
+export const networkPorts: Resource<NetworkPort> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'NetworkPort',
+  plural: 'networkports',
   namespaced: true,
 };
 

@@ -37,6 +37,7 @@ const viewing: readonly Partial<PolicyRule>[] = [
         'members',
         ...networkPolicies,
         'networks',
+        'networkports',
         'placementgroups',
         'instancesets',
         'disruptionbudgets',

@@ -13,6 +13,7 @@ export function createIndexes({
   instances,
   disruptionBudgets,
   fenceDevices,
+  networkPorts,
   snapshots,
 }: ControllerInformers) {
   return {
@@ -22,6 +23,7 @@ export function createIndexes({
     instancesByNamespace: createObjectIndex(instances, ({ metadata }) => metadata.namespace),
     budgetsByNamespace: createObjectIndex(disruptionBudgets, ({ metadata }) => metadata.namespace),
     fenceDevicesByMember: createObjectIndex(fenceDevices, ({ spec }) => spec.member),
+    portsByInstance: createObjectIndex(networkPorts, (port) => keyBeside(port, port.spec.instance)),
     snapshotsByStandby: createObjectIndex(snapshots, keyOfStandby),
     /** An instance and a volume of one name share their key. */
     snapshotsBySource: createObjectIndex(snapshots, (snapshot) => keyBeside(snapshot, snapshot.spec.of.name)),

@@ -2,10 +2,12 @@ import { clusterSettings, type ClusterSettings } from '../../api/defaults.ts';
 import { clusterName } from '../../api/names.ts';
 import type { CompileExpression } from '../../api/placement-program.ts';
 import { isOnline } from '../../reconcilers/member/availability.ts';
+import type { Claims } from '../../reconcilers/network/claims.ts';
 import type { FindPlace } from '../../reconcilers/placement/place.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createBookkeeping, type Bookkeeping } from './bookkeeping.ts';
 import type { DatabaseView } from './database-view.ts';
+import { followClaims } from './held-claims.ts';
 import { createIndexes, type Indexes } from './indexes.ts';
 import { createPlaceFinder } from './place-finder.ts';
 import { createReferences, type References } from './references.ts';
@@ -16,6 +18,7 @@ export interface World extends Omit<Bookkeeping, 'close'> {
   readonly references: References;
   readonly findPlace: FindPlace;
   readonly indexes: Indexes;
+  readonly claims: Claims;
   readonly database: DatabaseView;
   readonly settings: () => ClusterSettings;
   readonly listOnlineMembers: () => readonly string[];
@@ -33,8 +36,10 @@ export function createWorld(
   const references = createReferences(informers);
   const books = createBookkeeping(informers, references);
   const indexes = createIndexes(informers);
+  const held = followClaims(informers);
   return {
     informers,
+    claims: held.claims,
     indexes,
     database,
     references,
@@ -42,6 +47,7 @@ export function createWorld(
     findPlace: createPlaceFinder({ ...books, informers, references }, compile),
     close() {
       books.close();
+      held.close();
       references.close();
       for (const index of Object.values(indexes)) index.close();
     },

@@ -1,26 +1,40 @@
 import { networkSettings } from '../../api/defaults.ts';
+import { deviceId, nicHwaddr } from '../../api/device-names.ts';
 import type { Instance, InstanceDeviceNic } from '../../api/generated/instance.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
+import { admitsNamespace, sayNotAdmitted, spansMembers } from '../../api/network.ts';
+import { judgeNicWishes } from '../../api/nic-grants.ts';
 import { parseRate } from '../../api/quantity.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { deviceId, nicHwaddr } from '../instance/names.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import { wireCard } from '../network/wire-card.ts';
 import type { DeviceTrouble, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
-import { judgeNicWishes } from './nic-grants.ts';
+import { isServed, sayUnserved, withPort } from './with-port.ts';
 
 export function resolveNic(
   instance: Instance,
   device: string,
   nic: InstanceDeviceNic,
   network: Network,
+  port: NetworkPort | undefined,
 ): DeviceTrouble | ResolvedNic {
+  const { namespace = defaultNamespace } = instance.metadata;
+  if (!admitsNamespace(network, namespace))
+    return { reason: 'NotAllowed', message: sayNotAdmitted(network, namespace) };
+  if (nic.isolated === true && spansMembers(network))
+    return {
+      reason: 'NotServed',
+      message: `isolated holds within one member, and network ${nic.network} spans them; take a NetworkACL`,
+    };
   const { denied } = judgeNicWishes(instance.metadata, nic, network);
   if (denied.length > 0) {
     const message = `network ${nic.network} does not allow it ${denied.join(', ')}; who may change the Network can, in its spec.grants`;
     return { reason: 'NotAllowed', message };
   }
-  const host = buildNetworkHost(instance, device, nic, network);
+  const wish = buildNetworkHost(instance, device, nic, network);
+  const host = withPort(wish, network, port);
+  if (host === undefined || !isServed(wish, host, network)) return sayUnserved(network, port);
   const spec: NicSpec = {
     type: 'nic',
     id: host.id,
@@ -57,5 +71,6 @@ export function buildNetworkHost(
     ...(ingressLimit === undefined ? {} : { ingressRate: parseRate(ingressLimit) }),
     ...(egressLimit === undefined ? {} : { egressRate: parseRate(egressLimit) }),
     ...judgeNicWishes({ namespace, name }, nic, network).granted,
+    ...(admitsNamespace(network, namespace) ? {} : { isBarred: true }),
   };
 }

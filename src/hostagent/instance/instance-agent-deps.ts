@@ -2,6 +2,7 @@ import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
@@ -39,6 +40,8 @@ export interface InstanceInformers {
   /** Those that every member can use. */
   readonly clusterVolumes: Informer<StorageVolume>;
   readonly networks: Informer<Network>;
+  /** Of the whole cluster. */
+  readonly ports: Informer<NetworkPort>;
   readonly clusters: Informer<Cluster>;
   /** This member alone. */
   readonly members: Informer<Member>;

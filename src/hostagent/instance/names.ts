@@ -15,7 +15,7 @@ export function parseInstanceHostName(
 
 /** Carries the uid: a volume of an earlier instance of the same name must never be taken for this one's. */
 export function volumeName(hostName: string, instanceUid: string): string {
-  return `${hostName}_${digest(instanceUid).slice(0, 12)}`;
+  return `${hostName}_${createHash('sha256').update(instanceUid).digest('hex').slice(0, 12)}`;
 }
 
 /** In the place of an instance's name on this host, and never one: those have no more than two parts. */
@@ -26,22 +26,4 @@ export function storageVolumeName(namespace: string, name: string): string {
 /** The instance's name on this host. */
 export function ownerOfVolume(name: string): string {
   return name.replace(/_[^_]*$/, '');
-}
-
-/**
- * Also the name of the host's end of a network card, for which the kernel allows 15 characters. The digest keeps one name per
- * instance and device, also across hosts.
- */
-export function deviceId(instanceUid: string, device: string): string {
-  return `mv${digest(instanceUid, device).slice(0, 12)}`;
-}
-
-/** A fixed address, so that leases and neighbours hold over restarts and moves. The prefix is Xen's, as LXD's. */
-export function nicHwaddr(instanceUid: string, device: string): string {
-  const [a, b, c] = digest(instanceUid, device, 'hwaddr').match(/../g) ?? [];
-  return `00:16:3e:${a ?? '00'}:${b ?? '00'}:${c ?? '00'}`;
-}
-
-function digest(...parts: readonly string[]): string {
-  return createHash('sha256').update(parts.join('\n')).digest('hex');
 }

@@ -2,10 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { wantsRunning } from '../../api/defaults.ts';
 import { expandInstance } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
 import { buildNetworkHost } from '../device/nic.ts';
+import { withPort } from '../device/with-port.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import type { InstanceDriver } from './driver.ts';
 import type { InstanceInformers } from './instance-agent-deps.ts';
@@ -14,17 +16,34 @@ import type { StrayList } from './stray-list.ts';
 /** What DHCP and DNS of a network have to know of the instances on this host, strays that run included. */
 export function listNetworkHosts(
   network: Network,
-  { instances, profiles }: Pick<InstanceInformers, 'instances' | 'profiles'>,
+  { instances, ports, profiles }: Pick<InstanceInformers, 'instances' | 'ports' | 'profiles'>,
   strays: Pick<StrayList, 'listRunning'>,
 ): readonly NetworkHost[] {
   return [...instances.list(), ...strays.listRunning()].flatMap((instance) => {
     const { namespace = 'default' } = instance.metadata;
     const expansion = expandInstance(instance, (name) => profiles.get(formatKey({ namespace, name })));
     if (expansion.kind !== 'expanded') return [];
-    return [...expansion.instance.devices].flatMap(([device, { nic }]) =>
-      nic?.network === network.metadata.name ? [buildNetworkHost(instance, device, nic, network)] : [],
-    );
+    return [...expansion.instance.devices].flatMap(([device, { nic }]) => {
+      if (nic?.network !== network.metadata.name) return [];
+      const wish = buildNetworkHost(instance, device, nic, network);
+      return withPort(wish, network, ports.get(formatKey({ namespace, name: wish.id }))) ?? [];
+    });
   });
+}
+
+/** The network of a port here that holds something else than before: its card may be in use. */
+export function listConcernedNetworks(
+  { before, after }: InformerChange<NetworkPort>,
+  memberName: string,
+): readonly string[] {
+  if (after?.spec.member !== memberName) return [];
+  const heldBy = ({ status = {} }: Partial<NetworkPort> = {}) => [
+    status.hwaddr,
+    status.ipv4Address,
+    status.ipv6Address,
+    status.routes,
+  ];
+  return isDeepStrictEqual(heldBy(before), heldBy(after)) ? [] : [after.spec.network];
 }
 
 /**

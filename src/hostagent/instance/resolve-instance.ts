@@ -1,4 +1,5 @@
 import { bootSettings } from '../../api/defaults.ts';
+import { deviceId } from '../../api/device-names.ts';
 import { isHeld, isStopStateful } from '../../api/evacuation.ts';
 import { expandInstance, type ExpandedInstance } from '../../api/expand-instance.ts';
 import type { Image } from '../../api/generated/image.ts';
@@ -8,6 +9,7 @@ import type {
   InstanceMigration,
   InstanceReadiness,
 } from '../../api/generated/instance.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
 import { findDenied, sayDenied, type HostAccess } from '../../api/host-access.ts';
 import { isCreatedOn, type HasParts } from '../../api/is-created-on.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -22,8 +24,8 @@ import { findVolumeMisuse, resolveVolume } from '../device/volume.ts';
 import { buildNetworkHost, resolveNic } from '../device/nic.ts';
 import { resolveNode } from '../device/node.ts';
 import { resolveProxy } from '../device/proxy.ts';
+import { withPort } from '../device/with-port.ts';
 import { listTies } from './memory-ties.ts';
-import { deviceId } from './names.ts';
 import { readLimits } from './read-limits.ts';
 import type { InstanceLimits, MachineSpec } from './driver.ts';
 import { followsHost } from '../device/find-nodes.ts';
@@ -39,6 +41,7 @@ export interface InstanceWorld {
   readonly getProfile: (name: string) => Profile | undefined;
   readonly getPool: (name: string) => StoragePool | undefined;
   readonly getNetwork: (name: string) => Network | undefined;
+  readonly getPort: (name: string) => NetworkPort | undefined;
   readonly getVolume: (name: string) => StorageVolume | undefined;
   /** Those that a move is bringing along: their devices are left out. */
   readonly comingVolumes?: readonly string[];
@@ -197,7 +200,10 @@ function resolveDevices(
   const missing: MissingDevice[] = [];
   const cards = [...devices].flatMap(([name, { nic }]) => {
     const network = nic && world.getNetwork(nic.network);
-    return nic && network ? [{ network, host: buildNetworkHost(instance, name, nic, network) }] : [];
+    if (nic === undefined || network === undefined) return [];
+    const wish = buildNetworkHost(instance, name, nic, network);
+    const host = withPort(wish, network, world.getPort(wish.id));
+    return host === undefined ? [] : [{ network, host }];
   });
   for (const [name, device] of devices) {
     if (followsHost(device) || world.comingVolumes?.includes(device.disk?.volume ?? '') === true) continue;
@@ -235,7 +241,7 @@ function resolveDevice(
   if (network === undefined || !isCreatedOn(network, world.memberName)) {
     return blocked('NetworkNotReady', sayNotReady(`network ${nic.network}`, network, world.memberName));
   }
-  return resolveNic(instance, name, nic, network);
+  return resolveNic(instance, name, nic, network, world.getPort(id));
 }
 
 function resolveVolumeDisk(

@@ -1,7 +1,7 @@
+import { deviceId } from '../../api/device-names.ts';
 import type { ExpandedInstance } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { MachineSpec } from './driver.ts';
-import { deviceId } from './names.ts';
 
 export function resolveMachine(
   { metadata, spec }: Instance,

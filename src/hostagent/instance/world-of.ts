@@ -18,6 +18,7 @@ export function worldOf(
     getProfile: (profile) => informers.profiles.get(inNamespace(profile)),
     getPool: (pool) => informers.pools.get(pool),
     getNetwork: (network) => informers.networks.get(network),
+    getPort: (port) => informers.ports.get(inNamespace(port)),
     getVolume: (volume) => {
       const found =
         informers.volumes.get(inNamespace(volume)) ?? informers.clusterVolumes.get(inNamespace(volume));

@@ -15,6 +15,7 @@ import { createSnapshotAgent } from '../snapshot/snapshot-agent.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
 import { createVirtualAddressAgent } from '../virtual-address/virtual-address-agent.ts';
+import { createDirectoryLoop } from './directory-loop.ts';
 import { createImageLoop } from './image-loop.ts';
 import { addInstance, addUnknown, createInstanceLoop } from './instance-loop.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
@@ -115,6 +116,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       records: poolRecords,
     },
     networks: { ...createNetworkLoop(deps, informers, strays), keys: networkKeys },
+    directories: createDirectoryLoop(deps, informers),
     virtualAddress: {
       queue: queueOf(deps, 'virtual address', 1, reconcileVirtualAddress),
       keys: ownKeys(informers.clusters),

@@ -1,44 +1,79 @@
 import { networkSettings } from '../../api/defaults.ts';
-import type { Network } from '../../api/generated/network.ts';
-import type { NetworkSpec } from './driver.ts';
+import type { Network, NetworkStatusNode } from '../../api/generated/network.ts';
+import { hasTunnels, isJoinedBridge } from '../../api/network.ts';
+import type { Ipv4Spec, Ipv6Spec, NetworkSpec, TunnelSpec } from './driver.ts';
 import { networkHwaddr, networkInterfaceName } from './names.ts';
 
 /** A network as this member's driver needs it: settings, the addresses that were chosen, the member's own part. */
 export function buildNetworkSpec(network: Network, memberName: string): NetworkSpec {
   const { name, uid = '' } = network.metadata;
-  const { bridge, ipv4, ipv6, dns } = networkSettings(network);
-  const { ipv4Address, ipv6Address } = network.status ?? {};
+  const { bridge, dns } = networkSettings(network);
   const part = network.spec.members?.find((member) => member.name === memberName);
   const externalInterfaces = part?.externalInterfaces ?? [];
+  const node = findNode(network, memberName);
+  const [ipv4, ipv6, tunnel] = [
+    buildIpv4(network, node),
+    buildIpv6(network, node),
+    buildTunnel(network, node),
+  ];
+  const peers = network.status?.peers?.map(networkInterfaceName);
   return {
     name,
     uid,
     interface: networkInterfaceName(name),
-    hwaddr: bridge.hwaddr ?? networkHwaddr(uid),
+    hwaddr: node?.hwaddr ?? bridge.hwaddr ?? networkHwaddr(uid),
     mtu: bridge.mtu,
-    dns: { domain: dns.domain, hasNames: dns.mode !== 'none' },
+    dns: { domain: dns.domain, hasNames: dns.mode !== 'none', search: dns.search },
     externalInterfaces,
     takenInterfaces: externalInterfaces,
-    ...(ipv4Address === undefined
-      ? {}
-      : {
-          ipv4: {
-            address: ipv4Address,
-            hasNat: ipv4.nat,
-            hasDhcp: ipv4.dhcp,
-            dhcpRanges: ipv4.dhcpRanges,
-            dhcpExpirySeconds: ipv4.dhcpExpirySeconds,
-          },
-        }),
-    ...(ipv6Address === undefined
-      ? {}
-      : {
-          ipv6: {
-            address: ipv6Address,
-            // Addresses of fc00::/7 lead nowhere outside.
-            hasNat: ipv6.nat ?? /^f[cd]/i.test(ipv6Address),
-            hasDhcp: ipv6.dhcp,
-          },
-        }),
+    isJoined: node !== undefined,
+    isPrivate: network.spec.namespaces !== undefined,
+    ...{ ...(ipv4 && { ipv4 }), ...(ipv6 && { ipv6 }), ...(tunnel && { tunnel }), ...(peers && { peers }) },
+  };
+}
+
+export function findNode(network: Network, memberName: string): NetworkStatusNode | undefined {
+  return isJoinedBridge(network) ? network.status?.nodes?.find(({ name }) => name === memberName) : undefined;
+}
+
+function buildIpv4(network: Network, node: NetworkStatusNode | undefined): Ipv4Spec | undefined {
+  const address = network.status?.ipv4Address;
+  if (address === undefined) return undefined;
+  const { dhcp, dhcpExpirySeconds, dhcpRanges, nat, natAddress, routing } = networkSettings(network).ipv4;
+  return {
+    ...{ address, natAddress, dhcpRanges, dhcpExpirySeconds },
+    nodeAddress: node?.ipv4Address,
+    hasNat: nat,
+    hasDhcp: dhcp,
+    isUnrouted: !routing,
+  };
+}
+
+function buildIpv6(network: Network, node: NetworkStatusNode | undefined): Ipv6Spec | undefined {
+  const address = network.status?.ipv6Address;
+  if (address === undefined) return undefined;
+  const { dhcp, dhcpStateful, nat, natAddress, routing } = networkSettings(network).ipv6;
+  return {
+    ...{ address, natAddress },
+    nodeAddress: node?.ipv6Address,
+    // Addresses of fc00::/7 lead nowhere outside.
+    hasNat: nat ?? /^f[cd]/i.test(address),
+    hasDhcp: dhcp,
+    isUnrouted: !routing,
+    isStateful: dhcpStateful,
+  };
+}
+
+function buildTunnel(network: Network, node: NetworkStatusNode | undefined): TunnelSpec | undefined {
+  const { nodes = [], tunnelId: id } = network.status ?? {};
+  const local = node?.tunnelAddress;
+  if (!hasTunnels(network) || id === undefined || local === undefined) return undefined;
+  const { mode, tunnelPort: port } = networkSettings(network).bridge;
+  const remotes = new Set(nodes.flatMap(({ tunnelAddress }) => tunnelAddress ?? []));
+  remotes.delete(local);
+  return {
+    ...{ id, port, local },
+    protocol: mode === 'gre' ? 'gre' : 'vxlan',
+    remotes: [...remotes].filter((remote) => remote.includes(':') === local.includes(':')).toSorted(),
   };
 }

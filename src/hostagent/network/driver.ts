@@ -12,6 +12,21 @@ export interface NetworkDriver {
 
   /** Does one step. A step that is already done succeeds and changes nothing. */
   apply(network: NetworkRef, step: NetworkStep, signal: AbortSignal): Promise<void>;
+
+  /** Of a network that spans the members, where each member tells names and routes by itself. */
+  putDirectory?(network: NetworkRef, directory: Directory, signal: AbortSignal): Promise<void>;
+}
+
+export interface Directory {
+  readonly names: readonly { readonly name: string; readonly address: string }[];
+  readonly routes: readonly FarRoute[];
+}
+
+/** A subnet behind a card on another member. */
+export interface FarRoute {
+  readonly subnet: string;
+  readonly hwaddr: string;
+  readonly ipv4Address: string | undefined;
 }
 
 export interface NetworkRef {
@@ -31,6 +46,22 @@ export interface NetworkSpec extends NetworkRef {
   readonly dns: DnsSpec;
   /** Interfaces of the host that become ports. */
   readonly externalInterfaces: readonly string[];
+  /** With the bridges of the other members: by its tunnel, or else by its external interfaces. */
+  readonly isJoined?: boolean;
+  readonly tunnel?: TunnelSpec;
+  /** Nothing is routed between it and other networks of ours, but for its peers. */
+  readonly isPrivate?: boolean;
+  /** Their interfaces. */
+  readonly peers?: readonly string[];
+}
+
+export interface TunnelSpec {
+  readonly protocol: 'gre' | 'vxlan';
+  readonly id: number;
+  /** Of VXLAN. */
+  readonly port: number;
+  readonly local: string;
+  readonly remotes: readonly string[];
 }
 
 export interface RenderedText {
@@ -47,25 +78,33 @@ export interface Piece extends RenderedText {
 /** Begins the id of a piece that belongs to the whole host. It stays: others may have come to rely on it. */
 export const hostPiece = 'host/';
 
-export interface Ipv4Spec {
+export interface SubnetSpec {
   /** The gateway's address with the subnet's size, `10.5.0.1/24`. */
   readonly address: string;
+  /** Of this member alone, where the gateway's is that of all. */
+  readonly nodeAddress?: string | undefined;
   readonly hasNat: boolean;
+  /** In place of the member's own. */
+  readonly natAddress?: string | undefined;
+  readonly isUnrouted?: boolean;
   readonly hasDhcp: boolean;
+}
+
+export interface Ipv4Spec extends SubnetSpec {
   /** `FIRST-LAST` each; empty for the whole subnet. */
   readonly dhcpRanges: readonly string[];
   readonly dhcpExpirySeconds: number;
 }
 
-export interface Ipv6Spec {
-  readonly address: string;
-  readonly hasNat: boolean;
-  readonly hasDhcp: boolean;
+export interface Ipv6Spec extends SubnetSpec {
+  /** DHCPv6 hands out the addresses, which cards otherwise make for themselves. */
+  readonly isStateful?: boolean;
 }
 
 export interface DnsSpec {
   readonly domain: string;
   readonly hasNames: boolean;
+  readonly search?: readonly string[];
 }
 
 /** One interface of an instance, for DHCP, DNS and what it may send. */
@@ -87,6 +126,8 @@ export interface NetworkHost {
   readonly routes?: readonly string[];
   /** Whether it may use addresses that are not its own, and answer as a gateway does. */
   readonly isUnfiltered: boolean;
+  /** The network is not for its namespace any more: it may send nothing. */
+  readonly isBarred?: true;
 }
 
 export interface NetworkObservation {

@@ -17,6 +17,7 @@ import type {
   NetworkSpec,
   NetworkStep,
 } from './driver.ts';
+import { awaitsNode } from './judge-node.ts';
 import { planHosts, planNetwork, planNetworkRemoval } from './plan.ts';
 
 export type NetworkDrivers = Readonly<
@@ -81,6 +82,8 @@ async function createNetwork(
   const isWaiting = !isAllocated(stored);
   const waiting = { name: memberName, state: 'Pending', message: 'waits for a subnet of its own' } as const;
   if (isWaiting && !(record !== undefined && isRefused(stored))) return waiting;
+  if (!isWaiting && awaitsNode(stored, memberName))
+    return { ...waiting, message: 'waits for its place among the members' };
   const spec = buildNetworkSpec(stored, memberName);
   const { externalInterfaces } = spec;
   const known: NetworkRecord = { uid: spec.uid, type, interface: spec.interface };

@@ -37,7 +37,7 @@ const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = 
   ],
   [images, 'spec.source.member', 'status.importer', 'status.wantedMembers.[]', 'status.members.[].name'],
   [storagePools, 'spec.members.[].name', 'status.keeper', 'status.members.[].name'],
-  [networks, 'spec.members.[].name', 'status.members.[].name'],
+  [networks, 'spec.members.[].name', 'status.members.[].name', 'status.nodes.[].name'],
   [fenceDevices, 'spec.member'],
   [snapshots, 'status.member'],
   [storageVolumes, 'spec.member', 'status.member', 'status.move.to', 'status.formerMembers.[]'],

@@ -2,10 +2,13 @@ import { findConfigProblems, instanceConfigPrefixes } from '../../api/config-key
 import { isTrue } from '../../api/conditions.ts';
 import { imageType, instanceProfiles, instanceType } from '../../api/defaults.ts';
 import { expandInstance, type ExpandedInstance } from '../../api/expand-instance.ts';
+import type { Network } from '../../api/generated/network.ts';
 import { findDenied, sayDenied, type HostAccess } from '../../api/host-access.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { admitsNamespace, sayNotAdmitted } from '../../api/network.ts';
 import { isClosedTo } from '../../api/pending-deletion.ts';
 import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
 import type { Profile } from '../../api/generated/profile.ts';
@@ -20,7 +23,7 @@ export interface ResolvedDeps {
   readonly images: Lookup<Image>;
   readonly profiles: Lookup<Profile>;
   readonly pools: Lookup;
-  readonly networks: Lookup;
+  readonly networks: Lookup<Network>;
   readonly volumes: Lookup;
   readonly members: Lookup;
   readonly clusterGroups: Lookup;
@@ -126,8 +129,18 @@ function checkExpanded(
   return (
     firstMissing(instance, 'storage pool', poolsOf(devices), pools) ??
     firstMissing(instance, 'network', networksOf(devices), networks) ??
+    checkAdmitted(instance, networksOf(devices).map(networks.get)) ??
     firstMissing(instance, 'storage volume', volumesOf(devices), volumes)
   );
+}
+
+function checkAdmitted(
+  { metadata }: Instance,
+  networks: readonly (Network | undefined)[],
+): Blocked | undefined {
+  const { namespace = defaultNamespace } = metadata;
+  const closed = networks.find((network) => network !== undefined && !admitsNamespace(network, namespace));
+  return closed && blocked('NotAllowed', sayNotAdmitted(closed, namespace));
 }
 
 function checkAddresses(

@@ -1,8 +1,10 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
+import { spansMembers } from '../../api/network.ts';
 import type { Draft } from '../draft.ts';
 import type { Outcome, Step } from '../step.ts';
 import { chooseIpv4Subnet, chooseIpv6Subnet, contains } from './choose-subnet.ts';
+import { fanSubnet } from './fan.ts';
 import { buildClaim, claimsOf, findRival, type SubnetClaim } from './subnet-claims.ts';
 
 export interface AllocationDeps {
@@ -49,9 +51,12 @@ function chooseIpv4(
   others: readonly SubnetClaim[],
   deps: AllocationDeps,
 ): string | undefined {
-  const { address } = networkSettings(draft).ipv4;
-  if (address !== 'auto') return address;
-  return draft.status.ipv4Address ?? chooseIpv4Subnet(seedOf(draft), takenSubnets(others, deps));
+  const { bridge, ipv4 } = networkSettings(draft);
+  if (ipv4.address !== 'auto') return ipv4.address;
+  if (draft.status.ipv4Address !== undefined) return draft.status.ipv4Address;
+  if (bridge.mode === 'fan') return fanSubnet;
+  // One subnet has to do for the instances of all members.
+  return chooseIpv4Subnet(seedOf(draft), takenSubnets(others, deps), spansMembers(draft) ? 20 : 24);
 }
 
 function chooseIpv6(draft: Draft<Network>): string {

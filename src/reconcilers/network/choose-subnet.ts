@@ -1,14 +1,17 @@
 import { createHash } from 'node:crypto';
 import ipaddr from 'ipaddr.js';
-
-const prefixBits = 24;
-const subnetCount = 2 ** 16;
+import { formatIpv4, type Ipv4Range } from '../../base/ipv4-ranges.ts';
 
 /**
- * The gateway of a free `10.x.y.0/24`, in CIDR form. The search starts at a place that the seed alone decides,
- * so that a network gets its subnet back when it is made again. Undefined when all 65,536 are taken.
+ * The gateway of a free subnet of `10.0.0.0/8`, in CIDR form. The search starts at a place that the seed alone decides,
+ * so that a network gets its subnet back when it is made again. Undefined when all are taken.
  */
-export function chooseIpv4Subnet(seed: string, taken: readonly string[]): string | undefined {
+export function chooseIpv4Subnet(
+  seed: string,
+  taken: readonly string[],
+  prefixBits = 24,
+): string | undefined {
+  const subnetCount = 2 ** (prefixBits - 8);
   const start = createHash('sha256').update(seed).digest().readUInt16BE(0);
   const ranges = taken.flatMap(parseIpv4Range);
   for (let step = 0; step < subnetCount; step += 1) {
@@ -16,7 +19,7 @@ export function chooseIpv4Subnet(seed: string, taken: readonly string[]): string
     const first = 10 * 2 ** 24 + index * 2 ** (32 - prefixBits);
     const last = first + 2 ** (32 - prefixBits) - 1;
     if (ranges.every((range) => range.last < first || range.first > last)) {
-      return `10.${index >> 8}.${index & 255}.1/${prefixBits}`;
+      return `${formatIpv4(first + 1)}/${prefixBits}`;
     }
   }
   return undefined;
@@ -33,11 +36,6 @@ export function contains(subnet: string, address: string): boolean {
   const [range] = parseIpv4Range(subnet);
   const [host] = parseIpv4Range(`${address}/32`);
   return range !== undefined && host !== undefined && range.first <= host.first && host.last <= range.last;
-}
-
-interface Ipv4Range {
-  readonly first: number;
-  readonly last: number;
 }
 
 function parseIpv4Range(cidr: string): readonly Ipv4Range[] {

@@ -97,6 +97,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
         volumes: cacheOf<never>(() => undefined),
         clusterVolumes: cacheOf<never>(() => undefined),
         networks: cacheOf<never>(() => undefined),
+        ports: cacheOf<never>(() => undefined),
         clusters: cacheOf<never>(() => undefined),
       },
     });

@@ -64,10 +64,32 @@ describe('api/defaults', () => {
   it("gives a network's settings around what is set", () => {
     const settings = networkSettings(buildNetwork({ type: 'bridge', ipv4: { nat: false } }));
     assert.deepEqual(settings, {
-      bridge: { driver: 'native', mode: 'standard', mtu: 1_500, hwaddr: undefined },
-      ipv4: { address: 'auto', nat: false, dhcp: true, dhcpRanges: [], dhcpExpirySeconds: 3_600 },
-      ipv6: { address: 'none', nat: undefined, dhcp: true },
-      dns: { domain: 'muster', mode: 'managed' },
+      bridge: {
+        driver: 'native',
+        mode: 'standard',
+        mtu: 1_500,
+        hwaddr: undefined,
+        tunnelId: undefined,
+        tunnelPort: 4_789,
+      },
+      ipv4: {
+        address: 'auto',
+        nat: false,
+        natAddress: undefined,
+        routing: true,
+        dhcp: true,
+        dhcpRanges: [],
+        dhcpExpirySeconds: 3_600,
+      },
+      ipv6: {
+        address: 'none',
+        nat: undefined,
+        natAddress: undefined,
+        routing: true,
+        dhcp: true,
+        dhcpStateful: false,
+      },
+      dns: { domain: 'muster', mode: 'managed', search: [] },
     });
   });
 });

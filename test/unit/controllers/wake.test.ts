@@ -35,6 +35,7 @@ function createInformers() {
     clusters: new InformerCache<Cluster>(),
     members: new InformerCache<Member>(),
     fenceDevices: new InformerCache<never>(),
+    networkPorts: new InformerCache<never>(),
     clusterGroups: new InformerCache<ClusterGroup>(),
     placementGroups: new InformerCache<PlacementGroup>(),
     instances: new InformerCache<Instance>(),

@@ -27,6 +27,7 @@ describe('crds', () => {
       'NetworkACL',
       'NetworkAddressSet',
       'NetworkForward',
+      'NetworkPort',
       'PlacementGroup',
       'Profile',
       'Snapshot',

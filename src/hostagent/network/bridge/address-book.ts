@@ -1,9 +1,17 @@
-import { createHash } from 'node:crypto';
-import ipaddr from 'ipaddr.js';
 import { canonicalIp } from '../../../base/canonical-ip.ts';
+import { hostOfCidr } from '../../../base/subnets.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Ipv4Spec, NetworkHost, NetworkSpec } from '../driver.ts';
-import { formatIpv4, lendableRanges, parseIpv4, usableRange } from './ipv4-ranges.ts';
+import { deriveIpv6 } from '../../../base/eui64.ts';
+import {
+  countRanges,
+  formatIpv4,
+  isInRanges,
+  lendableRanges,
+  parseIpv4,
+  usableRange,
+  walkRanges,
+} from '../../../base/ipv4-ranges.ts';
 
 /** What one interface has on its network, and nobody else. */
 export interface Seat {
@@ -35,15 +43,13 @@ export class AddressBook {
   /** Throws `InUse` when the host wants what is somebody else's, `NoSpace` when nothing is left to lend. */
   take(spec: NetworkSpec, host: NetworkHost, leases: Leases): Seat {
     const hwaddr = host.hwaddr.toLowerCase();
-    const reservedIpv6 = host.ipv6Address === undefined ? [] : [canonicalIp(host.ipv6Address)];
-    const derivedIpv6 = deriveIpv6(spec.ipv6?.address, hwaddr);
-    const fixed = [hwaddr, ...reservedIpv6, ...derivedIpv6];
-    for (const address of fixed) this.#refuseTaken(spec, host.id, address);
+    const ipv6Addresses = listIpv6(spec, hwaddr, host.ipv6Address);
+    for (const address of [hwaddr, ...ipv6Addresses]) this.#refuseTaken(spec, host.id, address);
     const ipv4Address = this.#chooseIpv4(spec, host, leases);
     const seat: Seat = {
       hwaddr,
       ...(ipv4Address === undefined ? {} : { ipv4Address }),
-      ipv6Addresses: [...reservedIpv6, ...derivedIpv6],
+      ipv6Addresses,
     };
     this.release(host.id);
     this.#put(host.id, seat);
@@ -81,32 +87,23 @@ export class AddressBook {
   }
 
   #canLend(ipv4: Ipv4Spec | undefined, id: string, address: string): boolean {
-    if (ipv4 === undefined || address === addressOf(ipv4.address)) return false;
-    const value = parseIpv4(address);
-    const isInRange = lendableRanges(ipv4).some(({ first, last }) => first <= value && value <= last);
-    return isInRange && (this.#holders.get(address) ?? id) === id;
+    if (ipv4 === undefined || address === hostOfCidr(ipv4.address)) return false;
+    return isInRanges(lendableRanges(ipv4), address) && (this.#holders.get(address) ?? id) === id;
   }
 
-  /** Starts at a place that follows from the id, so that an address that was given up is not at once another's. */
   #lend({ name }: NetworkSpec, ipv4: Ipv4Spec, id: string, leases: Leases): string {
     const ranges = lendableRanges(ipv4);
-    const size = ranges.reduce((sum, { first, last }) => sum + Math.max(0, last - first + 1), 0);
     const lent = new Set(leases.values());
-    const start = createHash('sha256').update(id).digest().readUInt32BE();
-    // Of so many different addresses at least one is free, if any is.
-    const tries = Math.min(size, this.#holders.size + lent.size + 2);
-    for (let index = 0; index < tries; index += 1) {
-      const address = pick(ranges, (start + index) % size);
-      if (!lent.has(address) && this.#canLend(ipv4, id, address)) return address;
-    }
+    const free = walkRanges(ranges, id).find((one) => !lent.has(one) && this.#canLend(ipv4, id, one));
+    if (free !== undefined) return free;
     throw new HostError(
       'NoSpace',
-      `choosing an address on network ${name}: all ${size} are taken on this member; a larger subnet has more`,
+      `choosing an address on network ${name}: all ${countRanges(ranges)} are taken on this member; a larger subnet has more`,
     );
   }
 
   #refuseTaken({ name, hwaddr, ipv4, ipv6 }: NetworkSpec, id: string, address: string): void {
-    const gateway = [hwaddr, addressOf(ipv4?.address), addressOf(ipv6?.address)];
+    const gateway = [hwaddr, ipv4 && hostOfCidr(ipv4.address), ipv6 && hostOfCidr(ipv6.address)];
     const holder = this.#holders.get(address);
     if (!gateway.includes(address) && (holder ?? id) === id) return;
     const whose = gateway.includes(address)
@@ -120,14 +117,14 @@ export function addressesOf({ hwaddr, ipv4Address, ipv6Addresses }: Seat): reado
   return [hwaddr, ...(ipv4Address === undefined ? [] : [ipv4Address]), ...ipv6Addresses];
 }
 
-function pick(ranges: readonly { readonly first: number; readonly last: number }[], index: number): string {
-  let left = index;
-  for (const { first, last } of ranges) {
-    const count = Math.max(0, last - first + 1);
-    if (left < count) return formatIpv4(first + left);
-    left -= count;
-  }
-  return '';
+/** Unless DHCPv6 hands out addresses, a card makes one for itself whatever is reserved for it. */
+function listIpv6({ ipv6 }: NetworkSpec, hwaddr: string, reserved: string | undefined): readonly string[] {
+  const isHandedOut = reserved !== undefined && ipv6?.isStateful === true;
+  const found = [
+    reserved && canonicalIp(reserved),
+    isHandedOut ? undefined : deriveIpv6(ipv6?.address, hwaddr),
+  ];
+  return [...new Set(found.filter((address) => address !== undefined))];
 }
 
 function refuseOutside(network: string, subnet: string, address: string): void {
@@ -136,27 +133,4 @@ function refuseOutside(network: string, subnet: string, address: string): void {
   if (first <= value && value <= last) return;
   const between = `${formatIpv4(first)} to ${formatIpv4(last)}`;
   throw new HostError('InUse', `taking address ${address} on network ${network}: it has ${between}`);
-}
-
-/** What an interface makes of a router's announcement: the subnet, and its own hardware address. */
-function deriveIpv6(subnet: string | undefined, hwaddr: string): readonly string[] {
-  if (subnet?.endsWith('/64') !== true) return [];
-  const [address] = ipaddr.IPv6.parseCIDR(subnet);
-  return [canonicalIp(new ipaddr.IPv6([...address.parts.slice(0, 4), ...interfaceId(hwaddr)]).toString())];
-}
-
-export function linkLocalAddress(hwaddr: string): string {
-  return canonicalIp(new ipaddr.IPv6([0xfe80, 0, 0, 0, ...interfaceId(hwaddr)]).toString());
-}
-
-/** EUI-64: the hardware address with a mark in the middle, and one bit turned over. */
-function interfaceId(hwaddr: string): readonly number[] {
-  const [a = 0, b = 0, c = 0, d = 0, e = 0, f = 0] = hwaddr
-    .split(':')
-    .map((part) => Number.parseInt(part, 16));
-  return [((a ^ 2) << 8) | b, (c << 8) | 0xff, 0xfe00 | d, (e << 8) | f];
-}
-
-function addressOf(cidr: string | undefined): string | undefined {
-  return cidr === undefined ? undefined : canonicalIp(cidr.replace(/\/\d+$/, ''));
 }

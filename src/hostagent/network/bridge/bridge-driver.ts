@@ -1,6 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
+import { linkLocalAddress } from '../../../base/eui64.ts';
 import { readOnce } from '../../../base/read-once.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import type {
@@ -12,16 +13,19 @@ import type {
   NetworkStep,
   Piece,
 } from '../driver.ts';
-import { AddressBook, linkLocalAddress, type Seat } from './address-book.ts';
+import { AddressBook, type Seat } from './address-book.ts';
 import { parseFirewallDigest, parseForwarding } from './bridge-output.ts';
 import { createDnsmasqProcess, type DnsmasqProcess } from './dnsmasq-process.ts';
+import { FarRoutes } from './far-routes.ts';
 import { firewallTable } from './firewall.ts';
 import { enableForwarding } from './forwarding.ts';
-import { describeLink, findLink, putLink } from './link.ts';
+import { describeLink, findLink, listLinks, putLink } from './link.ts';
 import { createPortGuard, type PortGuard } from './port-guard.ts';
 import { PortRoutes } from './port-routes.ts';
-import { buildOpenPort, buildPortRules, type PortAddresses } from './port-rules.ts';
+import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from './port-rules.ts';
 import { digestOf, isForwarded, pieceIds, renderBridge } from './render-bridge.ts';
+import { trunkTable } from './trunk-rules.ts';
+import { findTunnels, putTunnel, removeTunnel, tunnelPiece } from './tunnels.ts';
 
 export interface BridgeDriverDeps {
   readonly commands: CommandRunner;
@@ -37,6 +41,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const { commands, clock } = deps;
   const ports = createPortGuard(commands, deps.portsDirectory);
   const routing = new PortRoutes(commands, deps.portsDirectory);
+  const farRoutes = new FarRoutes(commands);
   const books = new Map<string, () => Promise<AddressBook>>();
   const services = new Map<string, DnsmasqProcess>();
   const toolsOf = ({ name }: Pick<NetworkRef, 'name'>): BridgeTools => {
@@ -55,6 +60,12 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     render: (spec) => renderBridge(spec, toolsOf(spec).directory),
     observe: (network, signal) => observe(toolsOf(network), network, signal),
     apply: (network, step, signal) => apply(toolsOf(network), network, step, signal),
+    async putDirectory(network, { names, routes }, signal) {
+      await toolsOf(network).dnsmasq.putNames(
+        names.map(({ name, address }) => `${address} ${name}\n`).join(''),
+      );
+      await farRoutes.put(network, routes, signal);
+    },
   };
 }
 
@@ -74,18 +85,21 @@ async function observe(
   network: NetworkRef,
   signal: AbortSignal,
 ): Promise<NetworkObservation> {
-  const [link, chains, netconf, service, hostIds] = await Promise.all([
-    findLink(commands, network, signal),
-    commands.run({ program: 'nft', args: ['--json', 'list', 'chains', 'inet'] }, signal),
+  const [links, chains, netconf, service, hostIds] = await Promise.all([
+    listLinks(commands, signal),
+    commands.run({ program: 'nft', args: ['--json', 'list', 'chains'] }, signal),
     commands.run({ program: 'ip', args: ['-json', 'netconf', 'show'] }, signal),
     dnsmasq.observe(),
     dnsmasq.listHosts(),
   ]);
   const { forwardsIpv4, forwardsIpv6 } = parseForwarding(netconf);
+  const link = findLink(links, network);
   const own = link?.ownerUid === undefined ? undefined : link;
   const found = {
+    [pieceIds.trunk]: parseFirewallDigest(chains, trunkTable(network.interface)),
     [pieceIds.link]: own && (own.isUp ? digestOf(describeLink(own)) : 'down'),
-    [pieceIds.firewall]: parseFirewallDigest(chains, network.interface),
+    [pieceIds.firewall]: parseFirewallDigest(chains, firewallTable(network.interface)),
+    ...Object.fromEntries(findTunnels(links, network)),
     [pieceIds.forwardIpv4]: forwardsIpv4 ? isForwarded : undefined,
     [pieceIds.forwardIpv6]: forwardsIpv6 ? isForwarded : undefined,
     // One whose interface went away listens on nothing: it is started anew with it.
@@ -133,11 +147,13 @@ async function putPiece(
   piece: Piece,
   signal: AbortSignal,
 ): Promise<void> {
+  if (piece.id.startsWith(tunnelPiece)) return putTunnel(commands, piece, signal);
   switch (piece.id) {
     case pieceIds.link:
       await putLink(commands, network, signal);
       return;
     case pieceIds.firewall:
+    case pieceIds.trunk:
       await runNft(commands, piece.text, signal);
       return;
     case pieceIds.forwardIpv4:
@@ -148,6 +164,7 @@ async function putPiece(
       return;
     case pieceIds.service:
       await mkdir(directory, { recursive: true, mode: 0o755 });
+      if (network.isJoined !== true) await dnsmasq.putNames('');
       await dnsmasq.start(piece, signal);
   }
 }
@@ -159,7 +176,11 @@ async function removePiece(
   id: string,
   signal: AbortSignal,
 ): Promise<void> {
+  if (id.startsWith(tunnelPiece)) return removeTunnel(commands, id, signal);
   switch (id) {
+    case pieceIds.trunk:
+      await runNft(commands, `delete table bridge ${trunkTable(network.interface)}\n`, signal);
+      return;
     case pieceIds.link:
       await commands.run({ program: 'ip', args: ['link', 'delete', 'dev', network.interface] }, signal);
       return;
@@ -178,6 +199,10 @@ async function putHost(
   signal: AbortSignal,
 ): Promise<void> {
   const { id, isUnfiltered, name } = host;
+  if (host.isBarred === true) {
+    await routing.remove(id, signal);
+    return ports.put(id, buildBarredPort(id));
+  }
   if (!isUnfiltered) await ports.checkKernel(signal);
   const book = await openBook();
   const leases = book.get(id) === undefined ? await dnsmasq.readLeases() : new Map<string, string>();
@@ -191,7 +216,9 @@ async function putHost(
   await dnsmasq.putHost(
     {
       ...{ id, seat },
-      ...(name === undefined ? {} : { name: { full: `${name.name}.${domain}`, domain } }),
+      // The names of a joined bridge are in its directory.
+      name: name === undefined || spec.isJoined === true ? undefined : `${name.name}.${domain}`,
+      domains: [...(name === undefined ? [] : [domain]), ...(spec.dns.search ?? [])],
     },
     signal,
   );

@@ -1,4 +1,4 @@
-import { digestChainPrefix, firewallTable } from './firewall.ts';
+import { bridgeGroup, digestChainPrefix } from './firewall.ts';
 
 export interface LinkSpec {
   readonly hwaddr: string;
@@ -11,10 +11,12 @@ export interface LinkSpec {
 export interface LinkObservation extends LinkSpec {
   /** The uid of the network it was made for; absent for an interface that is not ours. */
   readonly ownerUid?: string;
+  /** And in the group of our bridges, which those of an earlier release are not. */
   readonly isUp: boolean;
 }
 
-interface IpLink {
+export interface IpLink {
+  readonly group?: string;
   readonly ifname?: string;
   readonly ifalias?: string;
   readonly master?: string;
@@ -36,14 +38,18 @@ export function linkAlias(networkUid: string): string {
   return `${aliasPrefix}${networkUid}`;
 }
 
-/** Reads `ip -j -d addr show`. A bridge without a mark but with our hardware address is a creation cut off. */
-export function parseLink(
-  text: string,
+/** Reads `ip -j -d addr show`. */
+export function parseLinks(text: string): readonly IpLink[] {
+  return JSON.parse(text) as readonly IpLink[]; // iproute2's own form
+}
+
+/** A bridge without a mark but with our hardware address is a creation cut off. */
+export function findBridge(
+  links: readonly IpLink[],
   name: string,
   uid: string,
   hwaddr: string,
 ): LinkObservation | undefined {
-  const links = JSON.parse(text) as readonly IpLink[]; // iproute2's own form
   const link = links.find(({ ifname }) => ifname === name);
   if (link === undefined) return undefined;
   const ownerUid = findOwner(link, uid, hwaddr);
@@ -51,7 +57,7 @@ export function parseLink(
     ...(ownerUid === undefined ? {} : { ownerUid }),
     hwaddr: link.address ?? '',
     mtu: link.mtu ?? 0,
-    isUp: link.flags?.includes('UP') ?? false,
+    isUp: link.flags?.includes('UP') === true && link.group === `${bridgeGroup}`,
     addresses: (link.addr_info ?? [])
       .filter(({ scope, dynamic }) => scope === 'global' && dynamic !== true)
       .map(({ local = '', prefixlen = 0 }) => `${local}/${prefixlen}`),
@@ -70,10 +76,9 @@ interface NftList {
 }
 
 /** Reads `nft -j list chains`: the digest in the name of the table's marker chain. */
-export function parseFirewallDigest(text: string, networkInterface: string): string | undefined {
+export function parseFirewallDigest(text: string, table: string): string | undefined {
   if (text.trim() === '') return undefined;
   const { nftables = [] } = JSON.parse(text) as NftList; // nftables' own form
-  const table = firewallTable(networkInterface);
   const chains = nftables.flatMap(({ chain }) => (chain?.table === table ? [chain.name ?? ''] : []));
   if (chains.length === 0) return undefined;
   return chains.find((name) => name.startsWith(digestChainPrefix))?.slice(digestChainPrefix.length) ?? '';

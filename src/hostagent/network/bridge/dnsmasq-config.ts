@@ -1,7 +1,8 @@
 import ipaddr from 'ipaddr.js';
-import type { Ipv4Spec, NetworkSpec } from '../driver.ts';
+import { formatIpv4, lendableRanges } from '../../../base/ipv4-ranges.ts';
+import { canonicalSubnet, hostOfCidr } from '../../../base/subnets.ts';
+import type { Ipv4Spec, Ipv6Spec, NetworkSpec } from '../driver.ts';
 import type { Seat } from './address-book.ts';
-import { formatIpv4, lendableRanges } from './ipv4-ranges.ts';
 
 export const leasesFile = 'dnsmasq.leases';
 export const pidFile = 'dnsmasq.pid';
@@ -37,21 +38,51 @@ export function buildDnsmasqConfig(spec: NetworkSpec, directory: string): string
     `local=/${dns.domain}/`,
     'bogus-priv',
     'dhcp-ignore-names', // an instance could tell another's
-    ...(ipv4?.hasDhcp === true ? dhcpRanges(ipv4) : []),
-    ...(ipv6?.hasDhcp === true
-      ? ['enable-ra', `dhcp-range=::,constructor:${spec.interface},ra-stateless,3600`]
-      : []),
-    ...(spec.mtu === 1_500 ? [] : [`dhcp-option=option:mtu,${spec.mtu}`]),
+    ...(ipv4?.hasDhcp === true ? ipv4Lines(ipv4) : []),
+    ...(ipv6?.hasDhcp === true ? ipv6Lines(ipv6) : []),
+    // Also to who does not ask: larger frames would be lost without a word.
+    ...(spec.mtu === 1_500 ? [] : [`dhcp-option-force=option:mtu,${spec.mtu}`]),
+    // It listens on the addresses that there were at its start, and is started anew when this text changes.
+    `# ${[spec.hwaddr, ipv4?.address, ipv4?.nodeAddress, ipv6?.address, ipv6?.nodeAddress].join(' ').trim()}`,
   ];
   return lines.map((line) => `${line}\n`).join('');
 }
 
-function dhcpRanges(ipv4: Ipv4Spec): readonly string[] {
-  const mask = maskOf(ipv4.address);
-  return lendableRanges(ipv4).map(
-    ({ first, last }) =>
-      `dhcp-range=${formatIpv4(first)},${formatIpv4(last)},${mask},${ipv4.dhcpExpirySeconds}`,
-  );
+function ipv4Lines(ipv4: Ipv4Spec): readonly string[] {
+  const { address, dhcpExpirySeconds, nodeAddress } = ipv4;
+  const [gateway, mask] = [hostOfCidr(address), maskOf(address)];
+  if (nodeAddress === undefined) {
+    return lendableRanges(ipv4).map(
+      ({ first, last }) => `dhcp-range=${formatIpv4(first)},${formatIpv4(last)},${mask},${dhcpExpirySeconds}`,
+    );
+  }
+  return [
+    // It lends nothing by itself: that could be an address which the cluster has given out on another member.
+    `dhcp-range=${gateway},static,${mask},${dhcpExpirySeconds}`,
+    `dhcp-option=option:router,${gateway}`,
+    `dhcp-option=option:dns-server,${gateway}`,
+  ];
+}
+
+function ipv6Lines({ address, isStateful }: Ipv6Spec): readonly string[] {
+  const [prefix = '', bits = ''] = canonicalSubnet(address).split('/');
+  // Cards make addresses of their own only in a /64, and dnsmasq serves no larger subnet.
+  if (Number(bits) < 64 || (bits !== '64' && isStateful !== true)) return [];
+  return [
+    'enable-ra',
+    `dhcp-range=${prefix},${isStateful === true ? 'static' : 'ra-stateless'},${bits},3600`,
+    `dhcp-option=option6:dns-server,[${hostOfCidr(address)}]`,
+  ];
+}
+
+export function buildDomainLines(tag: string, domains: readonly string[]): string {
+  const [own] = domains;
+  if (own === undefined) return '';
+  const options = [
+    `option:domain-name,${own}`,
+    ...['option', 'option6'].map((kind) => `${kind}:domain-search,${domains.join(',')}`),
+  ];
+  return options.map((option) => `tag:${tag},${option}\n`).join('');
 }
 
 function maskOf(cidr: string): string {

@@ -7,9 +7,11 @@ import { listDirectory } from '../../exec/list-directory.ts';
 import { identifyProcess, sendSignal } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
+import { isThere } from '../../is-there.ts';
 import type { RenderedText } from '../driver.ts';
 import { addressesOf, type Leases, type Seat } from './address-book.ts';
 import {
+  buildDomainLines,
   buildHostLine,
   buildNameLines,
   domainsFolder,
@@ -37,6 +39,8 @@ export interface DnsmasqProcess {
   readSeats(): Promise<readonly (readonly [id: string, seat: Seat])[]>;
   readLeases(): Promise<Leases>;
   putHost(entry: HostEntry, signal: AbortSignal): Promise<void>;
+  /** Those of the whole cluster, as the lines of a hosts file. */
+  putNames(lines: string): Promise<void>;
   /** Ends its lease as well: until that ran out, nobody else could have the address. */
   removeHost(id: string, bridge: string, signal: AbortSignal): Promise<void>;
 }
@@ -44,12 +48,15 @@ export interface DnsmasqProcess {
 export interface HostEntry {
   readonly id: string;
   readonly seat: Seat;
-  /** Absent where the network gives no names. */
-  readonly name?: { readonly full: string; readonly domain: string };
+  /** With its domain. */
+  readonly name: string | undefined;
+  /** In which it looks for names; the first is its own. */
+  readonly domains: readonly string[];
 }
 
 /** Addresses that the running dnsmasq still reserves for interfaces that are gone, one on each line. */
 const staleFile = 'dnsmasq.stale';
+const clusterNames = 'cluster';
 const staleMax = 1_000;
 const stopDeadlineMs = 5_000;
 const stopCheckMs = 5;
@@ -132,15 +139,17 @@ export function createDnsmasqProcess(
 
     readLeases,
 
-    async putHost({ id, seat, name }, signal) {
+    async putNames(lines) {
+      // Not in a folder that has just gone with its network.
+      if (await isThere(join(directory, namesFolder)))
+        await putFile(pathIn(namesFolder, clusterNames), lines);
+    },
+
+    async putHost({ id, seat, name, domains }, signal) {
       const files = [
-        [pathIn(hostsFolder, id), buildHostLine(seat, name === undefined ? undefined : id)],
-        ...(name === undefined
-          ? []
-          : [
-              [pathIn(domainsFolder, id), `tag:${id},option:domain-name,${name.domain}\n`] as const,
-              [pathIn(namesFolder, id), buildNameLines(seat, name.full)] as const,
-            ]),
+        [pathIn(hostsFolder, id), buildHostLine(seat, domains.length === 0 ? undefined : id)],
+        [pathIn(domainsFolder, id), buildDomainLines(id, domains)],
+        [pathIn(namesFolder, id), name === undefined ? '' : buildNameLines(seat, name)],
       ] as const;
       const changes = await Promise.all(files.map(([path, text]) => putFile(path, text)));
       await inTurn(async () => {

@@ -1,46 +1,112 @@
-import type { NetworkSpec } from '../driver.ts';
+import { hostOfCidr } from '../../../base/subnets.ts';
+import type { NetworkSpec, SubnetSpec, TunnelSpec } from '../driver.ts';
 
 /** Chains carry the digest of the rules in a name of their own: the host says by itself which rules it has. */
 export const digestChainPrefix = 'rules_';
+
+/** The device group of all bridges of ours, so that a network's rules need not name the others. */
+export const bridgeGroup = 28_021;
 
 export function firewallTable(networkInterface: string): string {
   return `muster.${networkInterface}`;
 }
 
-/**
- * One table per network, replaced as a whole: nft applies a script in one step or not at all. The first line
- * makes the table if need be, so that the second can always delete it.
- */
-export function buildFirewall(spec: NetworkSpec, digest: string): string {
-  const table = `inet ${firewallTable(spec.interface)}`;
-  const name = `"${spec.interface}"`;
-  return `table ${table}
-delete table ${table}
-table ${table} {
-  chain ${digestChainPrefix}${digest} {
-  }
-  chain input {
-    type filter hook input priority filter; policy accept;
-    iifname ${name} udp dport { 53, 67, 547 } accept
-    iifname ${name} tcp dport 53 accept
-  }
-  chain forward {
-    type filter hook forward priority filter; policy accept;
-    iifname ${name} accept
-    oifname ${name} accept
-  }
-  chain postrouting {
-    type nat hook postrouting priority srcnat; policy accept;
-${natRules(spec).join('')}  }
-}
-`;
+/** nft applies a script in one step or not at all. The first line makes the table if need be, so that the second can delete it. */
+export function replaceTable(table: string, chains: Readonly<Record<string, readonly string[]>>): string {
+  const bodies = Object.entries(chains).map(
+    ([name, lines]) => `  chain ${name} {\n${lines.map((line) => `    ${line}\n`).join('')}  }\n`,
+  );
+  return `table ${table}\ndelete table ${table}\ntable ${table} {\n${bodies.join('')}}\n`;
 }
 
-function natRules({ ipv4, ipv6 }: NetworkSpec): readonly string[] {
-  const rule = (family: 'ip' | 'ip6', subnet: string): string =>
-    `    ${family} saddr ${subnet} ${family} daddr != ${subnet} masquerade\n`;
-  return [
-    ...(ipv4?.hasNat === true ? [rule('ip', ipv4.address)] : []),
-    ...(ipv6?.hasNat === true ? [rule('ip6', ipv6.address)] : []),
+/** One table per network, replaced as a whole. */
+export function buildFirewall(spec: NetworkSpec, digest: string): string {
+  const name = `"${spec.interface}"`;
+  const tunnel = guardTunnel(spec.tunnel);
+  return replaceTable(`inet ${firewallTable(spec.interface)}`, {
+    [digestChainPrefix + digest]: [],
+    input: [
+      'type filter hook input priority filter; policy accept;',
+      ...tunnel.input,
+      `iifname ${name} udp dport { 53, 67, 547 } accept`,
+      `iifname ${name} tcp dport 53 accept`,
+      // dnsmasq would tell its names to whoever can send to its address.
+      ...listSubnets(spec).map(
+        ([family, subnet]) =>
+          `iifname != "lo" ${family} daddr ${setOf(ownAddresses(subnet))} meta l4proto { tcp, udp } th dport 53 drop`,
+      ),
+    ],
+    forward: [
+      'type filter hook forward priority filter; policy accept;',
+      ...tunnel.forward,
+      ...forwardRules(spec),
+    ],
+    postrouting: ['type nat hook postrouting priority srcnat; policy accept;', ...natRules(spec)],
+  });
+}
+
+function forwardRules(spec: NetworkSpec): readonly string[] {
+  const name = `"${spec.interface}"`;
+  const bothWays = (other: (side: 'iif' | 'oif') => string): readonly string[] => [
+    `iifname ${name} ${other('oif')}`,
+    `oifname ${name} ${other('iif')}`,
   ];
+  const unrouted = listSubnets(spec).filter(([, subnet]) => subnet.isUnrouted === true);
+  return [
+    // Where br_netfilter is loaded, what stays within the bridge comes by here too.
+    ...bothWays((side) => `${side}name ${setOf(directInterfaces(spec))} accept`),
+    // A forward or a proxy. It also has the kernel put fragments together before any rule looks at them.
+    ...bothWays(() => 'ct status dnat accept'),
+    ...(spec.isPrivate === true ? bothWays((side) => `${side}group ${bridgeGroup} reject`) : []),
+    ...unrouted.flatMap(([family]) => bothWays(() => `meta protocol ${family} reject`)),
+    ...bothWays(() => 'accept'),
+  ];
+}
+
+function natRules(spec: NetworkSpec): readonly string[] {
+  return listSubnets(spec).flatMap(([family, { address, hasNat, natAddress }]) => {
+    const leaves = `oifname != ${setOf(directInterfaces(spec))} ${family} saddr ${address} ${family} daddr != ${address}`;
+    return hasNat
+      ? [`${leaves} ${natAddress === undefined ? 'masquerade' : `snat ${family} to ${natAddress}`}`]
+      : [];
+  });
+}
+
+/**
+ * Whoever can send a packet of the tunnel to a member is in the network. An instance of any network could: translated, what
+ * it sends has the address of its member.
+ */
+function guardTunnel(
+  tunnel: TunnelSpec | undefined,
+): Readonly<Record<'forward' | 'input', readonly string[]>> {
+  if (tunnel === undefined) return { input: [], forward: [] };
+  const { id, local, port, protocol, remotes } = tunnel;
+  const family = local.includes(':') ? 'ip6' : 'ip';
+  const packets = protocol === 'gre' ? 'meta l4proto gre' : `udp dport ${port} @th,96,24 ${id}`;
+  const fromInstances = `iifgroup ${bridgeGroup} ${packets} ${family} daddr ${local} drop`;
+  const fromMembers =
+    remotes.length === 0
+      ? []
+      : [`${packets} ${family} saddr ${setOf(remotes)} ${family} daddr ${local} accept`];
+  return {
+    // The kernel holds each GRE tunnel to its two ends by itself.
+    input: [fromInstances, ...(protocol === 'gre' ? [] : [...fromMembers, `${packets} drop`])],
+    forward: remotes.length === 0 ? [] : [`${packets} ${family} daddr ${setOf(remotes)} drop`],
+  };
+}
+
+function listSubnets({ ipv4, ipv6 }: NetworkSpec): readonly (readonly ['ip' | 'ip6', SubnetSpec])[] {
+  return [...(ipv4 ? [['ip', ipv4] as const] : []), ...(ipv6 ? [['ip6', ipv6] as const] : [])];
+}
+
+function ownAddresses({ address, nodeAddress }: SubnetSpec): readonly string[] {
+  return [hostOfCidr(address), ...(nodeAddress === undefined ? [] : [nodeAddress])];
+}
+
+function directInterfaces({ interface: own, peers = [] }: NetworkSpec): readonly string[] {
+  return [own, ...peers].map((name) => `"${name}"`);
+}
+
+function setOf(items: readonly string[]): string {
+  return `{ ${items.join(', ')} }`;
 }

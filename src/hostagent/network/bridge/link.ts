@@ -1,14 +1,31 @@
+import { hostOfCidr } from '../../../base/subnets.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { NetworkRef, NetworkSpec } from '../driver.ts';
+import type { NetworkRef, NetworkSpec, SubnetSpec } from '../driver.ts';
 import { networkHwaddr } from '../names.ts';
-import { linkAlias, parseLink, type LinkObservation, type LinkSpec } from './bridge-output.ts';
+import {
+  findBridge,
+  linkAlias,
+  parseLinks,
+  type IpLink,
+  type LinkObservation,
+  type LinkSpec,
+} from './bridge-output.ts';
+import { bridgeGroup } from './firewall.ts';
 import { ignoreOwnAdvertisements } from './forwarding.ts';
 import { widenNeighbourTable } from './neighbour-table.ts';
 
 export function linkOf({ hwaddr, mtu, ipv4, ipv6, externalInterfaces }: NetworkSpec): LinkSpec {
-  const addresses = [ipv4?.address, ipv6?.address].filter((address) => address !== undefined);
-  return { hwaddr, mtu, addresses, ports: externalInterfaces };
+  return { hwaddr, mtu, addresses: [ipv4, ipv6].flatMap(addressesIn), ports: externalInterfaces };
+}
+
+/** Beside an address of the member's own the gateway's stands alone, so that the host does not speak with it to others. */
+function addressesIn(subnet: SubnetSpec | undefined): readonly string[] {
+  if (subnet === undefined) return [];
+  const { address, nodeAddress } = subnet;
+  const [gateway, size] = [hostOfCidr(address), address.slice(address.indexOf('/'))];
+  if (nodeAddress === undefined) return [gateway + size];
+  return [nodeAddress + size, `${gateway}/${gateway.includes(':') ? 128 : 32}`];
 }
 
 /**
@@ -20,13 +37,17 @@ export function describeLink({ hwaddr, mtu, addresses, ports }: LinkSpec): strin
 }
 
 /** By netlink: /sys may show the interfaces of another network namespace than ours. */
-export async function findLink(
-  commands: CommandRunner,
+export async function listLinks(commands: CommandRunner, signal: AbortSignal): Promise<readonly IpLink[]> {
+  return parseLinks(
+    await commands.run({ program: 'ip', args: ['-json', '-details', 'addr', 'show'] }, signal),
+  );
+}
+
+export function findLink(
+  links: readonly IpLink[],
   { interface: name, uid, takenInterfaces }: NetworkRef,
-  signal: AbortSignal,
-): Promise<LinkObservation | undefined> {
-  const text = await commands.run({ program: 'ip', args: ['-json', '-details', 'addr', 'show'] }, signal);
-  const link = parseLink(text, name, uid, networkHwaddr(uid));
+): LinkObservation | undefined {
+  const link = findBridge(links, name, uid, networkHwaddr(uid));
   return link && { ...link, ports: link.ports.filter((port) => takenInterfaces.includes(port)) };
 }
 
@@ -36,7 +57,7 @@ export async function putLink(
   network: NetworkSpec,
   signal: AbortSignal,
 ): Promise<void> {
-  const found = await findLink(commands, network, signal);
+  const found = findLink(await listLinks(commands, signal), network);
   if (found !== undefined && found.ownerUid !== network.uid) throw foreign(network);
   const wanted = linkOf(network);
   if (found === undefined) await widenNeighbourTable(commands, signal);
@@ -53,20 +74,26 @@ export async function putLink(
 function configureLines(
   { interface: name, uid }: NetworkRef,
   { hwaddr, mtu, addresses, ports }: LinkSpec,
-  found: Pick<LinkSpec, 'addresses' | 'ports'> = { addresses: [], ports: [] },
+  found: Omit<LinkSpec, 'mtu'> = { hwaddr, addresses: [], ports: [] },
 ): readonly string[] {
   const staleAddresses = found.addresses.filter((address) => !addresses.includes(address));
   const stalePorts = found.ports.filter((port) => !ports.includes(port));
   return [
-    `link set dev ${name} alias ${linkAlias(uid)} address ${hwaddr} mtu ${mtu} up`,
-    ...staleAddresses.map((address) => `addr delete ${address} dev ${name}`),
-    // Without duplicate detection: dnsmasq cannot listen on an address that is still being checked.
-    ...addresses.map(
-      (address) => `addr replace ${address} dev ${name}${address.includes(':') ? ' nodad' : ''}`,
-    ),
+    // The last first: the kernel takes the later ones of a subnet away with its first.
+    ...staleAddresses.toReversed().map((address) => `addr delete ${address} dev ${name}`),
+    // Its link-local address follows from the hardware address that it has when it comes up.
+    ...(found.hwaddr === hwaddr ? [] : [`link set dev ${name} down`]),
+    `link set dev ${name} alias ${linkAlias(uid)} address ${hwaddr} mtu ${mtu} group ${bridgeGroup} up`,
+    ...addresses.map((address) => `addr replace ${address} dev ${name}${flagsOf(address)}`),
     ...stalePorts.map((port) => `link set dev ${port} nomaster`),
     ...ports.map((port) => `link set dev ${port} master ${name} up`),
   ];
+}
+
+/** Without duplicate detection: dnsmasq cannot listen on an address that is still being checked. */
+function flagsOf(address: string): string {
+  if (!address.includes(':')) return '';
+  return address.endsWith('/128') ? ' nodad preferred_lft 0' : ' nodad';
 }
 
 function foreign({ name, interface: networkInterface }: NetworkRef): HostError {

@@ -1,5 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { linkLocalAddress } from '../../../base/eui64.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
@@ -7,7 +8,8 @@ import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { NetworkSpec } from '../driver.ts';
 import { overlaps } from '../../../base/subnets.ts';
-import { linkLocalAddress, type Seat } from './address-book.ts';
+import { type Seat } from './address-book.ts';
+import { farProtocol } from './far-routes.ts';
 
 interface RoutedPort {
   readonly id: string;
@@ -99,7 +101,9 @@ export class PortRoutes {
     const known = JSON.parse(text) as readonly { readonly dst?: string; readonly protocol?: string }[]; // iproute2's own form
     return [
       ...ofPorts.flat(),
-      ...known.filter((route) => route.protocol !== protocol).map(({ dst = '' }) => dst),
+      ...known
+        .filter((route) => route.protocol !== protocol && route.protocol !== farProtocol)
+        .map(({ dst = '' }) => dst),
     ];
   }
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import ipaddr from 'ipaddr.js';
 import type { NetworkHost, RenderedText } from '../driver.ts';
 import { digestChainPrefix } from './firewall.ts';
+import { toHex } from './trunk-rules.ts';
 
 export interface PortAddresses {
   readonly hwaddr: string;
@@ -26,6 +26,10 @@ export function buildOpenPort(id: string, rates: PortRates = {}): RenderedText {
   if ((rates.egressRate ?? rates.ingressRate ?? rates.priority) === undefined)
     return { text: removePortRules(id), digest: '' };
   return sign((digest) => render(id, [], 'accept', rates, digest));
+}
+
+export function buildBarredPort(id: string): RenderedText {
+  return sign((digest) => render(id, [], 'drop', {}, digest));
 }
 
 export function removePortRules(id: string): string {
@@ -146,11 +150,6 @@ function ipv6Lines({ linkLocal, ipv6 }: PortAddresses): readonly string[] {
     'icmpv6 type nd-neighbor-advert drop',
     'ether type ip6 accept',
   ];
-}
-
-function toHex(address: string): string {
-  const bytes = ipaddr.IPv6.parse(address).toByteArray();
-  return `0x${bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('')}`;
 }
 
 interface NftList {

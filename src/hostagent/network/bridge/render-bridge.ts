@@ -3,10 +3,13 @@ import { hostPiece, type NetworkSpec, type Piece } from '../driver.ts';
 import { buildDnsmasqConfig } from './dnsmasq-config.ts';
 import { buildFirewall } from './firewall.ts';
 import { describeLink, linkOf } from './link.ts';
+import { buildTrunkRules } from './trunk-rules.ts';
+import { renderTunnels } from './tunnels.ts';
 
 export const pieceIds = {
   link: 'link',
   firewall: 'firewall',
+  trunk: 'trunk',
   forwardIpv4: `${hostPiece}forward-ipv4`,
   forwardIpv6: `${hostPiece}forward-ipv6`,
   service: 'service',
@@ -15,15 +18,20 @@ export const pieceIds = {
 /** What each family that is forwarded has for a text. */
 export const isForwarded = 'on';
 
-/** The service listens on the interface, and forwarding comes after the rules that guard it. */
+/** The service listens on the interface, and forwarding and tunnels come after the rules that guard them. */
 export function renderBridge(spec: NetworkSpec, directory: string): readonly Piece[] {
   const link = describeLink(linkOf(spec));
-  const rules = digestOf(buildFirewall(spec, ''));
+  const sign = (id: string, build: typeof buildFirewall): Piece => {
+    const digest = digestOf(build(spec, ''));
+    return { id, text: build(spec, digest), digest };
+  };
   const forwarding = { text: isForwarded, digest: isForwarded };
   const service = buildDnsmasqConfig(spec, directory);
   return [
+    ...(spec.isJoined === true ? [sign(pieceIds.trunk, buildTrunkRules)] : []),
     { id: pieceIds.link, text: link, digest: digestOf(link) },
-    { id: pieceIds.firewall, text: buildFirewall(spec, rules), digest: rules },
+    sign(pieceIds.firewall, buildFirewall),
+    ...renderTunnels(spec),
     ...(spec.ipv4 === undefined ? [] : [{ id: pieceIds.forwardIpv4, ...forwarding }]),
     ...(spec.ipv6 === undefined ? [] : [{ id: pieceIds.forwardIpv6, ...forwarding }]),
     ...(service === undefined ? [] : [{ id: pieceIds.service, text: service, digest: digestOf(service) }]),

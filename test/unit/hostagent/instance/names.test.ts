@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
+import { deviceId, nicHwaddr } from '../../../../src/api/device-names.ts';
 import {
   instanceHostName,
-  deviceId,
-  nicHwaddr,
   parseInstanceHostName,
   volumeName,
 } from '../../../../src/hostagent/instance/names.ts';

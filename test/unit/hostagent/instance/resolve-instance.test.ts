@@ -61,6 +61,7 @@ function world(more: Partial<InstanceWorld> = {}): InstanceWorld {
     getImage: () => undefined,
     getProfile: (name) => (name === 'default' ? profile : undefined),
     getPool: (name) => (name === 'default' ? pool : undefined),
+    getPort: () => undefined,
     getNetwork: (name) => (name === 'muster0' ? network : undefined),
     getVolume: (name) => (name === 'data' ? volume : undefined),
     hostAccess: {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Image } from '../../../../src/api/generated/image.ts';
 import type { Instance, InstanceDevice, InstanceSpec } from '../../../../src/api/generated/instance.ts';
+import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Profile } from '../../../../src/api/generated/profile.ts';
 import type { KubernetesObject } from '../../../../src/api/meta.ts';
 import { resolved, type Lookup } from '../../../../src/reconcilers/instance/resolved.ts';
@@ -36,7 +37,7 @@ interface Case {
   readonly image?: Image;
   readonly profiles?: readonly Profile[];
   readonly pools?: readonly KubernetesObject[];
-  readonly networks?: readonly KubernetesObject[];
+  readonly networks?: readonly Network[];
   readonly members?: readonly KubernetesObject[];
   /** Undefined when everything is there. */
   readonly want?: string;

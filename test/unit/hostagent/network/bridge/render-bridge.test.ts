@@ -47,6 +47,7 @@ local=/muster/
 bogus-priv
 dhcp-ignore-names
 dhcp-range=10.5.0.1,10.5.0.254,255.255.255.0,3600
+# 00:16:3e:00:00:01 10.5.0.1/24
 `,
     );
   });
@@ -81,7 +82,7 @@ dhcp-range=10.5.0.1,10.5.0.254,255.255.255.0,3600
     {
       name: 'tells a packet size that is not usual',
       spec: { ...spec, mtu: 1_400 },
-      has: 'dhcp-option=option:mtu,1400',
+      has: 'dhcp-option-force=option:mtu,1400',
     },
   ];
   for (const { name, spec: other, has, hasNot } of cases) {

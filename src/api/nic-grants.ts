@@ -1,12 +1,15 @@
-import type { InstanceDeviceNic } from '../../api/generated/instance.ts';
-import type { Network } from '../../api/generated/network.ts';
-import { namesInstance } from '../../api/host-access.ts';
-import type { ObjectName } from '../../api/resource.ts';
-import type { NetworkHost } from '../network/driver.ts';
-import { canonicalSubnet, containsSubnet } from '../../base/subnets.ts';
+import type { InstanceDeviceNic } from './generated/instance.ts';
+import type { Network } from './generated/network.ts';
+import { namesInstance } from './host-access.ts';
+import type { ObjectName } from './resource.ts';
+import { canonicalSubnet, containsSubnet } from '../base/subnets.ts';
 
 interface Verdict {
-  readonly granted: Pick<NetworkHost, 'isUnfiltered' | 'priority' | 'routes'>;
+  readonly granted: {
+    readonly isUnfiltered: boolean;
+    readonly priority?: number;
+    readonly routes?: readonly string[];
+  };
   /** In words that say what would have to be allowed. */
   readonly denied: readonly string[];
 }

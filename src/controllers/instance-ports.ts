@@ -1,0 +1,97 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isApiError } from '../api/api-error.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import type { NetworkPort } from '../api/generated/network-port.ts';
+import { networkPorts as resource, networks as networkResource } from '../api/generated/resources.ts';
+import { controllerComponent } from '../api/names.ts';
+import { spansMembers } from '../api/network.ts';
+import { keyBeside, keyOf } from '../api/resource.ts';
+import { listPortWishes } from '../reconcilers/network/port-wishes.ts';
+import type { ClusterWriter } from '../runtime/cluster-api.ts';
+import { commit } from '../runtime/commit.ts';
+import type { InformerChange } from '../runtime/informer.ts';
+import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
+import { isOtherSpec } from '../runtime/what-changed.ts';
+import { createWorkQueue } from '../runtime/work-queue.ts';
+import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import { isBeside, isReferenceChange, onChange } from './views/wakers.ts';
+import type { World } from './views/world.ts';
+
+type PortWriter = Pick<ClusterWriter, 'create' | 'delete' | 'mergePatch'>;
+
+/** Keeps a NetworkPort for each card that needs one. The keys are those of instances. */
+export function createInstancePortsController(
+  world: World,
+  clusterApi: PortWriter,
+  { clock, random, logger }: ControllerTools,
+): Controller {
+  const { informers, references } = world;
+  const { instances, networkPorts, networks, profiles } = informers;
+  const name = 'instance-ports';
+  const queue = createWorkQueue({
+    ...{ name, workers: 8, deadlineMs: 60_000, clock, random, logger },
+    handle: (key, signal) => keepPorts(world, clusterApi, key, signal),
+  });
+  const keys = mergeKeys(
+    ownKeys(instances, concernsPorts),
+    relatedKeys(networkPorts, (change) => {
+      const port = change.after ?? change.before;
+      return port !== undefined && isOtherSpec(change) ? [keyBeside(port, port.spec.instance)] : [];
+    }),
+    onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isBeside }),
+    relatedKeys(networks, (change) =>
+      isOtherSpec(change) && [change.before, change.after].some((one) => one && spansMembers(one))
+        ? references.instancesOf(networkResource, { name: change.key }).map(keyOf)
+        : [],
+    ),
+  );
+  return createQueueController(name, queue, keys);
+}
+
+function concernsPorts(change: InformerChange<Instance>): boolean {
+  const [before, after] = [change.before, change.after].map((one) => [
+    one?.metadata.labels,
+    one?.status?.renamedTo,
+  ]);
+  return isReferenceChange(change) || !isDeepStrictEqual(before, after);
+}
+
+async function keepPorts(
+  { indexes, informers, references }: World,
+  clusterApi: PortWriter,
+  key: string,
+  signal: AbortSignal,
+): Promise<undefined> {
+  const instance = informers.instances.get(key);
+  const wishes =
+    instance &&
+    listPortWishes(instance, references.devicesOf(instance), (name) => informers.networks.get(name));
+  const missing = new Map(wishes?.map((port) => [port.metadata.name, port]));
+  for (const stored of indexes.portsByInstance.of(key)) {
+    const wish = missing.get(stored.metadata.name);
+    missing.delete(stored.metadata.name);
+    // One of another network is made anew when this one is seen to be gone.
+    await ignoreRace(
+      wish?.spec.network === stored.spec.network
+        ? update(clusterApi, stored, wish, signal)
+        : clusterApi.delete(resource, stored.metadata, { uid: stored.metadata.uid ?? '' }, signal),
+    );
+  }
+  // Its namespace may be on the way out too, and would refuse.
+  if (instance?.metadata.deletionTimestamp !== undefined) return undefined;
+  for (const wish of missing.values()) await ignoreRace(clusterApi.create(resource, wish, signal));
+  return undefined;
+}
+
+function update(clusterApi: PortWriter, stored: NetworkPort, wish: NetworkPort, signal: AbortSignal) {
+  const { labels: _labels, ...metadata } = stored.metadata;
+  const draft = { ...stored, metadata: { ...metadata, ...wish.metadata }, spec: wish.spec };
+  return commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
+}
+
+/** The cache is behind, and brings the key back when it has caught up. */
+async function ignoreRace(write: Promise<unknown>): Promise<void> {
+  await write.catch((error: unknown) => {
+    if (!isApiError(error, 'AlreadyExists', 'NotFound')) throw error;
+  });
+}

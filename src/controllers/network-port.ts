@@ -1,0 +1,56 @@
+import { isTrue } from '../api/conditions.ts';
+import type { NetworkPort } from '../api/generated/network-port.ts';
+import { networkPorts as resource } from '../api/generated/resources.ts';
+import { keyBeside } from '../api/resource.ts';
+import { portAllocation, type PortAllocationDeps } from '../reconcilers/network/port-allocation.ts';
+import { isOtherSpec } from '../runtime/what-changed.ts';
+import { createController, type Controller, type ControllerTools } from './controller.ts';
+import { isOtherLayout } from './views/network-changes.ts';
+import { onChange, onRelief } from './views/wakers.ts';
+import type { World } from './views/world.ts';
+
+/** Gives ports their addresses. Which ports there are is for `instance-ports.ts` to say. */
+export function createNetworkPortController(
+  { claims, informers }: World,
+  tools: ControllerTools,
+): Controller {
+  const { instances, networkPorts, networks } = informers;
+  const { clock } = tools;
+  const waits = ({ status }: NetworkPort): boolean => !isTrue(status, 'Allocated');
+  return createController<NetworkPort, PortAllocationDeps>(
+    {
+      resource,
+      informer: networkPorts,
+      metadataSteps: [],
+      statusSteps: [portAllocation],
+      deletionSteps: [],
+      depsFor: (port) => ({
+        claims,
+        getNetwork: (name) => networks.get(name),
+        listNetworks: () => networks.list(),
+        listSeenAddresses: () =>
+          (instances.get(keyBeside(port, port.spec.instance))?.status?.addresses ?? []).map(
+            ({ address }) => address,
+          ),
+      }),
+      // Of one that is still there the write may have come through, though it was not answered.
+      undo(key) {
+        if (networkPorts.get(key) === undefined) claims.set(key, []);
+      },
+      alsoOn: [
+        onChange(networks, networkPorts, clock, {
+          when: isOtherLayout,
+          concerns: (port, { key }) => port.spec.network === key || waits(port),
+        }),
+        onRelief(networkPorts, networkPorts, clock, {
+          when: (change) =>
+            change.before?.status?.hwaddr !== undefined &&
+            (isOtherSpec(change) ||
+              change.after?.status?.observedGeneration !== change.before.status.observedGeneration),
+          waits,
+        }),
+      ],
+    },
+    tools,
+  );
+}

@@ -1,0 +1,26 @@
+import type { KubernetesObject } from '../../api/meta.ts';
+import { keyOf } from '../../api/resource.ts';
+import { Claims, claimsOfNetwork, claimsOfPort, type Claim } from '../../reconcilers/network/claims.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import type { ControllerInformers } from '../informers.ts';
+
+/** Keeps the claims as the caches have them. The key of a network has no slash, and so is never that of a port. */
+export function followClaims({ networks, networkPorts }: ControllerInformers) {
+  const claims = new Claims();
+  const follow = <T extends KubernetesObject>(
+    informer: Informer<T>,
+    claimsOf: (object: T) => readonly Claim[],
+  ) => {
+    for (const object of informer.list()) claims.set(keyOf(object), claimsOf(object));
+    return informer.subscribe(({ key, after }) => {
+      claims.set(key, after === undefined ? [] : claimsOf(after));
+    });
+  };
+  const ends = [follow(networks, claimsOfNetwork), follow(networkPorts, claimsOfPort)];
+  return {
+    claims,
+    close(): void {
+      for (const end of ends) end();
+    },
+  };
+}

@@ -1,0 +1,57 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { spansMembers } from '../../api/network.ts';
+import { canonicalIp } from '../../base/canonical-ip.ts';
+import { containsSubnet } from '../../base/subnets.ts';
+import type { NetworkHost } from '../network/driver.ts';
+import type { DeviceTrouble } from './driver.ts';
+
+/** On a network that spans the members a card has what its port holds, whatever it asks for; nothing before that. */
+export function withPort(
+  host: NetworkHost,
+  network: Network,
+  port: NetworkPort | undefined,
+): NetworkHost | undefined {
+  if (!spansMembers(network) || host.isBarred === true) return host;
+  const { hwaddr, ipv4Address, ipv6Address, routes: held = [] } = port?.status ?? {};
+  if (hwaddr === undefined || port?.spec.network !== network.metadata.name) return undefined;
+  const { ipv4Address: _ipv4, ipv6Address: _ipv6, routes: asked = [], ...rest } = host;
+  const routes = asked.filter((route) => held.includes(route));
+  const { ipv4Address: ipv4, ipv6Address: ipv6 } = network.status ?? {};
+  // Its subnet has just changed. Only in a /64 does a card get an IPv6 address unasked.
+  if (!isWithin(ipv4, ipv4Address) || (ipv6?.endsWith('/64') === true && !isWithin(ipv6, ipv6Address)))
+    return undefined;
+  return {
+    ...rest,
+    hwaddr,
+    ...(ipv4Address && { ipv4Address }),
+    ...(ipv6Address && { ipv6Address }),
+    ...(routes.length > 0 && { routes }),
+  };
+}
+
+/** Whether it has all that it asks for. A wish for an address of a family that the network lacks asks for nothing. */
+export function isServed(wish: NetworkHost, host: NetworkHost, { status }: Network): boolean {
+  const has = (field: 'ipv4Address' | 'ipv6Address'): boolean =>
+    wish[field] === undefined ||
+    status?.[field] === undefined ||
+    canonicalIp(wish[field]) === canonicalIp(host[field] ?? '');
+  return (
+    wish.hwaddr === host.hwaddr &&
+    has('ipv4Address') &&
+    has('ipv6Address') &&
+    wish.routes?.length === host.routes?.length
+  );
+}
+
+export function sayUnserved({ metadata }: Network, port: NetworkPort | undefined): DeviceTrouble {
+  const allocated = findCondition(port?.status, 'Allocated');
+  return allocated?.status === 'False'
+    ? { reason: allocated.reason, message: allocated.message }
+    : { reason: 'NetworkNotReady', message: `network ${metadata.name} has not given it its addresses yet` };
+}
+
+function isWithin(subnet: string | undefined, address = ''): boolean {
+  return subnet === undefined || containsSubnet(subnet, address);
+}

@@ -1,0 +1,39 @@
+import { isCreatedOn } from '../../api/is-created-on.ts';
+import { isJoinedBridge } from '../../api/network.ts';
+import { burstKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { AgentInformers } from '../informers.ts';
+import { buildDirectory } from '../network/build-directory.ts';
+import { buildNetworkSpec } from '../network/build-network-spec.ts';
+import { queueOf } from './loop.ts';
+
+const quietMs = 50;
+const resyncMs = 60_000;
+
+/** Apart from the network's own pass: an instance that comes or goes elsewhere costs this member one file, and no program. */
+export function createDirectoryLoop(deps: HostAgentDeps, { networks, ports }: AgentInformers) {
+  const { clock, host, memberName } = deps;
+  // An empty cache is no reason to take the names away.
+  const cache = { isFilled: false };
+  void ports.synced.then(() => (cache.isFilled = true));
+  const queue = queueOf(deps, 'network directories', 1, async (name, signal) => {
+    const network = networks.get(name);
+    if (network === undefined || !isJoinedBridge(network) || !isCreatedOn(network, memberName))
+      return undefined;
+    if (!cache.isFilled) return { recheckMs: 1_000 };
+    const peers = (network.status?.peers ?? []).flatMap((peer) => networks.get(peer) ?? []);
+    const directory = buildDirectory(network, peers, ports.list(), memberName);
+    await host.networks.bridge.putDirectory?.(buildNetworkSpec(network, memberName), directory, signal);
+    return { recheckMs: resyncMs };
+  });
+  const listJoined = () =>
+    networks
+      .list()
+      .filter(isJoinedBridge)
+      .map(({ metadata }) => metadata.name);
+  const keys = mergeKeys(
+    ownKeys(networks),
+    burstKeys(ports, () => true, listJoined, { quietMs, clock }),
+  );
+  return { queue, keys };
+}

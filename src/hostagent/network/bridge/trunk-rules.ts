@@ -1,0 +1,50 @@
+import ipaddr from 'ipaddr.js';
+import { hostOfCidr } from '../../../base/subnets.ts';
+import type { NetworkSpec } from '../driver.ts';
+import { digestChainPrefix, replaceTable } from './firewall.ts';
+import { tunnelPrefix } from './tunnels.ts';
+
+export function trunkTable(networkInterface: string): string {
+  return `muster-trunk.${networkInterface}`;
+}
+
+/**
+ * Every member is the gateway and DHCP server of its own instances, under one address. So on the ports that lead to other
+ * members the host neither hears nor says anything in those roles. The bridge still passes such frames on, and learns from them
+ * where an instance has gone.
+ */
+export function buildTrunkRules(spec: NetworkSpec, digest: string): string {
+  const trunks = spec.tunnel === undefined ? spec.externalInterfaces : [`${tunnelPrefix(spec)}*`];
+  const ipv4 = spec.ipv4 && hostOfCidr(spec.ipv4.address);
+  const ipv6 = spec.ipv6 && hostOfCidr(spec.ipv6.address);
+  const heard = [
+    ipv4 && `arp daddr ip ${ipv4}`,
+    ipv4 && 'udp dport 67',
+    ipv6 && `icmpv6 type nd-neighbor-solicit @th,64,128 ${toHex(ipv6)}`,
+    ipv6 && 'icmpv6 type nd-router-solicit',
+    ipv6 && 'udp dport 547',
+  ];
+  const said = [
+    ipv4 && `arp saddr ip ${ipv4}`,
+    ipv6 && `ip6 saddr ${ipv6}`,
+    ipv6 && 'icmpv6 type nd-router-advert',
+  ];
+  const drop = (side: string, matches: readonly (string | undefined)[]): readonly string[] =>
+    trunks.flatMap((trunk) =>
+      matches.flatMap((match) => (match ? [`${side} "${trunk}" ${match} drop`] : [])),
+    );
+  // In a full mesh each member hears every other by itself.
+  const looped = spec.tunnel?.protocol === 'gre' ? trunks.map((trunk) => `oifname "${trunk}"`) : [];
+  return replaceTable(`bridge ${trunkTable(spec.interface)}`, {
+    [digestChainPrefix + digest]: [],
+    input: ['type filter hook input priority filter; policy accept;', ...drop('iifname', heard)],
+    output: ['type filter hook output priority filter; policy accept;', ...drop('oifname', said)],
+    forward: ['type filter hook forward priority filter; policy accept;', ...drop('iifname', looped)],
+  });
+}
+
+/** For a raw match: nft of Debian 12 has no name for the address that neighbour discovery is about. */
+export function toHex(address: string): string {
+  const bytes = ipaddr.IPv6.parse(address).toByteArray();
+  return `0x${bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+}

@@ -1,0 +1,38 @@
+import { networkSettings } from '../../api/defaults.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { addressesOfPort } from '../../api/network.ts';
+import type { Directory } from './driver.ts';
+
+/** What a member has to know of the instances on the others. `peers` are networks whose names it tells too. */
+export function buildDirectory(
+  network: Network,
+  peers: readonly Network[],
+  ports: readonly NetworkPort[],
+  memberName: string,
+): Directory {
+  const domains = new Map(
+    [network, ...peers].flatMap((one) => {
+      const { domain, mode } = networkSettings(one).dns;
+      return mode === 'none' ? [] : [[one.metadata.name, domain] as const];
+    }),
+  );
+  const names = ports.flatMap((port) => {
+    const { metadata, spec } = port;
+    const domain = domains.get(spec.network);
+    if (domain === undefined) return [];
+    const name = `${spec.instance}.${metadata.namespace ?? defaultNamespace}.${domain}`;
+    return addressesOfPort(port).map((address) => ({ name, address }));
+  });
+  const routes = ports
+    .filter(({ spec }) => spec.network === network.metadata.name && spec.member !== memberName)
+    .flatMap(({ spec, status = {} }) =>
+      (status.routes ?? []).map((subnet) => ({
+        subnet,
+        hwaddr: status.hwaddr ?? spec.hwaddr,
+        ipv4Address: status.ipv4Address,
+      })),
+    );
+  return { names, routes };
+}

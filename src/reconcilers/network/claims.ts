@@ -1,0 +1,68 @@
+import type { NetworkPort } from '../../api/generated/network-port.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { overlaps } from '../../base/subnets.ts';
+
+/** What only one may have within a scope: an address or a subnet within a network, an id among all tunnels. */
+export interface Claim {
+  readonly scope: string;
+  readonly value: string;
+}
+
+/** Neither can be the name of a network. */
+export const tunnelScope = '#tunnels';
+export const routeScope = '#routes';
+
+/**
+ * Who holds what, in the whole cluster. What was just given out is here before it is stored, and nothing waits: two who ask at
+ * the same time cannot get the same. Of two that were stored with the same, the first that was seen holds it.
+ */
+export class Claims {
+  readonly #holders = new Map<string, Map<string, string>>();
+  readonly #held = new Map<string, Claim[]>();
+
+  isFreeFor(holder: string, { scope, value }: Claim): boolean {
+    const holders = this.#holders.get(scope) ?? new Map<string, string>();
+    if (scope !== routeScope) return (holders.get(value) ?? holder) === holder;
+    return holders.entries().every(([subnet, other]) => other === holder || !overlaps(subnet, value));
+  }
+
+  /** Besides what it holds: until the write is seen, nobody knows which of the two is stored. */
+  add(holder: string, claims: readonly Claim[]): void {
+    for (const claim of claims) {
+      const holders = this.#holders.get(claim.scope) ?? new Map<string, string>();
+      if (holders.has(claim.value) || !this.isFreeFor(holder, claim)) continue;
+      this.#holders.set(claim.scope, holders.set(claim.value, holder));
+      const held = this.#held.get(holder) ?? [];
+      held.push(claim);
+      this.#held.set(holder, held);
+    }
+  }
+
+  /** As it is stored now. A write that is still under way was made for an earlier version, and will be refused. */
+  set(holder: string, claims: readonly Claim[]): void {
+    for (const { scope, value } of this.#held.get(holder) ?? []) {
+      const holders = this.#holders.get(scope);
+      holders?.delete(value);
+      if (holders?.size === 0) this.#holders.delete(scope);
+    }
+    this.#held.delete(holder);
+    this.add(holder, claims);
+  }
+}
+
+export function claimsOfPort({ spec, status = {} }: NetworkPort): readonly Claim[] {
+  return [
+    ...within(spec.network, [status.hwaddr, status.ipv4Address, status.ipv6Address]),
+    ...within(routeScope, status.routes ?? []),
+  ];
+}
+
+export function claimsOfNetwork({ metadata, status = {} }: Network): readonly Claim[] {
+  const { nodes = [], tunnelId } = status;
+  const addresses = nodes.flatMap((node) => [node.hwaddr, node.ipv4Address, node.ipv6Address]);
+  return [...within(metadata.name, addresses), ...within(tunnelScope, [tunnelId?.toString()])];
+}
+
+function within(scope: string, values: readonly (string | undefined)[]): readonly Claim[] {
+  return values.filter((value) => value !== undefined).map((value) => ({ scope, value }));
+}

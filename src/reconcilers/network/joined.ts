@@ -1,0 +1,101 @@
+import { createHash } from 'node:crypto';
+import { isIP } from 'node:net';
+import { networkSettings } from '../../api/defaults.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { Network, NetworkStatusNode } from '../../api/generated/network.ts';
+import { hasTunnels, isJoinedBridge } from '../../api/network.ts';
+import { canonicalIp } from '../../base/canonical-ip.ts';
+import { deriveIpv6 } from '../../base/eui64.ts';
+import { formatIpv4, isInRanges, lendableRanges, walkRangesDown } from '../../base/ipv4-ranges.ts';
+import { hostOfCidr } from '../../base/subnets.ts';
+import type { Draft } from '../draft.ts';
+import { blocked, settled, type Outcome, type Step } from '../step.ts';
+import { claimsOfNetwork, tunnelScope, type Claims } from './claims.ts';
+import { findFanBlock } from './fan.ts';
+
+export interface JoinedDeps {
+  readonly listMembers: () => readonly Member[];
+  readonly claims: Claims;
+}
+
+const tunnelIds = 2 ** 24 - 1;
+
+/**
+ * The mesh of a bridge that spans the members: an id for its tunnels, and for each member where they end and addresses of its
+ * own. Members that are offline keep their place. One that lacks something says so in its part, and holds nobody up.
+ */
+export const joined: Step<Draft<Network>, JoinedDeps> = {
+  run(draft, { claims, listMembers }) {
+    const { metadata, status } = draft;
+    status.tunnelId = hasTunnels(draft) ? chooseTunnelId(draft, claims) : undefined;
+    status.nodes = isJoinedBridge(draft) ? listNodes(draft, listMembers(), claims) : undefined;
+    claims.add(metadata.name, claimsOfNetwork(draft));
+    return findTunnelProblem(draft) ?? settled;
+  },
+};
+
+function chooseTunnelId(network: Draft<Network>, claims: Claims): number | undefined {
+  const { name, uid = '' } = network.metadata;
+  const isFree = (id: number): boolean => claims.isFreeFor(name, { scope: tunnelScope, value: `${id}` });
+  const wish = networkSettings(network).bridge.tunnelId;
+  const { tunnelId: held } = network.status;
+  if (wish !== undefined) return [wish, held].find((id) => id !== undefined && isFree(id));
+  let id = held ?? 1 + (createHash('sha256').update(uid).digest().readUInt32BE() % tunnelIds);
+  while (!isFree(id)) id = 1 + (id % tunnelIds);
+  return id;
+}
+
+function findTunnelProblem(network: Draft<Network>): Outcome | undefined {
+  const wish = networkSettings(network).bridge.tunnelId;
+  if (wish === undefined || wish === network.status.tunnelId) return undefined;
+  const message = 'another network has this spec.bridge.tunnelId; choose another, or leave it out';
+  return blocked('TunnelIdTaken', message, true);
+}
+
+function listNodes(network: Draft<Network>, members: readonly Member[], claims: Claims): NetworkStatusNode[] {
+  const { name: scope, uid = '' } = network.metadata;
+  const { ipv4Address: subnet, ipv6Address, nodes = [] } = network.status;
+  const known = new Map(nodes.map((node) => [node.name, node]));
+  const { bridge, ipv4 } = networkSettings(network);
+  const ranges = subnet === undefined ? [] : lendableRanges({ address: subnet, dhcpRanges: ipv4.dhcpRanges });
+  const fits = (value: string | undefined): value is string =>
+    value !== undefined &&
+    value !== hostOfCidr(subnet ?? '') &&
+    isInRanges(ranges, value) &&
+    claims.isFreeFor(scope, { scope, value });
+  const used = new Set(nodes.map((node) => node.ipv4Address));
+  const isNew = (value: string | undefined): boolean => fits(value) && !used.has(value);
+  // From the top, which people seldom choose for an instance.
+  const free = walkRangesDown(ranges).filter(isNew);
+  return members
+    .toSorted((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))
+    .map((member) => {
+      const { name } = member.metadata;
+      const { hwaddr = nodeHwaddr(uid, member), ipv4Address: held } = known.get(name) ?? {};
+      const tunnelAddress = hasTunnels(network) ? findTunnelAddress(network, member) : undefined;
+      const block =
+        bridge.mode === 'fan' && subnet !== undefined ? findFanBlock(subnet, tunnelAddress) : undefined;
+      const ipv4Address = fits(held)
+        ? held
+        : ([block && formatIpv4(block.first)].find(isNew) ?? free.next().value);
+      used.add(ipv4Address);
+      return { name, hwaddr, ipv4Address, ipv6Address: deriveIpv6(ipv6Address, hwaddr), tunnelAddress };
+    });
+}
+
+/** Of those that are nobody's to sell, and not of the cards' prefix. */
+function nodeHwaddr(networkUid: string, { metadata }: Member): string {
+  const digest = createHash('sha256')
+    .update(`${networkUid}\n${metadata.uid ?? ''}\n${metadata.name}`)
+    .digest('hex');
+  return `0e${digest.slice(0, 10).replaceAll(/../g, ':$&')}`;
+}
+
+/** A member that is reached by a name, and has several addresses, has to be told which. */
+function findTunnelAddress({ spec }: Network, member: Member): string | undefined {
+  const given = spec.members?.find(({ name }) => name === member.metadata.name)?.tunnelAddress;
+  const host = (member.status?.address ?? member.spec.address).replace(/:\d+$/, '').replaceAll(/[[\]]/g, '');
+  const ipv4 = member.status?.addresses?.filter((address) => isIP(address) === 4) ?? [];
+  const address = given ?? (isIP(host) === 0 ? (ipv4.length === 1 ? ipv4[0] : undefined) : host);
+  return address && canonicalIp(address);
+}

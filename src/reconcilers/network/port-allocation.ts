@@ -1,0 +1,141 @@
+import { networkSettings } from '../../api/defaults.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { addressesOfPort } from '../../api/network.ts';
+import { keyOf } from '../../api/resource.ts';
+import { deriveIpv6, isDerivedIpv6 } from '../../base/eui64.ts';
+import { countRanges, isInRanges, lendableRanges, usableRange, walkRanges } from '../../base/ipv4-ranges.ts';
+import { containsSubnet, hostOfCidr, overlaps } from '../../base/subnets.ts';
+import type { Draft } from '../draft.ts';
+import { blocked, type Outcome, type Step } from '../step.ts';
+import { claimsOfPort, routeScope, type Claims } from './claims.ts';
+import { findFanBlock } from './fan.ts';
+
+export interface PortAllocationDeps {
+  readonly getNetwork: (name: string) => Network | undefined;
+  readonly listNetworks: () => readonly Network[];
+  readonly claims: Claims;
+  /** What the instance is seen with: it may be running since the network was a bridge on each member. */
+  readonly listSeenAddresses: () => readonly string[];
+}
+
+interface Asking {
+  readonly port: NetworkPort;
+  readonly network: Network;
+  readonly isFree: (address: string) => boolean;
+}
+
+type Choice = Outcome | string | undefined;
+
+/** Gives a port its addresses, which stay for as long as they fit the network and its wishes. */
+export const portAllocation: Step<Draft<NetworkPort>, PortAllocationDeps> = {
+  condition: 'Allocated',
+  isBookkeeping: true,
+  run(port, deps) {
+    const { spec, status } = port;
+    const { claims } = deps;
+    const network = deps.getNetwork(spec.network);
+    if (network === undefined) return blocked('NetworkNotFound', `network ${spec.network} does not exist`);
+    const gateways = [network.status?.ipv4Address, network.status?.ipv6Address].map(
+      (one) => one && hostOfCidr(one),
+    );
+    const isFree = (value: string): boolean =>
+      !gateways.includes(value) && claims.isFreeFor(keyOf(port), { scope: spec.network, value });
+    const asking = { port, network, isFree };
+    status.routes = chooseRoutes(port, deps);
+    // Two that were stored with the same, as by a restore: the other holds it.
+    for (const field of ['hwaddr', 'ipv4Address', 'ipv6Address'] as const)
+      if (!isFree(status[field] ?? '')) status[field] = undefined;
+    const refusal = takeAddresses(port, asking, deps.listSeenAddresses());
+    claims.add(keyOf(port), claimsOfPort(port));
+    return refusal ?? findLostRoute(port) ?? { kind: 'settled', message: addressesOfPort(port).join(', ') };
+  },
+};
+
+function takeAddresses({ spec, status }: Draft<NetworkPort>, asking: Asking, seen: readonly string[]) {
+  if (!asking.isFree(spec.hwaddr)) return taken(spec.hwaddr, spec.network);
+  const ipv4 = chooseIpv4(asking, seen);
+  if (typeof ipv4 === 'object') return ipv4;
+  const ipv6 = chooseIpv6(asking);
+  if (typeof ipv6 === 'object') return ipv6;
+  Object.assign(status, { hwaddr: spec.hwaddr, ipv4Address: ipv4, ipv6Address: ipv6 });
+  return undefined;
+}
+
+function chooseIpv4({ port, network, isFree }: Asking, seen: readonly string[]): Choice {
+  const { network: name, ipv4Address: wish } = port.spec;
+  const address = network.status?.ipv4Address;
+  if (address === undefined) return undefined;
+  if (wish !== undefined) {
+    if (!isInRanges([usableRange(address)], wish)) return outside(wish, name, address);
+    return isFree(wish) ? wish : taken(wish, name);
+  }
+  const { bridge, ipv4 } = networkSettings(network);
+  const ranges = lendableRanges({ address, dhcpRanges: ipv4.dhcpRanges });
+  const fits = (one: string | undefined): boolean =>
+    one !== undefined && isInRanges(ranges, one) && isFree(one);
+  const node = network.status?.nodes?.find((one) => one.name === port.spec.member);
+  const block = bridge.mode === 'fan' ? findFanBlock(address, node?.tunnelAddress) : undefined;
+  return (
+    [port.status?.ipv4Address, ...seen].find(fits) ??
+    walkRanges(block === undefined ? [] : [block], port.metadata.name).find(fits) ??
+    walkRanges(ranges, port.metadata.name).find(isFree) ??
+    blocked(
+      'NoFreeAddress',
+      `all ${countRanges(ranges)} addresses of network ${name} are taken; a larger subnet has more`,
+    )
+  );
+}
+
+function chooseIpv6({ port, network, isFree }: Asking): Choice {
+  const { network: name, hwaddr, ipv6Address: wish } = port.spec;
+  const address = network.status?.ipv6Address;
+  if (address === undefined) return undefined;
+  const derived = deriveIpv6(address, hwaddr);
+  if (wish === undefined || wish === derived) return derived;
+  if (!containsSubnet(address, wish)) return outside(wish, name, address);
+  if (isDerivedIpv6(wish))
+    return blocked(
+      'AddressTaken',
+      `address ${wish} has ff:fe in it, as those that cards make for themselves; choose another`,
+    );
+  return isFree(wish) ? wish : taken(wish, name);
+}
+
+/** Members route it for all their networks, so it has to be one port's in the whole cluster. */
+function chooseRoutes(port: NetworkPort, { claims, listNetworks }: PortAllocationDeps): string[] | undefined {
+  if (port.spec.routes === undefined) return undefined;
+  const subnets = listNetworks().flatMap(({ status }) => [
+    status?.ipv4Address ?? '',
+    status?.ipv6Address ?? '',
+  ]);
+  const routes = port.spec.routes.filter(
+    (value) =>
+      claims.isFreeFor(keyOf(port), { scope: routeScope, value }) &&
+      !subnets.some((one) => overlaps(one, value)),
+  );
+  return routes.length === 0 ? undefined : routes;
+}
+
+function findLostRoute({ spec, status }: Draft<NetworkPort>): Outcome | undefined {
+  const lost = spec.routes?.find((route) => status.routes?.includes(route) !== true);
+  if (lost === undefined) return undefined;
+  return blocked(
+    'RouteTaken',
+    `the route ${lost} overlaps a network, or a route of another instance; choose another`,
+  );
+}
+
+function taken(address: string, network: string): Outcome {
+  return blocked(
+    'AddressTaken',
+    `address ${address} on network ${network} is somebody else’s; choose another`,
+  );
+}
+
+function outside(address: string, network: string, subnet: string): Outcome {
+  return blocked(
+    'AddressOutside',
+    `address ${address} is none that network ${network} has for instances in ${subnet}`,
+  );
+}

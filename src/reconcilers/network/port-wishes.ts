@@ -1,0 +1,46 @@
+import { deviceId, nicHwaddr } from '../../api/device-names.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { musterApiVersion } from '../../api/meta.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { admitsNamespace, spansMembers } from '../../api/network.ts';
+import { judgeNicWishes } from '../../api/nic-grants.ts';
+import { canonicalIp } from '../../base/canonical-ip.ts';
+import type { Devices } from '../instance/devices.ts';
+
+/** One for each card on a network that spans the members. An instance that is renamed leaves its addresses to its heir. */
+export function listPortWishes(
+  { metadata, status }: Instance,
+  devices: Devices,
+  getNetwork: (name: string) => Network | undefined,
+): readonly NetworkPort[] {
+  const { name, namespace = defaultNamespace, uid = '', labels } = metadata;
+  const { member, renamedTo } = status ?? {};
+  if (member === undefined || renamedTo !== undefined) return [];
+  const owner = { apiVersion: musterApiVersion, kind: 'Instance', name, uid, controller: true };
+  return [...devices].flatMap(([device, { nic }]) => {
+    const network = nic && getNetwork(nic.network);
+    if (!nic || !network || !spansMembers(network) || !admitsNamespace(network, namespace)) return [];
+    const { routes, isUnfiltered } = judgeNicWishes({ namespace, name }, nic, network).granted;
+    const port: NetworkPort = {
+      apiVersion: musterApiVersion,
+      kind: 'NetworkPort',
+      metadata: {
+        name: deviceId(uid, device),
+        namespace,
+        ownerReferences: [owner],
+        ...(labels && { labels }),
+      },
+      spec: {
+        ...{ network: nic.network, instance: name, device, member },
+        hwaddr: nic.hwaddr ?? nicHwaddr(uid, device),
+        ipv4Address: nic.ipv4Address,
+        ipv6Address: nic.ipv6Address && canonicalIp(nic.ipv6Address),
+        routes: routes && [...routes],
+        unfiltered: isUnfiltered || undefined,
+      },
+    };
+    return [port];
+  });
+}
