@@ -8,7 +8,7 @@ export async function serveMemberState(
   asked: SubresourceRequest,
   { history, readOwn }: UsageReader,
 ): Promise<void> {
-  send(asked, wantsHistory(asked) ? { history: history.ofHost() } : await readOwn());
+  sendState(asked, wantsHistory(asked) ? { history: history.ofHost() } : await readOwn());
 }
 
 /** The same of one instance. Its history outlasts it, for whoever asks why it ended. */
@@ -22,14 +22,14 @@ export async function serveInstanceState(
     : (await readOwn())?.instances[uid];
   if (state === undefined)
     throw apiError('Conflict', `instance ${name} does not run: "muster start ${name}" starts it`);
-  send(asked, state);
+  sendState(asked, state);
 }
 
 function wantsHistory({ query }: SubresourceRequest): boolean {
   return isTrue(query.get('history'));
 }
 
-function send({ response }: SubresourceRequest, state: object | undefined): void {
+export function sendState({ response }: SubresourceRequest, state: object | undefined): void {
   response.statusCode = 200;
   response.setHeader('content-type', 'application/json');
   response.end(`${JSON.stringify(state)}\n`);

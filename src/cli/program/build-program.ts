@@ -9,6 +9,7 @@ import { addImageCommands } from './image-commands.ts';
 import { addHelpCommands } from './help-commands.ts';
 import { addInitCommand, addJoinCommand, dataDirOption } from './joining-commands.ts';
 import { addInstanceCommands } from './instance-commands.ts';
+import { addNetworkCommands } from './network-commands.ts';
 import { addProfileCommands } from './profile-commands.ts';
 import { addMoveCommands } from './move-commands.ts';
 import { addSnapshotCommands } from './snapshot-commands.ts';
@@ -38,6 +39,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addSnapshotCommands(program);
   addMoveCommands(program);
   addStorageCommands(program);
+  addNetworkCommands(program);
   addSessionCommands(program);
   addFileCommands(program);
   addImageCommands(program);

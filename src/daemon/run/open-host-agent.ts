@@ -25,6 +25,7 @@ import { createInformer } from '../../runtime/create-informer.ts';
 import { fetchContent } from '../../hostagent/image/fetch-content.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
+import { createNetworkState } from '../../subresources/network-state.ts';
 import { createUsageReader, keepHistory, type UsageReader } from '../../subresources/read-usage.ts';
 import { createInstanceSubresources } from '../../subresources/instance-subresources.ts';
 import { createUploads } from '../../hostagent/image/uploads.ts';
@@ -90,7 +91,10 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     clock: context.clock,
     find: () => {
       const surroundings = findSurroundings();
-      return held.host && surroundings && { driver: held.host.instances, ...surroundings };
+      return (
+        held.host &&
+        surroundings && { driver: held.host.instances, networks: held.host.networks, ...surroundings }
+      );
     },
   };
   const usage = createUsageReader(serving);
@@ -106,6 +110,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
         find: findSurroundings,
       }),
       createRemoteImages(context.clock),
+      createNetworkState(serving),
       ...createTransferSubresources({ memberName: context.config.name, findHost: () => held.host }),
       createSnapshotContent({
         memberName: context.config.name,

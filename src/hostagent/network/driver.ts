@@ -1,4 +1,5 @@
 import type { Network } from '../../api/generated/network.ts';
+import type { NetworkState } from '../../api/network-state.ts';
 
 /** What one kind of network implements. Deciding what to do is `plan.ts`; drivers look and act. */
 export interface NetworkDriver {
@@ -12,6 +13,8 @@ export interface NetworkDriver {
 
   /** Does one step. A step that is already done succeeds and changes nothing. */
   apply(network: NetworkRef, step: NetworkStep, signal: AbortSignal): Promise<void>;
+
+  readState?(network: Pick<NetworkRef, 'interface' | 'name'>, signal: AbortSignal): Promise<NetworkState>;
 
   /** Of a network that spans the members, where each member tells names and routes by itself. */
   putDirectory?(network: NetworkRef, directory: Directory, signal: AbortSignal): Promise<void>;

@@ -23,6 +23,7 @@ import { describeLink, findLink, listLinks, putLink } from './link.ts';
 import { createPortGuard, type PortGuard } from './port-guard.ts';
 import { PortRoutes } from './port-routes.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from './port-rules.ts';
+import { readBridgeState } from './read-state.ts';
 import { digestOf, isForwarded, pieceIds, renderBridge } from './render-bridge.ts';
 import { trunkTable } from './trunk-rules.ts';
 import { findTunnels, putTunnel, removeTunnel, tunnelPiece } from './tunnels.ts';
@@ -60,6 +61,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     render: (spec) => renderBridge(spec, toolsOf(spec).directory),
     observe: (network, signal) => observe(toolsOf(network), network, signal),
     apply: (network, step, signal) => apply(toolsOf(network), network, step, signal),
+    readState: (network, signal) => readBridgeState(toolsOf(network), network, signal),
     async putDirectory(network, { names, routes }, signal) {
       await toolsOf(network).dnsmasq.putNames(
         names.map(({ name, address }) => `${address} ${name}\n`).join(''),

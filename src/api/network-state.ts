@@ -1,0 +1,30 @@
+/** The `state` of a Network: what one member sees of it at this moment. */
+export interface NetworkState {
+  /** Of the network's interface and its tunnels, as the host counts them. */
+  readonly counters: Readonly<Record<string, Readonly<Record<'received' | 'sent', Counters>>>>;
+  /** Of the cards on this member. */
+  readonly leases: readonly Lease[];
+  readonly neighbours: readonly Neighbour[];
+}
+
+interface Counters {
+  readonly bytes: number;
+  readonly packets: number;
+  readonly errors: number;
+  readonly dropped: number;
+}
+
+interface Lease {
+  /** The member's end of the card. */
+  readonly port: string;
+  readonly hwaddr: string;
+  readonly addresses: readonly string[];
+  /** Whether the card has asked DHCP for its IPv4 address, which is kept for it either way. */
+  readonly isLent: boolean;
+}
+
+interface Neighbour {
+  readonly address: string;
+  readonly hwaddr: string | undefined;
+  readonly state: string;
+}

@@ -1,0 +1,41 @@
+import type { Network } from '../../api/generated/network.ts';
+import { networkKeys, readKey, setByPath } from '../init/key-tables.ts';
+import { nameKnown } from '../name-known.ts';
+import { UsageError } from '../usage-error.ts';
+
+/** The spec with LXD's keys set; one without a value gets its default. `target` is the member whose own settings are meant. */
+export function withSettings(
+  spec: Network['spec'],
+  values: ReadonlyMap<string, string | undefined>,
+  target: string | undefined,
+): Network['spec'] {
+  const { members = [], ...shared } = structuredClone(spec);
+  const draft = { ...shared, member: members.find(({ name }) => name === target) ?? { name: target ?? '' } };
+  for (const [key, text] of values) {
+    const { path, value } = readSetting(key, text);
+    if (path[0] === 'member' && target === undefined)
+      throw new UsageError(`${key} is what one member has: name it with --target MEMBER`);
+    if (path[0] !== 'member' && target !== undefined && values.size === 1)
+      throw new UsageError(`${key} is the same on all members: leave --target out`);
+    setByPath(draft, path, value);
+  }
+  const { member, ...changed } = draft;
+  const isSaid = Object.values(member).filter((value: unknown) => value !== undefined).length > 1;
+  const parts = [...members.filter(({ name }) => name !== target), ...(isSaid ? [member] : [])];
+  return { ...changed, members: parts.length === 0 ? undefined : parts };
+}
+
+function readSetting(
+  key: string,
+  text: string | undefined,
+): { readonly path: readonly string[]; readonly value: unknown } {
+  if (key.startsWith('user.')) return { path: ['config', key], value: text };
+  const rule = Object.hasOwn(networkKeys.keys, key) ? networkKeys.keys[key] : undefined;
+  if (rule === undefined)
+    throw new UsageError(
+      `a network has no setting "${key}"; ${nameKnown(key, Object.keys(networkKeys.keys))}`,
+    );
+  const read = text === undefined ? { path: rule.path, value: undefined } : readKey(rule, text);
+  if (read === undefined) throw new UsageError(`${key}: "${text ?? ''}" is not ${rule.expects}`);
+  return read;
+}

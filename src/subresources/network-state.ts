@@ -1,0 +1,48 @@
+import { apiError } from '../api/api-error.ts';
+import type { Network } from '../api/generated/network.ts';
+import { networks } from '../api/generated/resources.ts';
+import { musterGroup } from '../api/meta.ts';
+import type { StreamedSubresource } from '../apiserver/subresources/streamed-subresource.ts';
+import type { Clock } from '../base/clock.ts';
+import { createDeadline } from '../base/deadline.ts';
+import { networkInterfaceName } from '../hostagent/network/names.ts';
+import type { NetworkDrivers } from '../hostagent/network/network-agent.ts';
+import { forwardRequest, type Surroundings } from './forward-request.ts';
+import { sendState } from './serve-state.ts';
+
+export interface NetworkStateDeps {
+  readonly memberName: string;
+  readonly clock: Clock;
+  /** Absent as long as the host agent has not begun. */
+  readonly find: () => (Surroundings & { readonly networks: NetworkDrivers }) | undefined;
+}
+
+const lookMs = 10_000;
+
+/** `networks/NAME/state?member=MEMBER`; without a member, that of the one which is asked. */
+export function createNetworkState({ clock, find, memberName }: NetworkStateDeps): StreamedSubresource {
+  return {
+    ...{ group: musterGroup, plural: networks.plural, name: 'state', verbs: ['get'] },
+    async handle(asked) {
+      const { metadata, spec, status } = asked.object as unknown as Network; // the API server has validated it
+      const member = asked.query.get('member') ?? memberName;
+      if (status?.members?.some(({ name }) => name === member) !== true)
+        throw apiError('NotFound', `no member "${member}" has a part of network ${metadata.name}`);
+      const found = find();
+      if (found === undefined)
+        throw apiError('ServiceUnavailable', `member ${memberName} has just started`, {
+          retryAfterSeconds: 1,
+        });
+      if (member !== memberName)
+        return forwardRequest(asked, member, { ...found, memberName, clock, what: 'network' });
+      if (spec.type !== 'bridge')
+        throw apiError(
+          'BadRequest',
+          `members keep no state of a network of type ${spec.type}; each instance has that of its cards`,
+        );
+      using deadline = createDeadline(clock, lookMs, `looking at network ${metadata.name}`, asked.signal);
+      const network = { name: metadata.name, interface: networkInterfaceName(metadata.name) };
+      sendState(asked, await found.networks.bridge.readState?.(network, deadline.signal));
+    },
+  };
+}
