@@ -1165,6 +1165,27 @@ spec:
                               type: string
                               maxLength: 253
                               pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                          vlan:
+                            description: >-
+                              The VLAN of the Network's parent that it is in, which the grants of the Network have to allow.
+                              Default: the Network's. LXD: vlan.
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 4094
+                          taggedVlans:
+                            description: >-
+                              Further VLANs, whose frames it sends and receives with their tags, on a Network of the type
+                              host-bridge. The grants have to allow them. LXD: vlan.tagged.
+                            type: array
+                            maxItems: 64
+                            x-kubernetes-list-type: set
+                            items:
+                              description: The id of a VLAN.
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 4094
                           queueLength:
                             description: 'How many packets may wait to be sent. Default 1000. LXD: queue.tx.length.'
                             type: integer

@@ -86,14 +86,25 @@ spec:
               description: The network that you want.
               type: object
               required: [type]
+              x-kubernetes-validations:
+                - rule: self.type in ['bridge', 'ovn'] || !(has(self.bridge) || has(self.ipv4) || has(self.ipv6) || has(self.dns))
+                  message: bridge, ipv4, ipv6 and dns are for the types bridge and ovn; on a parent, addresses and names come from its own network
+                - rule: "!(self.type in ['bridge', 'ovn']) || !(has(self.parent) || has(self.vlan) || has(self.mtu) || (has(self.members) && self.members.exists(m, has(m.parent))))"
+                  message: parent, vlan and mtu are not for the types bridge and ovn; a bridge has bridge.mtu and members[].externalInterfaces
+                - rule: self.type == 'bridge' || !has(self.members) || !self.members.exists(m, has(m.externalInterfaces))
+                  message: externalInterfaces are for the type bridge
+                - rule: self.type != 'routed' || !has(self.vlan)
+                  message: a routed network has no vlan; name the member's own VLAN interface as its parent
               properties:
                 type:
                   description: >-
-                    bridge: a bridge on each member. ovn: a virtual network over all members. macvlan, sriov, physical:
-                    instances on an existing interface of the member. Cannot be changed.
+                    bridge: a bridge on each member. ovn: a virtual network over all members. The others put cards on a
+                    parent, an interface that the member has. host-bridge: as ports of it. macvlan: beside it, each with its
+                    own MAC address. ipvlan: beside it, with its MAC address. physical: one container gets the parent
+                    itself. routed: the member routes fixed addresses to them. Cannot be changed.
                   type: string
-                  enum: [bridge, ovn, macvlan, sriov, physical]
-                  x-muster-served: [bridge]
+                  enum: [bridge, ovn, macvlan, sriov, physical, host-bridge, ipvlan, routed]
+                  x-muster-served: [bridge, macvlan, physical, host-bridge, ipvlan, routed]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: the type of a network cannot be changed; make a new network
@@ -101,6 +112,23 @@ spec:
                   description: A note for people.
                   type: string
                   maxLength: 1024
+                parent:
+                  description: 'The parent on each member that has none of its own in members. LXD: parent.'
+                  type: string
+                  maxLength: 15
+                  pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                vlan:
+                  description: 'The VLAN of the parent that cards are in. Default: none, frames are untagged. LXD: vlan.'
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 4094
+                mtu:
+                  description: "The largest packet of cards on a parent, in bytes. Default: the parent's. LXD: mtu."
+                  type: integer
+                  format: int32
+                  minimum: 1280
+                  maximum: 9216
                 bridge:
                   description: Settings of type bridge.
                   type: object
@@ -314,7 +342,7 @@ spec:
                           maxLength: 127
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                       routes:
-                        description: Subnets that may be routed to them, whole or in parts.
+                        description: Subnets that may be routed to them, whole or in parts; also the addresses of routed cards.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
@@ -335,6 +363,15 @@ spec:
                           type: string
                           maxLength: 43
                           format: cidr
+                      vlans:
+                        description: The VLANs of the parent that they may ask for.
+                        type: array
+                        maxItems: 100
+                        x-kubernetes-list-type: set
+                        items:
+                          description: An id such as "10", or a range such as "100-199".
+                          type: string
+                          pattern: ^[1-9][0-9]{0,3}(-[1-9][0-9]{0,3})?$
                       maxPriority:
                         description: The highest priority that they may give their packets. Default 0.
                         type: integer
@@ -396,13 +433,11 @@ spec:
                         maxLength: 253
                       parent:
                         description: >-
-                          The interface of the member that instances are put on, for macvlan, sriov and physical, and so
-                          not served by this release. LXD: parent.
+                          The interface of the member that cards are put on. A member without one takes no part in such a
+                          network. LXD: parent.
                         type: string
-                        x-muster-served: []
-                        minLength: 1
                         maxLength: 15
-                        pattern: ^[^/\s:]+$
+                        pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                       tunnelAddress:
                         description: >-
                           The address of the member at which its tunnels end. Default: the one by which other members reach

@@ -4,6 +4,7 @@ import type { InstanceSpec } from './generated/instance.ts';
 import type { MemberSpec } from './generated/member.ts';
 import type { Network, NetworkSpec } from './generated/network.ts';
 import { defaultClusterGroup, defaultProfile } from './names.ts';
+import { isParentType } from './parent-network.ts';
 
 type PlainSettings = Omit<
   ClusterSpec,
@@ -115,7 +116,7 @@ export function networkSettings({ spec, status }: Network): NetworkSettings {
   const isOverIpv6 = status?.nodes?.some(({ tunnelAddress }) => tunnelAddress?.includes(':')) ?? false;
   return {
     bridge: bridgeSettings(isOverIpv6, spec.bridge),
-    ipv4: ipv4Settings(spec.ipv4),
+    ipv4: ipv4Settings(isParentType(spec.type) ? { address: 'none' } : spec.ipv4),
     ipv6: ipv6Settings(spec.ipv6),
     dns: dnsSettings(spec.dns),
   };

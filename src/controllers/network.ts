@@ -3,6 +3,7 @@ import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import { networks as resource } from '../api/generated/resources.ts';
 import { isJoinedBridge } from '../api/network.ts';
+import { lacksParent } from '../api/parent-network.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { allocation, type AllocationDeps } from '../reconcilers/network/allocation.ts';
@@ -27,7 +28,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
   const { clock } = tools;
   const depsFor = (network: Network): NetworkDeps => ({
     claims,
-    listOnlineMembers,
+    listOnlineMembers: () => listTakingPart(network, listOnlineMembers()),
     listMembers: () => members.list(),
     getNetwork: (name) => networks.get(name),
     hasMember: world.hasMember,
@@ -62,6 +63,12 @@ export function createNetworkController(world: World, tools: ControllerTools): C
     },
     tools,
   );
+}
+
+/** Nobody waits for a member without a parent, unless there is no other. */
+function listTakingPart(network: Network, members: readonly string[]): readonly string[] {
+  const taking = members.filter((member) => !lacksParent(network, member));
+  return taking.length > 0 ? taking : members;
 }
 
 /** Others may have waited for the subnet, or have got the same one at the same time. */

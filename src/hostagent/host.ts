@@ -11,6 +11,7 @@ import type { InstanceDriver } from './instance/driver.ts';
 import type { Guard } from './lease/guard.ts';
 import { createProcessGuard } from './lease/process-guard.ts';
 import { createBridgeDriver } from './network/bridge/bridge-driver.ts';
+import { createParentDrivers } from './network/parent/parent-driver.ts';
 import type { NetworkDrivers } from './network/network-agent.ts';
 import { createRecordStore } from './record-store.ts';
 import { createIdBook, type IdBook } from './storage/id-book.ts';
@@ -96,6 +97,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
       zfs: guardStorageDriver(createZfsDriver({ ...trees, directory: places.pools }), clock),
     },
     networks: {
+      ...createParentDrivers({ commands, directory: places.networks, portsDirectory: places.ports }),
       bridge: createBridgeDriver({
         commands,
         clock,

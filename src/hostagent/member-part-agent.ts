@@ -42,6 +42,8 @@ export interface PartKind<T extends Parted<Part>, Part extends MemberPart, Rec e
   readonly create: (stored: T, record: Rec | undefined, signal: AbortSignal) => Promise<Part>;
   /** Whether something on this host stands in the way, whatever the controller has found. */
   readonly isUsedHere: (stored: T) => boolean;
+  /** For one that has to be looked at more often than others. */
+  readonly resyncMsOf?: (stored: T) => number | undefined;
   /** Whether something runs on it, also what no object tells of. */
   readonly isCarrying?: (record: Rec, signal: AbortSignal) => Promise<boolean>;
   /** Leaves nothing of it but the record, which is removed after. */
@@ -130,7 +132,7 @@ async function keep<T extends Parted<Part>, Part extends MemberPart, Rec extends
 ): Promise<WorkResult> {
   try {
     await tell(tools, kind, stored, await kind.create(stored, record, signal), signal);
-    return { recheckMs: resyncMs };
+    return { recheckMs: kind.resyncMsOf?.(stored) ?? resyncMs };
   } catch (error) {
     const isWaiting = isHostError(error, 'Unavailable');
     return sayFailed(tools, kind, stored, isWaiting ? 'Unavailable' : 'Errored', error, signal);

@@ -16,13 +16,25 @@ export interface Network {
  */
 export interface NetworkSpec {
   /**
-   * bridge: a bridge on each member. ovn: a virtual network over all members. macvlan, sriov, physical: instances on an existing interface of the member. Cannot be changed.
+   * bridge: a bridge on each member. ovn: a virtual network over all members. The others put cards on a parent, an interface that the member has. host-bridge: as ports of it. macvlan: beside it, each with its own MAC address. ipvlan: beside it, with its MAC address. physical: one container gets the parent itself. routed: the member routes fixed addresses to them. Cannot be changed.
    */
-  type: 'bridge' | 'ovn' | 'macvlan' | 'sriov' | 'physical';
+  type: 'bridge' | 'ovn' | 'macvlan' | 'sriov' | 'physical' | 'host-bridge' | 'ipvlan' | 'routed';
   /**
    * A note for people.
    */
   description?: string | undefined;
+  /**
+   * The parent on each member that has none of its own in members. LXD: parent.
+   */
+  parent?: string | undefined;
+  /**
+   * The VLAN of the parent that cards are in. Default: none, frames are untagged. LXD: vlan.
+   */
+  vlan?: number | undefined;
+  /**
+   * The largest packet of cards on a parent, in bytes. Default: the parent's. LXD: mtu.
+   */
+  mtu?: number | undefined;
   bridge?: NetworkBridge | undefined;
   ipv4?: NetworkIpv4 | undefined;
   ipv6?: NetworkIpv6 | undefined;
@@ -197,7 +209,7 @@ export interface NetworkGrant {
    */
   instances: string[];
   /**
-   * Subnets that may be routed to them, whole or in parts.
+   * Subnets that may be routed to them, whole or in parts; also the addresses of routed cards.
    *
    * @maxItems 100
    */
@@ -208,6 +220,12 @@ export interface NetworkGrant {
    * @maxItems 100
    */
   listenAddresses?: string[] | undefined;
+  /**
+   * The VLANs of the parent that they may ask for.
+   *
+   * @maxItems 100
+   */
+  vlans?: string[] | undefined;
   /**
    * The highest priority that they may give their packets. Default 0.
    */
@@ -222,7 +240,7 @@ export interface NetworkMember {
    */
   name: string;
   /**
-   * The interface of the member that instances are put on, for macvlan, sriov and physical, and so not served by this release. LXD: parent.
+   * The interface of the member that cards are put on. A member without one takes no part in such a network. LXD: parent.
    */
   parent?: string | undefined;
   /**

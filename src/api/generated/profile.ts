@@ -444,6 +444,16 @@ export interface ProfileDeviceNic {
    */
   acls?: string[] | undefined;
   /**
+   * The VLAN of the Network's parent that it is in, which the grants of the Network have to allow. Default: the Network's. LXD: vlan.
+   */
+  vlan?: number | undefined;
+  /**
+   * Further VLANs, whose frames it sends and receives with their tags, on a Network of the type host-bridge. The grants have to allow them. LXD: vlan.tagged.
+   *
+   * @maxItems 64
+   */
+  taggedVlans?: number[] | undefined;
+  /**
    * How many packets may wait to be sent. Default 1000. LXD: queue.tx.length.
    */
   queueLength?: number | undefined;

@@ -30,6 +30,10 @@ export interface NicSpec {
   readonly bridge?: string;
   /** The `interface` of its network, where that is not the bridge. */
   readonly network?: string;
+  /** It has no end on the host: the network's script alone gives it to the container. */
+  readonly isDirect?: true;
+  /** Stands for what that script does, so that a change attaches the card again. */
+  readonly wiring?: string;
   readonly hwaddr: string;
   readonly mtu?: number;
   /** From other ports of the bridge that are so. */
@@ -233,7 +237,10 @@ export interface NodeAttachment extends Pick<NodeSpec, 'gid' | 'mode' | 'uid'> {
   readonly minor: number;
 }
 
-export interface NicAttachment extends Pick<NicSpec, 'altName' | 'bridge' | 'isIsolated' | 'queueLength'> {
+export interface NicAttachment extends Pick<
+  NicSpec,
+  'altName' | 'bridge' | 'isDirect' | 'isIsolated' | 'queueLength'
+> {
   readonly kind: 'nic';
   readonly hostName: string;
   readonly name: string;

@@ -20,6 +20,8 @@ export function createNicDriver(drivers: NetworkDrivers, memberName: string): Ni
   const seenUp = new Map<string, NetworkSpec>();
   const takeAddresses: NicDriver['takeAddresses'] = async ({ network, host }, signal) => {
     const { name } = network.metadata;
+    if (host.card?.refusal !== undefined)
+      return { reason: 'NotAllowed', message: `network ${name} ${host.card.refusal}` };
     const driver = drivers[network.spec.type];
     if (driver === undefined) return notReady(`network ${name} is of a type that is not served here`);
     const wanted = buildNetworkSpec(network, memberName);

@@ -5,9 +5,11 @@ import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { admitsNamespace, sayNotAdmitted, spansMembers } from '../../api/network.ts';
 import { judgeNicWishes } from '../../api/nic-grants.ts';
+import { isParentType, parentOn } from '../../api/parent-network.ts';
 import { parseRate } from '../../api/quantity.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import type { NetworkHost } from '../network/driver.ts';
+import { describeCard, wireToParent } from '../network/parent/describe-card.ts';
 import { wireCard } from '../network/wire-card.ts';
 import type { DeviceTrouble, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
 import { isServed, sayUnserved, withPort } from './with-port.ts';
@@ -18,9 +20,16 @@ export function resolveNic(
   nic: InstanceDeviceNic,
   network: Network,
   port: NetworkPort | undefined,
+  memberName: string,
 ): DeviceTrouble | ResolvedNic {
   const { namespace = defaultNamespace } = instance.metadata;
-  if (!admitsNamespace(network, namespace))
+  // A card on a parent is refused when it is attached, so that one which runs is unplugged first.
+  const isOnParent = isParentType(network.spec.type);
+  if (!isOnParent && (nic.vlan !== undefined || (nic.taggedVlans ?? []).length > 0)) {
+    const message = `network ${nic.network} has no VLANs: its gateway, DHCP and DNS are untagged; take one of the type host-bridge or macvlan`;
+    return { reason: 'NotServed', message };
+  }
+  if (!isOnParent && !admitsNamespace(network, namespace))
     return { reason: 'NotAllowed', message: sayNotAdmitted(network, namespace) };
   if (nic.isolated === true && spansMembers(network))
     return {
@@ -28,7 +37,7 @@ export function resolveNic(
       message: `isolated holds within one member, and network ${nic.network} spans them; take a NetworkACL`,
     };
   const { denied } = judgeNicWishes(instance.metadata, nic, network);
-  if (denied.length > 0) {
+  if (denied.length > 0 && !isOnParent) {
     const message = `network ${nic.network} does not allow it ${denied.join(', ')}; who may change the Network can, in its spec.grants`;
     return { reason: 'NotAllowed', message };
   }
@@ -41,6 +50,7 @@ export function resolveNic(
     name: nic.name ?? device,
     hwaddr: host.hwaddr,
     ...wireCard(network),
+    ...wireToParent(host, parentOn(network, memberName)),
     ...(nic.mtu === undefined ? {} : { mtu: nic.mtu }),
     ...(nic.isolated === true ? { isIsolated: true } : {}),
     ...(nic.queueLength === undefined ? {} : { queueLength: nic.queueLength }),
@@ -56,12 +66,15 @@ export function attachmentOf({ type: _type, id: hostName, routes: _routes, ...ni
 
 /** One interface as its network's DHCP and DNS have to know it. */
 export function buildNetworkHost(
-  { metadata: { name, namespace = defaultNamespace, uid = '' } }: Instance,
+  { metadata: { name, namespace = defaultNamespace, uid = '' }, spec }: Instance,
   device: string,
   nic: InstanceDeviceNic,
   network: Network,
 ): NetworkHost {
   const { hwaddr, ipv4Address, ipv6Address, ingressLimit, egressLimit } = nic;
+  const { granted, denied } = judgeNicWishes({ namespace, name }, nic, network);
+  const isMachine = spec.type === 'virtual-machine';
+  const card = describeCard({ instance: { namespace, name }, isMachine, device, nic, denied }, network);
   return {
     id: deviceId(uid, device),
     hwaddr: hwaddr ?? nicHwaddr(uid, device),
@@ -70,7 +83,8 @@ export function buildNetworkHost(
     ...(ipv6Address === undefined ? {} : { ipv6Address }),
     ...(ingressLimit === undefined ? {} : { ingressRate: parseRate(ingressLimit) }),
     ...(egressLimit === undefined ? {} : { egressRate: parseRate(egressLimit) }),
-    ...judgeNicWishes({ namespace, name }, nic, network).granted,
+    ...granted,
+    ...(card === undefined ? {} : { card }),
     ...(admitsNamespace(network, namespace) ? {} : { isBarred: true }),
   };
 }

@@ -33,6 +33,7 @@ import { resolveTpm } from '../device/tpm.ts';
 import { sayUnserved } from '../../api/machines.ts';
 import { buildCloudSeed } from './build-cloud-seed.ts';
 import { resolveMachine } from './resolve-machine.ts';
+import { isParentType } from '../../api/parent-network.ts';
 
 /** The objects that an instance refers to, as the cache has them. */
 export interface InstanceWorld {
@@ -200,7 +201,8 @@ function resolveDevices(
   const missing: MissingDevice[] = [];
   const cards = [...devices].flatMap(([name, { nic }]) => {
     const network = nic && world.getNetwork(nic.network);
-    if (nic === undefined || network === undefined) return [];
+    // On a parent, any address is a card's to name.
+    if (nic === undefined || network === undefined || isParentType(network.spec.type)) return [];
     const wish = buildNetworkHost(instance, name, nic, network);
     const host = withPort(wish, network, world.getPort(wish.id));
     return host === undefined ? [] : [{ network, host }];
@@ -241,7 +243,7 @@ function resolveDevice(
   if (network === undefined || !isCreatedOn(network, world.memberName)) {
     return blocked('NetworkNotReady', sayNotReady(`network ${nic.network}`, network, world.memberName));
   }
-  return resolveNic(instance, name, nic, network, world.getPort(id));
+  return resolveNic(instance, name, nic, network, world.getPort(id), world.memberName);
 }
 
 function resolveVolumeDisk(

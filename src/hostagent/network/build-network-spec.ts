@@ -1,6 +1,7 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network, NetworkStatusNode } from '../../api/generated/network.ts';
 import { hasTunnels, isJoinedBridge } from '../../api/network.ts';
+import { parentOn } from '../../api/parent-network.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec, TunnelSpec } from './driver.ts';
 import { networkHwaddr, networkInterfaceName } from './names.ts';
 
@@ -17,6 +18,7 @@ export function buildNetworkSpec(network: Network, memberName: string): NetworkS
     buildTunnel(network, node),
   ];
   const peers = network.status?.peers?.map(networkInterfaceName);
+  const parent = parentOn(network, memberName);
   return {
     name,
     uid,
@@ -24,6 +26,7 @@ export function buildNetworkSpec(network: Network, memberName: string): NetworkS
     hwaddr: node?.hwaddr ?? bridge.hwaddr ?? networkHwaddr(uid),
     mtu: bridge.mtu,
     dns: { domain: dns.domain, hasNames: dns.mode !== 'none', search: dns.search },
+    ...(parent === undefined ? {} : { parent }),
     externalInterfaces,
     takenInterfaces: externalInterfaces,
     isJoined: node !== undefined,

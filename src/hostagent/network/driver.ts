@@ -47,6 +47,8 @@ export interface NetworkSpec extends NetworkRef {
   readonly ipv4?: Ipv4Spec;
   readonly ipv6?: Ipv6Spec;
   readonly dns: DnsSpec;
+  /** The interface of the host that cards are put on. */
+  readonly parent?: string;
   /** Interfaces of the host that become ports. */
   readonly externalInterfaces: readonly string[];
   /** With the bridges of the other members: by its tunnel, or else by its external interfaces. */
@@ -131,6 +133,23 @@ export interface NetworkHost {
   readonly isUnfiltered: boolean;
   /** The network is not for its namespace any more: it may send nothing. */
   readonly isBarred?: true;
+  /** On a network with a parent. */
+  readonly card?: ParentCard;
+}
+
+/** What it takes to put a card on a parent, beside what every network knows of it. */
+export interface ParentCard {
+  /** Inside. */
+  readonly name: string;
+  /** The container gets the interface itself, and nothing on the host sees what it sends. */
+  readonly isDirect: boolean;
+  readonly mtu?: number | undefined;
+  readonly vlan?: number | undefined;
+  readonly taggedVlans?: readonly number[] | undefined;
+  readonly isIsolated?: boolean | undefined;
+  readonly queueLength?: number | undefined;
+  /** Why it is not attached, and what would be right. */
+  readonly refusal?: string | undefined;
 }
 
 export interface NetworkObservation {

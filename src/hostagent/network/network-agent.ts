@@ -2,6 +2,7 @@ import { findCondition } from '../../api/conditions.ts';
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network, NetworkStatusMember } from '../../api/generated/network.ts';
 import { networks as resource } from '../../api/generated/resources.ts';
+import { lacksParent } from '../../api/parent-network.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools, Reconcile } from '../agent-tools.ts';
@@ -43,6 +44,7 @@ export interface NetworkAgentDeps extends AgentTools {
 }
 
 const looksMax = 3;
+const routedResyncMs = 10_000;
 
 /** Makes this member's part of each network, and keeps what DHCP and DNS know of the instances up to date. */
 export function createNetworkAgent(deps: NetworkAgentDeps): Reconcile {
@@ -51,6 +53,8 @@ export function createNetworkAgent(deps: NetworkAgentDeps): Reconcile {
     informer: deps.networks,
     records: deps.records,
     isUsedHere: (stored) => deps.listHosts(stored).length > 0,
+    // The kernel forgets whom it answers for when a parent goes down, and tells nobody who does not listen.
+    resyncMsOf: ({ spec }) => (spec.type === 'routed' ? routedResyncMs : undefined),
     isCarrying: (record, signal) => deps.hasPortsOn(record.interface, signal),
     create: (stored, record, signal) => createNetwork(deps, stored, record, signal),
     tearDown: (name, record, signal) => tearDownNetwork(deps.drivers, name, record, signal),
@@ -79,6 +83,10 @@ async function createNetwork(
   const { name } = stored.metadata;
   const { type } = stored.spec;
   const driver = requireDriver(drivers, type, `creating network ${name}`);
+  if (lacksParent(stored, memberName)) {
+    const message = 'has no parent on this member; name one in spec.members or spec.parent';
+    return { name: memberName, state: 'Pending', message };
+  }
   const isWaiting = !isAllocated(stored);
   const waiting = { name: memberName, state: 'Pending', message: 'waits for a subnet of its own' } as const;
   if (isWaiting && !(record !== undefined && isRefused(stored))) return waiting;

@@ -30,6 +30,18 @@ export async function removePortScript(portsDirectory: string, id: string): Prom
   await rm(portScriptOf(portsDirectory, id), { force: true });
 }
 
-export function portScriptCommand(portsDirectory: string, id: string): Command {
-  return { program: 'sh', args: [portScriptOf(portsDirectory, id)] };
+export function portScriptCommand(portsDirectory: string, id: string, pid?: string): Command {
+  return { program: 'sh', args: [portScriptOf(portsDirectory, id), ...(pid === undefined ? [] : [pid])] };
+}
+
+/**
+ * Where that script may leave another, which undoes what it has done and then removes itself. It runs when the card is unplugged,
+ * and when a container has ended: then `$1` is the path of its network namespace.
+ */
+export function portUndoOf(portsDirectory: string, id: string): string {
+  return join(portsDirectory, `${id}.down`);
+}
+
+export function portUndoCommand(portsDirectory: string, id: string): Command {
+  return { program: 'sh', args: ['-c', '[ ! -e "$0" ] || . "$0"', portUndoOf(portsDirectory, id)] };
 }

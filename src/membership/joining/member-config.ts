@@ -15,6 +15,7 @@ const poolKeys: ReadonlyMap<string, (member: PoolMember) => string | undefined> 
 ]);
 const networkKeys: ReadonlyMap<string, (member: NetworkMember) => string | undefined> = new Map([
   ['bridge.external_interfaces', ({ externalInterfaces }: NetworkMember) => externalInterfaces?.join(',')],
+  ['parent', ({ parent }: NetworkMember) => parent],
 ]);
 
 /** What a host that joins may decide for itself, each with the value that the answering member has. */
@@ -74,9 +75,11 @@ export function networkMembersWith(
   const wanted = entriesFor('network', metadata.name, entries);
   if (wanted.size === 0) return undefined;
   const external = wanted.get('bridge.external_interfaces');
+  const parent = wanted.get('parent');
   return replaceEntry(spec.members, {
     ...findEntry(spec.members, member),
     name: member,
+    ...(parent === undefined ? {} : { parent }),
     ...(external === undefined ? {} : { externalInterfaces: external.split(',').map((name) => name.trim()) }),
   });
 }

@@ -247,7 +247,7 @@ const cases: Record<string, readonly Case[]> = {
     },
     {
       spec: { type: 'bridge', members: [{ name: 'n1', parent: 'eth0' }] },
-      refused: ['spec.members[0].parent'],
+      refused: ['spec'],
     },
   ],
 };

@@ -93,7 +93,8 @@ static void add_name(const char *host_end, const char *name)
 	fail(cause == EEXIST ? "another interface of this member is called" : "naming interface", name);
 }
 
-static void run(char **words)
+/* Where it fails, it has said why, and the container keeps no card that leads nowhere. */
+static void run_for(const char *host_end, char **words)
 {
 	pid_t pid;
 	int status;
@@ -101,9 +102,10 @@ static void run(char **words)
 	if (errno != 0)
 		fail("starting", words[0]);
 	must(waitpid(pid, &status, 0), "waiting for", words[0]);
-	/* It has said why. */
-	if (status != 0)
-		exit(EXIT_FAILURE);
+	if (status == 0)
+		return;
+	send_request(begin_request(RTM_DELLINK, host_end, 0));
+	exit(EXIT_FAILURE);
 }
 
 /* While it is still down. */
@@ -142,7 +144,7 @@ static void connect_by_script(const char *pid, int network, char **args, unsigne
 	must(setns(network, CLONE_NEWNET), "entering", "the container");
 	must(send_request(begin_raising(args[2], queue_length)), "bringing up", args[2]);
 	must(setns(host, CLONE_NEWNET), "leaving", "the container");
-	run((char *[]){ "sh", script, (char *)pid, NULL });
+	run_for(args[0], (char *[]){ "sh", script, (char *)pid, NULL });
 }
 
 void plug_nic(const char *pid, char **args)
@@ -158,7 +160,7 @@ void plug_nic(const char *pid, char **args)
 	make_pair(host_end, network, name, args[3], strtoul(args[4], NULL, 10));
 	if (args[6] != NULL && args[8] != NULL)
 		add_name(host_end, args[8]);
-	run((char *[]){ "nft", "-f", args[5], NULL });
+	run_for(host_end, (char *[]){ "nft", "-f", args[5], NULL });
 	unsigned queue_length = args[6] == NULL ? 0 : strtoul(args[7], NULL, 10);
 	if (master == 0) {
 		connect_by_script(pid, network, args, queue_length);

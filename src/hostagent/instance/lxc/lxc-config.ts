@@ -56,6 +56,7 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
       ({ version, file, value }) => [`lxc.cgroup${version === 'v2' ? '2' : ''}.${file}`, value] as const,
     ),
     ['lxc.hook.start-host', `'${places.plugDevices}'`],
+    ['lxc.hook.stop', `'${places.plugDevices}'`],
     ['lxc.net.0.type', 'empty'],
     ['lxc.console.logfile', `${places.directory}/console.log`],
     ['lxc.console.size', '1MB'],

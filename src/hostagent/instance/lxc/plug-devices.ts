@@ -4,6 +4,7 @@ import type { Attachment, Attachments, NicAttachment, ProxyAttachment } from '..
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { buildLeaseCheck, leaseFolderOf } from '../../lease/lease-folder.ts';
+import { portScriptCommand, portUndoCommand } from '../../network/port-script.ts';
 import { countBootsLines } from './count-boots.ts';
 import { delegateCommand, takeBackCommand } from './delegate-dataset.ts';
 import { formatFlags } from '../../exec/format-flags.ts';
@@ -30,6 +31,7 @@ export function plugCommand(
     case 'dataset':
       return delegateCommand(attachment, pid);
     case 'nic':
+      if (attachment.isDirect === true) return portScriptCommand(ports, attachment.hostName, pid);
       return { program: plugProgram, args: ['nic', pid, ...listNicWords(attachment, ports)] };
     case 'directory': {
       const { base, source, target, followsMounts, isOptional, isReadOnly, isRecursive, isShifted } =
@@ -107,24 +109,38 @@ export function lockOf({ id }: Pick<ProxyAttachment, 'id'>, directory: string): 
 
 /**
  * liblxc runs it whenever the container boots, also by itself: it has its namespaces then, and its first process has not begun.
- * So a container always boots with the devices that it has now, and not with those of its start.
+ * So a container always boots with the devices that it has now, and not with those of its start. liblxc runs it again when the
+ * container has ended, while its namespaces are still there: what the host has lent it is taken out of them.
  */
 export function buildBootScript(attachments: Attachments, places: PlugPlaces, complaints: string): string {
   const commands = Object.values(attachments)
     .flat()
     .toSorted((a, b) => (targetOf(a) < targetOf(b) ? -1 : 1))
     .map((attachment) => plugCommand(attachment, pidOfHook, places))
-    .map(({ program, args }) => [program, ...args].map(quote).join(' '));
+    .map(formatCommand);
+  const undoings = Object.values(attachments)
+    .flat()
+    .flatMap((one) => (one.kind === 'nic' && one.bridge === undefined ? [one.hostName] : []))
+    .map((id) => `  ${formatCommand(portUndoCommand(places.ports, id))} "$net"`);
   return [
     '#!/bin/sh',
-    `exec 2>${quote(complaints)}`,
     usualPath,
+    'if [ "$3" = stop ]; then',
+    '  for word; do case $word in net:*) net=${word#net:} ;; esac; done',
+    ...undoings,
+    '  exit 0',
+    'fi',
+    `exec 2>${quote(complaints)}`,
     countBootsLines,
     buildLeaseCheck(join(leaseFolderOf(dirname(places.own)), basename(places.own))),
     'set -e',
     ...commands,
     '',
   ].join('\n');
+}
+
+function formatCommand({ program, args }: Command): string {
+  return [program, ...args].map(quote).join(' ');
 }
 
 /** What is mounted in another comes after that. */

@@ -7,6 +7,7 @@ import { isAlive } from '../../exec/process-identity.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { enterSettings, isFrozen, setFrozen, thawBelow } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
+import { portUndoCommand } from '../../network/port-script.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { findEndedProxies } from './ended-proxies.ts';
 import { findDisk } from './find-disk.ts';
@@ -84,8 +85,11 @@ export class RunningContainers {
     if (init === undefined || start === undefined) return;
     const { [id]: gone = [], ...attachments } = start.attachments;
     for (const attachment of gone) {
-      if (attachment.kind === 'nic') await tools.removeLinks([attachment.hostName], signal);
-      else if (await isAlive(init))
+      if (attachment.kind === 'nic') {
+        await tools.removeLinks([attachment.hostName], signal);
+        if (attachment.bridge === undefined)
+          await commands.run(portUndoCommand(this.#deps.portsDirectory, attachment.hostName), signal);
+      } else if (await isAlive(init))
         await commands.run(unplugCommand(attachment, `${init.pid}`, await this.#placesOf(name)), signal);
     }
     const others = start.spec.devices.filter((device) => device.id !== id);

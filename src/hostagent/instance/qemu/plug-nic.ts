@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { NicSpec } from '../../device/driver.ts';
-import { portScriptCommand } from '../../network/port-script.ts';
+import { portScriptCommand, portUndoCommand } from '../../network/port-script.ts';
 import { ignoreRefusal } from './change-machine.ts';
 import type { Slots } from './machine-shape.ts';
 import type { MachineTools } from './machine-tools.ts';
@@ -67,6 +67,7 @@ export async function replugCable(
 /** The guest has to let go of the card. It loses the network at once, whether it does or not. */
 export async function unplugNic(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
   await dropTap(tools.monitor, id, signal);
+  await tools.commands.run(portUndoCommand(tools.portsDirectory, id), signal);
   await removeDevice(tools, id, signal, releaseMs);
 }
 

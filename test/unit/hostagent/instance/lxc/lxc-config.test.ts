@@ -50,6 +50,7 @@ lxc.cgroup.cpu.cfs_period_us = 100000
 lxc.cgroup.cpu.cfs_quota_us = 200000
 lxc.cgroup.pids.max = 1000
 lxc.hook.start-host = '/data/instances/default_web/plug-devices'
+lxc.hook.stop = '/data/instances/default_web/plug-devices'
 lxc.net.0.type = empty
 lxc.console.logfile = /data/instances/default_web/console.log
 lxc.console.size = 1MB

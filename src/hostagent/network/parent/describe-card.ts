@@ -1,0 +1,138 @@
+import { createHash } from 'node:crypto';
+import type { InstanceDeviceNic } from '../../../api/generated/instance.ts';
+import type { Network } from '../../../api/generated/network.ts';
+import { namesInstance } from '../../../api/host-access.ts';
+import { defaultNamespace } from '../../../api/names.ts';
+import { admitsNamespace } from '../../../api/network.ts';
+import { isParentType, type ParentType } from '../../../api/parent-network.ts';
+import type { ObjectName } from '../../../api/resource.ts';
+import { containsSubnet, overlaps } from '../../../base/subnets.ts';
+import type { NicSpec } from '../../device/driver.ts';
+import type { NetworkHost, ParentCard } from '../driver.ts';
+
+export interface CardWish {
+  readonly instance: ObjectName;
+  readonly isMachine: boolean;
+  readonly device: string;
+  readonly nic: InstanceDeviceNic;
+  /** What the grants of the network do not allow it, whatever its type is. */
+  readonly denied: readonly string[];
+}
+
+type Field = keyof InstanceDeviceNic;
+
+const onHostEnd: readonly Field[] = ['ingressLimit', 'egressLimit', 'priority', 'hostName'];
+const addresses: readonly Field[] = ['ipv4Address', 'ipv6Address'];
+const routes: readonly Field[] = ['ipv4Routes', 'ipv6Routes'];
+const ofBridges: readonly Field[] = ['isolated', 'taggedVlans'];
+
+const unserved: Readonly<Record<ParentType, readonly Field[]>> = {
+  'host-bridge': routes,
+  macvlan: [...routes, ...ofBridges],
+  ipvlan: [...routes, ...ofBridges, ...addresses, ...onHostEnd, 'hwaddr'],
+  physical: [...routes, ...ofBridges, ...addresses, ...onHostEnd],
+  routed: [...ofBridges, 'vlan'],
+};
+
+/** Undefined on a network without a parent. */
+export function describeCard(wish: CardWish, network: Network): ParentCard | undefined {
+  const { spec } = network;
+  const { type, unfilteredInstances = [] } = spec;
+  if (!isParentType(type)) return undefined;
+  const { instance, isMachine, device, nic } = wish;
+  const isUnfiltered = namesInstance(unfilteredInstances, instance);
+  const needsHostEnd = isMachine || !isUnfiltered || listGiven(nic, onHostEnd).length > 0;
+  return {
+    name: nic.name ?? device,
+    isDirect: type === 'ipvlan' || type === 'physical' || (type === 'macvlan' && !needsHostEnd),
+    mtu: nic.mtu ?? spec.mtu,
+    vlan: nic.vlan ?? spec.vlan,
+    taggedVlans: nic.taggedVlans,
+    isIsolated: nic.isolated,
+    queueLength: nic.queueLength,
+    refusal:
+      sayBarred(instance, network) ??
+      sayUnserved(wish, type) ??
+      sayDenied(wish, type, spec) ??
+      sayUnguarded(nic, type, isUnfiltered),
+  };
+}
+
+/** What the definition of an instance has of all that. Empty for a card on another network. */
+export function wireToParent(
+  { card, ipv4Address, ipv6Address }: NetworkHost,
+  parent: string | undefined,
+): Pick<NicSpec, 'isDirect' | 'mtu' | 'wiring'> {
+  if (card === undefined) return {};
+  const text = JSON.stringify([parent, card.vlan, card.taggedVlans, card.refusal, ipv4Address, ipv6Address]);
+  return {
+    wiring: createHash('sha256').update(text).digest('hex').slice(0, 16),
+    ...(card.isDirect ? { isDirect: true } : {}),
+    ...(card.mtu === undefined ? {} : { mtu: card.mtu }),
+  };
+}
+
+function sayBarred({ namespace = defaultNamespace }: ObjectName, network: Network): string | undefined {
+  if (admitsNamespace(network, namespace)) return undefined;
+  return `is not for the namespace ${namespace}; who may change the Network can add it to its spec.namespaces`;
+}
+
+function sayUnserved({ isMachine, nic }: CardWish, type: ParentType): string | undefined {
+  if (isMachine && type === 'physical')
+    return 'is for containers; give a virtual machine the parent as a pci device';
+  if (isMachine && type === 'ipvlan') return 'is for containers; take one of the type macvlan or routed';
+  const fields = listGiven(nic, [...unserved[type], 'acls']);
+  if (fields.length > 0) return `is of the type ${type}, whose cards have no ${fields.join(', ')}`;
+  if (
+    nic.ipv6Address !== undefined &&
+    (nic.ipv6Address.includes('%') || overlaps('fe80::/10', nic.ipv6Address))
+  )
+    return 'takes no link-local ipv6Address: that follows from the MAC address';
+  if (type !== 'routed') return undefined;
+  if (listGiven(nic, addresses).length === 0)
+    return 'is routed: the card needs an ipv4Address or an ipv6Address';
+  if (listGiven(nic, ['ipv4Routes']).length > 0 && nic.ipv4Address === undefined)
+    return 'is routed: ipv4Routes need an ipv4Address';
+  if (listGiven(nic, ['ipv6Routes']).length > 0 && nic.ipv6Address === undefined)
+    return 'is routed: ipv6Routes need an ipv6Address';
+  return undefined;
+}
+
+/** A tag leads into another segment, and a routed address takes from the member what it has sent elsewhere. */
+function sayDenied(
+  { instance, nic, denied }: CardWish,
+  type: ParentType,
+  { grants = [], vlan }: Network['spec'],
+): string | undefined {
+  const own = grants.filter(({ instances }) => namesInstance(instances, instance));
+  const ranges = own.flatMap(({ vlans = [] }) => vlans).map((range) => range.split('-').map(Number));
+  const subnets = own.flatMap((grant) => grant.routes ?? []);
+  const ids = [nic.vlan, ...(nic.taggedVlans ?? [])].filter((id) => id !== undefined);
+  const routed =
+    type === 'routed' ? [nic.ipv4Address, nic.ipv6Address].filter((one) => one !== undefined) : [];
+  const all = [
+    ...denied,
+    ...ids
+      .filter((id) => id !== vlan && !ranges.some(([first = 0, last = first]) => first <= id && id <= last))
+      .map((id) => `the VLAN ${id}`),
+    ...routed
+      .filter((address) => !subnets.some((subnet) => containsSubnet(subnet, address)))
+      .map((address) => `the address ${address}`),
+  ];
+  if (all.length === 0) return undefined;
+  return `does not allow it ${all.join(', ')}; who may change the Network can, in its spec.grants`;
+}
+
+function sayUnguarded(nic: InstanceDeviceNic, type: ParentType, isUnfiltered: boolean): string | undefined {
+  const hasTags = listGiven(nic, ['taggedVlans']).length > 0;
+  if (isUnfiltered || !(hasTags || type === 'ipvlan' || type === 'physical')) return undefined;
+  const what = hasTags ? 'tagged frames' : `a card of the type ${type}`;
+  return `cannot hold ${what} to its own addresses; who may change the Network can name the instance in its spec.unfilteredInstances`;
+}
+
+function listGiven(nic: InstanceDeviceNic, fields: readonly Field[]): readonly Field[] {
+  return fields.filter((field) => {
+    const value = nic[field];
+    return Array.isArray(value) ? value.length > 0 : value !== undefined && value !== false && value !== 0;
+  });
+}

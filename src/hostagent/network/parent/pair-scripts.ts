@@ -1,0 +1,134 @@
+import { bridgeGroup } from '../bridge/firewall.ts';
+import { begin, inheritMtu, requireParent, silence, stack, type Lines, type Wiring } from './script-parts.ts';
+
+/** Tells our routes from those of bridges and of the host. */
+const protocol = 178;
+const gateways = { ipv4: '169.254.0.1', ipv6: 'fe80::1' } as const;
+const answerSeconds = 0.3;
+
+/** A bridge takes the smallest address and size of its ports for its own: this port changes neither. */
+export function wireToBridge(wiring: Wiring): Lines {
+  const { vlan, taggedVlans = [], isIsolated } = wiring.card;
+  const hasVlans = vlan !== undefined || taggedVlans.length > 0;
+  return [
+    ...begin(wiring, []),
+    ...requireParent,
+    ...(hasVlans
+      ? [
+          `ip -o -d link show dev "$parent" | grep -q ' vlan_filtering 1 ' || refuse "the bridge $parent does not keep VLANs apart; turn it on with: ip link set $parent type bridge vlan_filtering 1"`,
+        ]
+      : []),
+    ...inheritMtu(wiring),
+    `ip link set dev "$id" down address fe:ff:${wiring.host.hwaddr.slice(6)} mtu "$mtu"`,
+    ...silence('$id'),
+    'ip link set dev "$id" master "$parent"',
+    ...(isIsolated === true ? ['ip link set dev "$id" type bridge_slave isolated on'] : []),
+    ...(vlan === undefined ? [] : ['bridge vlan delete dev "$id" vid 1-4094 2>/dev/null || true']),
+    ...taggedVlans.map((id) => `bridge vlan add dev "$id" vid ${id}`),
+    ...(vlan === undefined ? [] : [`bridge vlan add dev "$id" vid ${vlan} pvid untagged`]),
+    'ip link set dev "$id" up',
+  ];
+}
+
+/** The macvlan of a card that has an end on the host, and the table that joins the two. */
+export function relayOf(id: string): { readonly link: string; readonly table: string } {
+  const link = `mm${id.slice(2)}`;
+  return { link, table: `muster.${link}` };
+}
+
+/** The macvlan stays on the host, where the instance cannot change it, and gets what has passed the rules of the port. */
+export function wireToMacvlan(wiring: Wiring): Lines {
+  const { id, hwaddr } = wiring.host;
+  const { link, table } = relayOf(id);
+  const lower = stack(wiring);
+  const pass = (chain: string, from: string, to: string): string =>
+    `chain ${chain} { type filter hook ingress device "${from}" priority 1000; policy drop; fwd to "${to}"; };`;
+  return [
+    ...begin(wiring, [
+      `nft 'table netdev ${table}; delete table netdev ${table}'`,
+      `ip link delete dev ${link} 2>/dev/null || true`,
+      ...lower.undo,
+    ]),
+    ...requireParent,
+    'note',
+    ...lower.up,
+    ...inheritMtu(wiring),
+    `ip link add link "$lower" name ${link} address ${hwaddr} type macvlan mode bridge`,
+    ...silence(link),
+    ...(wiring.card.mtu === undefined ? ['ip link set dev "$id" mtu "$mtu"'] : []),
+    ...silence('$id'),
+    `nft 'table netdev ${table} { ${pass('sent', id, link)} ${pass('received', link, id)} }'`,
+    `ip link set dev ${link} allmulticast on up || refuse "another interface on $parent has the address ${hwaddr}"`,
+    'ip link set dev "$id" up',
+  ];
+}
+
+/** The member is the card's gateway, and answers for its addresses on the parent. Routes go with the host's end. */
+export function wireRouted(wiring: Wiring): Lines {
+  const { host, parent } = wiring;
+  const own = [host.ipv4Address, host.ipv6Address].filter((address) => address !== undefined);
+  const proxied = parent === '' ? [] : own;
+  return [
+    ...begin(
+      wiring,
+      proxied.map((address) => `ip neigh delete proxy ${address} dev "$parent" 2>/dev/null || true`),
+    ),
+    ...(parent === '' ? [] : requireParent),
+    `ip route flush dev "$id" proto ${protocol}; ip -6 route flush dev "$id" proto ${protocol}`,
+    ...own.flatMap((address) => [
+      `[ -z "$(ip -o addr show to ${address})" ] || refuse "${address} is an address of the member"`,
+      `[ -z "$(ip ${familyOf(address)} route show exact ${address})" ] || refuse "this member has a route to ${address} already"`,
+    ]),
+    ...probe(proxied),
+    'note',
+    '[ ! -d "/proc/sys/net/ipv6/conf/$id" ] || echo 0 >"/proc/sys/net/ipv6/conf/$id/accept_ra"',
+    // Private networks keep out what comes from that group.
+    `ip link set dev "$id" group ${bridgeGroup} up`,
+    ...own.flatMap((address) => route(address, host.routes ?? [])),
+    ...proxied.flatMap((address) => [
+      ...(address.includes(':') ? ['echo 1 >"/proc/sys/net/ipv6/conf/$parent/proxy_ndp"'] : []),
+      `ip neigh replace proxy ${address} dev "$parent"`,
+    ]),
+  ];
+}
+
+/** The kernel asks, as before a first packet. */
+function probe(addresses: Lines): Lines {
+  if (addresses.length === 0) return [];
+  return [
+    ...addresses.flatMap((address) => [
+      `ip neigh delete ${address} dev "$parent" 2>/dev/null || true`,
+      `ip neigh replace ${address} dev "$parent" nud none use`,
+    ]),
+    `sleep ${answerSeconds}`,
+    ...addresses.flatMap((address) => [
+      `answer=$(ip neigh show to ${address} dev "$parent")`,
+      `case $answer in *lladdr*) refuse "another host on $parent has this address: $answer" ;; esac`,
+    ]),
+  ];
+}
+
+function route(address: string, routes: Lines): Lines {
+  const family = familyOf(address);
+  const [gateway, bits, flag] = family === '-6' ? [gateways.ipv6, 128, ' nodad'] : [gateways.ipv4, 32, ''];
+  const way = `dev "$id" proto ${protocol}`;
+  return [
+    `ip addr replace ${gateway}/${family === '-6' ? 64 : 32} dev "$id" scope link${flag}`,
+    `ip route add ${address}/${bits} ${way}`,
+    ...routes
+      .filter((subnet) => familyOf(subnet) === family)
+      .flatMap((subnet) => [
+        `[ -z "$(ip ${family} route show root ${subnet} | grep -v " dev $id ")" ] || refuse "this member has a route into ${subnet} already"`,
+        `ip route add ${subnet} via ${address} ${way} onlink`,
+      ]),
+    'if [ -n "$pid" ]; then',
+    `  inside ip addr replace ${address}/${bits} dev "$name"${flag}`,
+    // Another of its cards may be its way out.
+    `  [ -n "$(inside ip ${family} route show default)" ] || inside ip ${family} route add default via ${gateway} dev "$name" onlink`,
+    'fi',
+  ];
+}
+
+function familyOf(address: string): '-4' | '-6' {
+  return address.includes(':') ? '-6' : '-4';
+}

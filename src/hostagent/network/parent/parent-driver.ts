@@ -1,0 +1,125 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { parentTypes, type ParentType } from '../../../api/parent-network.ts';
+import type { CommandRunner } from '../../exec/command.ts';
+import { HostError } from '../../exec/host-error.ts';
+import { readText } from '../../exec/read-text.ts';
+import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
+import { parseForwarding } from '../bridge/bridge-output.ts';
+import { enableForwarding } from '../bridge/forwarding.ts';
+import {
+  hostPiece,
+  type NetworkDriver,
+  type NetworkHost,
+  type NetworkObservation,
+  type NetworkRef,
+  type NetworkSpec,
+  type Piece,
+} from '../driver.ts';
+import { listLinks, ParentCards } from './parent-cards.ts';
+
+export interface ParentDriverDeps {
+  readonly commands: CommandRunner;
+  /** Has a folder for each network. */
+  readonly directory: string;
+  readonly portsDirectory: string;
+}
+
+const pieceIds = {
+  owner: 'owner',
+  /** Followed by its name. */
+  parent: `${hostPiece}parent/`,
+} as const;
+const isThere = 'there';
+const isBridge = 'bridge';
+
+/** Such a network is next to nothing on the host: it is its cards that are put on the parent, each by a script of its own. */
+export function createParentDrivers(deps: ParentDriverDeps): Partial<Record<ParentType, NetworkDriver>> {
+  return Object.fromEntries(parentTypes.map((type) => [type, createParentDriver(type, deps)]));
+}
+
+function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDriver {
+  const { commands } = deps;
+  const folderOf = ({ name }: NetworkRef): string => join(deps.directory, name);
+  const ownerOf = (network: NetworkRef): string => join(folderOf(network), 'owner');
+  const cards = new ParentCards(type, deps);
+
+  /** As last seen. A family is turned on for the first card that has it, and stays on. */
+  const forwards = { ipv4: false, ipv6: false };
+
+  async function forwardFor(host: NetworkHost, signal: AbortSignal): Promise<void> {
+    for (const family of ['ipv4', 'ipv6'] as const) {
+      if (forwards[family] || host[`${family}Address`] === undefined) continue;
+      await enableForwarding(commands, family, signal);
+      forwards[family] = true;
+    }
+  }
+
+  async function observe(network: NetworkRef, signal: AbortSignal): Promise<NetworkObservation> {
+    const ownerUid = await readText(ownerOf(network));
+    // Before the links: a parent is noted before it is lent, and forgotten after it is back.
+    const lent = await cards.listLent(network);
+    const links = await listLinks(commands, signal);
+    const pieces = new Map<string, string>(ownerUid === '' ? [] : [[pieceIds.owner, ownerUid]]);
+    for (const name of [...lent, ...(await cards.listLent(network))])
+      pieces.set(pieceIds.parent + name, isThere);
+    for (const [name, { kind }] of links)
+      pieces.set(pieceIds.parent + name, type === 'host-bridge' && kind === 'bridge' ? isBridge : isThere);
+    if (type === 'routed') {
+      const text = await commands.run({ program: 'ip', args: ['-json', 'netconf', 'show'] }, signal);
+      const { forwardsIpv4, forwardsIpv6 } = parseForwarding(text);
+      Object.assign(forwards, { ipv4: forwardsIpv4, ipv6: forwardsIpv6 });
+    }
+    return { ...(ownerUid === '' ? {} : { ownerUid }), pieces, hostIds: await cards.list(network) };
+  }
+
+  async function putPiece(network: NetworkSpec, { id }: Piece): Promise<void> {
+    if (id === pieceIds.owner) {
+      await mkdir(folderOf(network), { recursive: true, mode: 0o700 });
+      await writeFileAtomic(ownerOf(network), network.uid, 0o600);
+    } else {
+      const lack = `this member has no ${type === 'host-bridge' ? 'bridge' : 'interface'} ${network.parent ?? ''}`;
+      throw new HostError(
+        'NotFound',
+        `setting up network ${network.name}: ${lack}; make it, or name another parent`,
+      );
+    }
+  }
+
+  return {
+    type,
+    observe,
+
+    render({ uid, parent }) {
+      const piece = (id: string, digest: string): Piece => ({ id, digest, text: '' });
+      return [
+        piece(pieceIds.owner, uid),
+        ...(parent === undefined
+          ? []
+          : [piece(pieceIds.parent + parent, type === 'host-bridge' ? isBridge : isThere)]),
+      ];
+    },
+
+    async apply(network, step, signal) {
+      switch (step.action) {
+        case 'putPiece':
+          await putPiece(step.network, step.piece);
+          return;
+        case 'putHost':
+          if (type === 'routed' && step.host.card?.refusal === undefined) await forwardFor(step.host, signal);
+          await cards.put(step.network, step.host, signal);
+          return;
+        case 'guardPorts':
+          await cards.mend(network, step.ids, signal);
+          return;
+        case 'removeHost':
+          await cards.remove(network, step.id, signal);
+          return;
+        case 'removePiece':
+        case 'deleteNetwork':
+          for (const id of await cards.list(network)) await cards.remove(network, id, signal);
+          await rm(folderOf(network), { recursive: true, force: true });
+      }
+    },
+  };
+}
