@@ -69,6 +69,12 @@ spec:
               description: The settings that you want.
               type: object
               properties:
+                zonePort:
+                  description: 'The port at which members serve NetworkZones, once there is one. Default 8853. LXD: core.dns_address.'
+                  type: integer
+                  format: int32
+                  minimum: 1024
+                  maximum: 65535
                 maxVoters:
                   description: >-
                     How many members hold a voting copy of the database. An odd number of 3 or more; default 3. With one

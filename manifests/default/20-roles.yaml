@@ -169,6 +169,7 @@ rules:
       - networkforwards
       - networkports
       - networks
+      - networkzones
       - placementgroups
       - profiles
       - snapshots

@@ -23,7 +23,12 @@ rules:
       - storagevolumes/status
       - snapshots/status
       - networks/status
+      - networkzones/status
     verbs: [get, update, patch]
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames: [zone-keys]
+    verbs: [get]
   # Taking a finalizer away is a change of metadata, so it needs the object itself.
   - apiGroups: [muster.dev]
     resources:

@@ -28,6 +28,7 @@ const clusterDefaults: ClusterSettings = {
   imagesAutoUpdateHours: 6,
   imagesCacheExpiryDays: 10,
   joinTokenExpiry: '3H',
+  zonePort: 8_853,
 };
 
 /** What holds for the cluster; also before its object exists. */
@@ -42,6 +43,7 @@ export function clusterSettings(cluster: Cluster | undefined): ClusterSettings {
     imagesAutoUpdateHours: spec.imagesAutoUpdateHours ?? clusterDefaults.imagesAutoUpdateHours,
     imagesCacheExpiryDays: spec.imagesCacheExpiryDays ?? clusterDefaults.imagesCacheExpiryDays,
     joinTokenExpiry: spec.joinTokenExpiry ?? clusterDefaults.joinTokenExpiry,
+    zonePort: spec.zonePort ?? clusterDefaults.zonePort,
   };
 }
 

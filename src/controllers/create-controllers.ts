@@ -26,6 +26,7 @@ import { createMaintenanceReviewController } from './maintenance-review.ts';
 import { createMaintenanceController } from './maintenance.ts';
 import { createMemberController } from './member.ts';
 import { createNetworkPortController } from './network-port.ts';
+import { createNetworkZoneController } from './network-zone.ts';
 import { createNetworkController } from './network.ts';
 import { createPlacementGroupController } from './placement-group.ts';
 import { createProfileController } from './profile.ts';
@@ -130,6 +131,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createNetworkController(world, tools),
     createInstancePortsController(world, clusterApi, tools),
     createNetworkPortController(world, tools),
+    createNetworkZoneController(world, tools),
   ];
   return {
     counts: () => Object.fromEntries(controllers.map(({ name, counts }) => [name, counts])),

@@ -8,6 +8,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import type { MaintenanceReview } from '../api/generated/maintenance-review.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { NetworkPort } from '../api/generated/network-port.ts';
+import type { NetworkZone } from '../api/generated/network-zone.ts';
 import type { Network } from '../api/generated/network.ts';
 import type { PlacementGroup } from '../api/generated/placement-group.ts';
 import type { Profile } from '../api/generated/profile.ts';
@@ -20,6 +21,7 @@ import {
   members,
   networkPorts,
   networks,
+  networkZones,
   placementGroups,
   profiles,
   snapshots,
@@ -52,6 +54,7 @@ export interface ControllerInformers {
   readonly storagePools: Informer<StoragePool>;
   readonly storageVolumes: Informer<StorageVolume>;
   readonly networks: Informer<Network>;
+  readonly networkZones: Informer<NetworkZone>;
   readonly networkPorts: Informer<NetworkPort>;
 }
 
@@ -72,6 +75,7 @@ export function createControllerInformers(options: InformerOptions): ControllerI
     storagePools: createInformer(storagePools, options),
     storageVolumes: createInformer(storageVolumes, options),
     networks: createInformer(networks, options),
+    networkZones: createInformer(networkZones, options),
     networkPorts: createInformer(networkPorts, options),
   };
 }

@@ -33,6 +33,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     leaving: _leaving,
     standbys: _standbys,
     ports: _ports,
+    zones: _zones,
     ...needed
   } = informers;
   await Promise.race([
@@ -73,7 +74,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
  */
 async function addLeftovers(
   { clock, host, logger }: HostAgentDeps,
-  { instances, networks, pools, standbys, volumes }: ReturnType<typeof createLoops>,
+  { instances, networks, pools, standbys, volumes, zones }: ReturnType<typeof createLoops>,
   signal: AbortSignal,
 ): Promise<void> {
   const { queue, records, strays } = instances;
@@ -81,6 +82,7 @@ async function addLeftovers(
     try {
       for (const name of await pools.records.list()) pools.queue.add(name);
       for (const name of await networks.records.list()) networks.queue.add(name);
+      for (const name of await zones.records.list()) zones.queue.add(name);
       for (const id of await volumes.records.list()) volumes.queue.add(keyOfVolumeId(id));
       for (const id of await standbys.records.list()) addInstance(standbys.queue, ownerOfVolume(id));
       for (const { namespace, name } of strays.list()) queue.add(formatKey({ namespace, name }));

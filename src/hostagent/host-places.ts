@@ -14,6 +14,7 @@ export interface HostPlaces {
   /** Where the programs that run with streams connect. Not longer than the longest that there was before. */
   readonly sessions: string;
   readonly virtualAddress: string;
+  readonly zones: string;
 }
 
 function describePlaces(dataDir: string): HostPlaces {
@@ -29,6 +30,7 @@ function describePlaces(dataDir: string): HostPlaces {
     records: place('records'),
     sessions: place('shells.sock'),
     virtualAddress: place('virtual-address'),
+    zones: place('zones'),
   };
 }
 

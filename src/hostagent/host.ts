@@ -33,6 +33,7 @@ import { MemberCgroup } from './cgroup/member-cgroup.ts';
 import { findAccelerator, findMachineLack } from './instance/qemu/find-accelerator.ts';
 import type { Accelerator } from './instance/qemu/qemu-args.ts';
 import { createQemuDriver } from './instance/qemu/qemu-driver.ts';
+import { ZoneServer } from './zone/zone-server.ts';
 
 /** `real` drives this host. `sim` keeps up appearances: for tests of scale, never a default. */
 export type DriverFamily = 'real' | 'sim';
@@ -55,6 +56,7 @@ export interface Host {
   readonly guard: Guard;
   readonly imageStore: ImageStore;
   readonly virtualAddress: VirtualAddressDriver;
+  readonly zones: ZoneServer;
   readonly places: HostPlaces;
   /** Absent where volumes have no owners. */
   readonly ids?: Pick<IdBook, 'release'>;
@@ -81,6 +83,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     ids,
     guard: createProcessGuard({ commands, clock, directory: places.instances }),
     virtualAddress: createKeepalivedDriver({ commands, clock, directory: places.virtualAddress }),
+    zones: new ZoneServer(commands, clock, places.zones),
     storage: {
       btrfs: guardStorageDriver(createBtrfsDriver({ ...trees, directory: places.pools }), clock),
       ceph: guardStorageDriver(

@@ -6,6 +6,7 @@ import {
   members,
   networkPorts,
   networks,
+  networkZones,
   profiles,
   snapshots,
   storagePools,
@@ -50,6 +51,7 @@ export function createInformers(createInformer: InformerFactory, memberName: str
     clusterVolumes: createInformer(storageVolumes, { fieldSelector: 'status.scope=Cluster' }),
     networks: createInformer(networks),
     ports: createInformer(networkPorts),
+    zones: createInformer(networkZones),
     clusters: createInformer(clusters),
     members: createInformer(members, { fieldSelector: `metadata.name=${memberName}` }),
   };

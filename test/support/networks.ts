@@ -110,7 +110,7 @@ export async function addNamespace(cluster: TestCluster, namespace: string): Pro
 /** What networks make on the members' hosts, as one text that is the same again when they are gone. */
 export async function describeHosts(cluster: TestCluster): Promise<string> {
   const script = `ip -brief link | cut -d' ' -f1 | sort; nft list tables | sort; ip route; ip -6 route; ls "$0/networks" "$0/records/networks"
-    for pid in $(ip netns pids "$1"); do grep -x dnsmasq /proc/$pid/comm; done 2>/dev/null; true`;
+    for pid in $(ip netns pids "$1"); do grep -xE "dnsmasq|knotd" /proc/$pid/comm; done 2>/dev/null; true`;
   const members = await cluster.lab.listMembers();
   const found = await Promise.all(
     members.map((member) =>

@@ -16,6 +16,10 @@ export interface Cluster {
  */
 export interface ClusterSpec {
   /**
+   * The port at which members serve NetworkZones, once there is one. Default 8853. LXD: core.dns_address.
+   */
+  zonePort?: number | undefined;
+  /**
    * How many members hold a voting copy of the database. An odd number of 3 or more; default 3. With one or two members there is one voter. 3 voters survive the loss of one, 5 of two. LXD: cluster.max_voters.
    */
   maxVoters?: number | undefined;

@@ -16,6 +16,7 @@ import type { NetworkACL } from './network-acl.ts';
 import type { NetworkAddressSet } from './network-address-set.ts';
 import type { NetworkForward } from './network-forward.ts';
 import type { NetworkPort } from './network-port.ts';
+import type { NetworkZone } from './network-zone.ts';
 import type { Network } from './network.ts';
 import type { PlacementGroup } from './placement-group.ts';
 import type { Profile } from './profile.ts';
@@ -133,6 +134,13 @@ export const networkPorts: Resource<NetworkPort> = {
   kind: 'NetworkPort',
   plural: 'networkports',
   namespaced: true,
+};
+
+export const networkZones: Resource<NetworkZone> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'NetworkZone',
+  plural: 'networkzones',
+  namespaced: false,
 };
 
 export const networks: Resource<Network> = {

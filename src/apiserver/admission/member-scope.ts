@@ -36,6 +36,7 @@ const judges: ReadonlyMap<string, Judge> = new Map([
   ['snapshots/status', judgePlaced],
   ['images/status', judgeImage],
   ['networks/status', judgeParts],
+  ['networkzones/status', judgeParts],
   ['storagepools/status', judgeParts],
   ['storagevolumes/', judgeFinalizers],
   ['storagevolumes/status', judgePlaced],

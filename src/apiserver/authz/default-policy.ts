@@ -1,4 +1,5 @@
 import { controllersGroup, mastersGroup, membersGroup } from '../../api/names.ts';
+import { zoneKeysSecret } from '../../api/zone-records.ts';
 import { anonymousUser, authenticatedGroup } from '../authn/user.ts';
 import type { Binding, Role } from './parse-policy.ts';
 import { type PolicyRule, rbacGroup } from './policy-rule.ts';
@@ -38,6 +39,7 @@ const viewing: readonly Partial<PolicyRule>[] = [
         ...networkPolicies,
         'networks',
         'networkports',
+        'networkzones',
         'placementgroups',
         'instancesets',
         'disruptionbudgets',
@@ -112,6 +114,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
           'instances/status',
           'members/status',
           'networks/status',
+          'networkzones/status',
           'snapshots/status',
           'storagepools/status',
           'storagevolumes/status',
@@ -124,6 +127,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
         resources: ['instances', 'snapshots', 'storagevolumes'],
       },
       { verbs: readVerbs, apiGroups: [''], resources: ['namespaces'] },
+      { verbs: ['get'], apiGroups: [''], resources: ['secrets'], resourceNames: [zoneKeysSecret] },
       { verbs: ['create', 'get', 'patch', 'update'], apiGroups: [''], resources: ['events'] },
     ),
   ],

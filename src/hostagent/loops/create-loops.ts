@@ -23,6 +23,7 @@ import { createNetworkLoop } from './network-loop.ts';
 import { createStandbyLoop } from './standby-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId } from '../volume/volume-id.ts';
+import { createZoneLoop } from './zone-loop.ts';
 
 /** For each kind of thing on this host: a queue, and the keys that feed it. */
 export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, importJobs: Jobs) {
@@ -117,6 +118,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     },
     networks: { ...createNetworkLoop(deps, informers, strays), keys: networkKeys },
     directories: createDirectoryLoop(deps, informers),
+    zones: createZoneLoop(deps, informers),
     virtualAddress: {
       queue: queueOf(deps, 'virtual address', 1, reconcileVirtualAddress),
       keys: ownKeys(informers.clusters),

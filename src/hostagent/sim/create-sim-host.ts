@@ -9,6 +9,7 @@ import { createSimStorageDriver } from '../storage/sim/sim-storage-driver.ts';
 import type { Host, HostDeps } from '../host.ts';
 import { makePlaces } from '../host-places.ts';
 import { createSimVirtualAddress } from '../virtual-address/sim-virtual-address.ts';
+import { ZoneServer } from '../zone/zone-server.ts';
 import { openSimStore } from './sim-state.ts';
 
 /** A host without instances, networks or disks of its own, for tests of scale: many fit on one machine. */
@@ -23,6 +24,7 @@ export async function createSimHost({ commands, clock, dataDir, parseYaml }: Hos
     places,
     imageStore,
     virtualAddress: createSimVirtualAddress(),
+    zones: new ZoneServer(commands, clock, places.zones),
     storage: {
       btrfs: createSimStorageDriver('btrfs', store, clock),
       ceph: createSimSharedDriver(),

@@ -2,16 +2,13 @@ import { access, constants, mkdir, rm, utimes, writeFile } from 'node:fs/promise
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { HostError, systemCodeOf } from '../exec/host-error.ts';
-import { sendSignal } from '../exec/process-identity.ts';
-import { readText } from '../exec/read-text.ts';
+import { systemCodeOf } from '../exec/host-error.ts';
+import { findService, stopService } from '../exec/service.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { HostLink, VirtualAddressDriver } from './driver.ts';
 import { keepalivedFiles, renderKeepalived } from './keepalived-config.ts';
 
 const folders = ['/usr/sbin', '/sbin', '/usr/bin'];
-const stopDeadlineMs = 5_000;
-const stopCheckMs = 50;
 
 export interface KeepalivedDeps {
   readonly commands: CommandRunner;
@@ -24,30 +21,13 @@ export function createKeepalivedDriver({ commands, clock, directory }: Keepalive
   const file = (name: string): string => join(directory, name);
   const configPath = (digest: string): string => file(`keepalived-${digest}.conf`);
 
-  /** The digest of its definition is in its command line. */
-  async function find(): Promise<{ readonly pid: number; readonly digest: string } | undefined> {
-    const pid = Number(await readText(file(keepalivedFiles.pid)));
-    if (!Number.isSafeInteger(pid) || pid <= 1) return undefined;
-    const [program = '', option = ''] = (await readText(`/proc/${pid}/cmdline`)).split('\0');
-    const start = `--use-file=${file('keepalived-')}`;
-    if (!program.endsWith('keepalived') || !option.startsWith(start)) return undefined;
-    return { pid, digest: option.slice(start.length).replace(/\.conf$/, '') };
-  }
-
-  async function stop(signal: AbortSignal): Promise<void> {
-    const untilMs = clock.monotonicMs() + stopDeadlineMs;
-    let hasAsked = false;
-    for (let found = await find(); found !== undefined; found = await find()) {
-      const isLate = clock.monotonicMs() > untilMs;
-      if (isLate && clock.monotonicMs() > untilMs + stopDeadlineMs) {
-        throw new HostError('Busy', `stopping keepalived (process ${found.pid}): it does not end`);
-      }
-      // Asked twice, it would not tidy up.
-      if (isLate || !hasAsked) sendSignal(found.pid, isLate ? 'SIGKILL' : 'SIGTERM');
-      hasAsked = true;
-      await clock.sleep(stopCheckMs, signal);
-    }
-  }
+  // The digest of its definition is in its command line.
+  const service = {
+    program: 'keepalived',
+    pidFile: file(keepalivedFiles.pid),
+    mark: `--use-file=${file('keepalived-')}`,
+  };
+  const stop = (signal: AbortSignal): Promise<void> => stopService(service, clock, signal);
 
   return {
     async isInstalled() {
@@ -61,7 +41,7 @@ export function createKeepalivedDriver({ commands, clock, directory }: Keepalive
 
     async ensure(spec, signal) {
       const { text, checkScript, digest } = renderKeepalived(spec, directory);
-      if ((await find())?.digest === digest) return;
+      if ((await findService(service))?.rest === `${digest}.conf`) return;
       await stop(signal);
       await mkdir(directory, { recursive: true, mode: 0o700 });
       await writeFileAtomic(file(keepalivedFiles.check), checkScript, 0o700);

@@ -36,6 +36,7 @@ function createInformers() {
     members: new InformerCache<Member>(),
     fenceDevices: new InformerCache<never>(),
     networkPorts: new InformerCache<never>(),
+    networkZones: new InformerCache<never>(),
     clusterGroups: new InformerCache<ClusterGroup>(),
     placementGroups: new InformerCache<PlacementGroup>(),
     instances: new InformerCache<Instance>(),

@@ -28,6 +28,7 @@ describe('crds', () => {
       'NetworkAddressSet',
       'NetworkForward',
       'NetworkPort',
+      'NetworkZone',
       'PlacementGroup',
       'Profile',
       'Snapshot',

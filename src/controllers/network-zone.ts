@@ -1,0 +1,51 @@
+import type { NetworkZone } from '../api/generated/network-zone.ts';
+import { networkZones as resource } from '../api/generated/resources.ts';
+import { keyOf } from '../api/resource.ts';
+import { buildZoneContent } from '../api/zone-records.ts';
+import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
+import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
+import { published, type PublishedDeps } from '../reconcilers/networkzone/published.ts';
+import { burstKeys } from '../runtime/key-stream.ts';
+import { isOtherSpec } from '../runtime/what-changed.ts';
+import { createController, type Controller, type ControllerTools } from './controller.ts';
+import { onAvailability, onChange } from './views/wakers.ts';
+import type { World } from './views/world.ts';
+
+// The serial rises no faster than the clock, which a zone that is made again begins with.
+const quietMs = 1_000;
+
+export function createNetworkZoneController(
+  { informers, hasMember, listOnlineMembers }: World,
+  tools: ControllerTools,
+): Controller {
+  const { networkPorts, networks, networkZones } = informers;
+  const { clock } = tools;
+  return createController<NetworkZone, DepartedPartsDeps & PublishedDeps & ReadyDeps>(
+    {
+      resource,
+      informer: networkZones,
+      metadataSteps: [],
+      statusSteps: [departedParts, published, ready],
+      deletionSteps: [],
+      depsFor: (zone) => ({
+        ...{ hasMember, listOnlineMembers },
+        buildContent: () => buildZoneContent(zone, networkZones.list(), networkPorts.list()),
+        getNetwork: (name) => networks.get(name),
+        nowMs: () => clock.now(),
+      }),
+      summarize: (_stored, _draft, unsettled) => unsettled,
+      alsoOn: [
+        onAvailability(informers, networkZones, clock),
+        onChange(networks, networkZones, clock, { when: isOtherSpec }),
+        onChange(networkZones, networkZones, clock, { when: isOtherSpec }),
+        burstKeys(
+          networkPorts,
+          () => true,
+          () => networkZones.list().map(keyOf),
+          { quietMs, clock },
+        ),
+      ],
+    },
+    tools,
+  );
+}

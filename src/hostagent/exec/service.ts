@@ -1,0 +1,41 @@
+import type { Clock } from '../../base/clock.ts';
+import { HostError } from './host-error.ts';
+import { identifyProcess, isAlive, sendSignal } from './process-identity.ts';
+import { readText } from './read-text.ts';
+
+/** A program that goes into the background and lives on when musterd ends. */
+export interface Service {
+  readonly program: string;
+  readonly pidFile: string;
+  /** Begins one of its arguments and is ours alone, such as an option with a path: a process id may be another's by now. */
+  readonly mark: string;
+}
+
+const stopMs = 5_000;
+const stopCheckMs = 10;
+
+/** With what follows the mark in that argument. */
+export async function findService({
+  pidFile,
+  mark,
+}: Service): Promise<{ readonly pid: number; readonly rest: string } | undefined> {
+  const pid = Number(await readText(pidFile));
+  if (!Number.isSafeInteger(pid) || pid <= 1) return undefined;
+  const marked = (await readText(`/proc/${pid}/cmdline`)).split('\0').find((word) => word.startsWith(mark));
+  return marked === undefined ? undefined : { pid, rest: marked.slice(mark.length) };
+}
+
+/** Asks once, since some do not tidy up when they are asked twice. Answers when its sockets are free. */
+export async function stopService(service: Service, clock: Clock, signal: AbortSignal): Promise<void> {
+  const found = await findService(service);
+  const identity = found && (await identifyProcess(found.pid));
+  if (identity === undefined) return;
+  for (const name of ['SIGTERM', 'SIGKILL'] as const) {
+    sendSignal(identity.pid, name);
+    for (const untilMs = clock.monotonicMs() + stopMs; clock.monotonicMs() < untilMs;) {
+      if (!(await isAlive(identity))) return;
+      await clock.sleep(stopCheckMs, signal);
+    }
+  }
+  throw new HostError('Busy', `stopping ${service.program} (process ${identity.pid}): it does not end`);
+}

@@ -1,0 +1,64 @@
+import { join } from 'node:path';
+import { secrets } from '../../api/builtin.ts';
+import { clusterSettings } from '../../api/defaults.ts';
+import type { NetworkZone, NetworkZoneStatusMember } from '../../api/generated/network-zone.ts';
+import { networkZones as resource } from '../../api/generated/resources.ts';
+import { clusterName, systemNamespace } from '../../api/names.ts';
+import { keyOf } from '../../api/resource.ts';
+import { buildZoneContent, zoneKeysSecret } from '../../api/zone-records.ts';
+import { burstKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
+import { isOtherSpec } from '../../runtime/what-changed.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { AgentInformers } from '../informers.ts';
+import { concernsPartOf, createMemberPartAgent } from '../member-part-agent.ts';
+import { createRecordStore } from '../record-store.ts';
+import { buildPeersConfig, buildZoneFile } from '../zone/knot-config.ts';
+import { queueOf } from './loop.ts';
+
+const quietMs = 1_000;
+
+/** Every member serves every zone, so that a secondary can have several primaries. */
+export function createZoneLoop(deps: HostAgentDeps, { clusters, ports, zones }: AgentInformers) {
+  const { clock, clusterApi, host, memberName } = deps;
+  const records = createRecordStore<{ readonly uid: string }>(join(host.places.records, 'zones'));
+
+  async function serve(zone: NetworkZone, signal: AbortSignal): Promise<NetworkZoneStatusMember> {
+    const { name, uid = '' } = zone.metadata;
+    await records.put(name, { uid });
+    const keys = zone.spec.peers.some(({ signed }) => signed === true)
+      ? await clusterApi.get(secrets, { namespace: systemNamespace, name: zoneKeysSecret }, signal)
+      : undefined;
+    const { digest, lines } = buildZoneContent(zone, zones.list(), ports.list());
+    const served = {
+      name,
+      port: clusterSettings(clusters.get(clusterName)).zonePort,
+      peersConfig: buildPeersConfig(zone, host.zones.directory, keys?.data ?? {}),
+      // Our caches may be ahead of the controller's, or behind: a serial must stand for one content.
+      zoneFile: digest === zone.status?.digest ? buildZoneFile(zone, lines) : undefined,
+    };
+    const isServed = await host.zones.serve(served, signal);
+    const isOfThisSpec = served.zoneFile !== undefined || hasServed(zone, memberName);
+    return { name: memberName, state: isServed && isOfThisSpec ? 'Created' : 'Pending' };
+  }
+
+  const reconcile = createMemberPartAgent(deps, {
+    ...{ resource, records },
+    informer: zones,
+    isUsedHere: () => false,
+    create: (zone, _record, signal) => serve(zone, signal),
+    tearDown: (name, _record, signal) => host.zones.remove(name, signal),
+  });
+  const listKeys = () => zones.list().map(keyOf);
+  const keys = mergeKeys(
+    ownKeys(zones, concernsPartOf(memberName)),
+    burstKeys(zones, isOtherSpec, listKeys, { quietMs, clock }),
+    burstKeys(ports, () => true, listKeys, { quietMs, clock }),
+    burstKeys(clusters, isOtherSpec, listKeys, { quietMs, clock }),
+  );
+  return { queue: queueOf(deps, 'zones', 1, reconcile), records, keys };
+}
+
+function hasServed({ metadata, status }: NetworkZone, memberName: string): boolean {
+  const part = status?.members?.find(({ name }) => name === memberName);
+  return part?.state === 'Created' && part.observedGeneration === metadata.generation;
+}

@@ -1,0 +1,33 @@
+import type { NetworkZone } from '../../api/generated/network-zone.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { spansMembers } from '../../api/network.ts';
+import type { ZoneContent } from '../../api/zone-records.ts';
+import type { Draft } from '../draft.ts';
+import { blocked, type Step } from '../step.ts';
+
+export interface PublishedDeps {
+  readonly buildContent: () => ZoneContent;
+  readonly getNetwork: (name: string) => Network | undefined;
+  readonly nowMs: () => number;
+}
+
+/** One serial for each content, so that a secondary may ask any member. What is missing keeps nothing else from being served. */
+export const published: Step<Draft<NetworkZone>, PublishedDeps> = {
+  condition: 'Published',
+  run({ spec, status }, { buildContent, getNetwork, nowMs }) {
+    const { digest, lines } = buildContent();
+    // Not below the time: a zone that is made again has to be newer than what secondaries have of the old one.
+    if (status.digest !== digest)
+      status.serial = Math.max((status.serial ?? 0) + 1, Math.floor(nowMs() / 1_000));
+    Object.assign(status, { digest, recordCount: lines.length });
+    for (const name of spec.networks ?? []) {
+      const network = getNetwork(name);
+      if (network === undefined) return blocked('NetworkNotFound', `network "${name}" does not exist`, true);
+      if (!spansMembers(network)) {
+        const message = `the cluster does not give out the addresses of network ${name}; it does for OVN, and for a bridge in a mode such as vxlan`;
+        return blocked('NetworkNotServed', message, true);
+      }
+    }
+    return { kind: 'settled' };
+  },
+};
