@@ -10,7 +10,7 @@ import { discard, forEachAtOnce, namesOf, time, warmUp, type Launch, type System
 
 const settleMs = 3_000;
 const operationsPerLife = 20;
-const stretches = 10;
+const stretches = 8;
 
 /** Of everything that runs on the members' hosts outside the containers: daemons, helpers, monitors, dnsmasq. */
 async function sampleHosts({ members }: System) {
@@ -57,7 +57,7 @@ ${formatMarkdownTable(['', 'PSS with none', `PSS with ${count}`, 'PSS for each',
 
 /** Whether anything grows with use. */
 export async function measureWear(system: MusterSystem, image: string, isQuick: boolean): Promise<string> {
-  const [count, operations] = isQuick ? [6, 200] : [200, 20_000];
+  const [count, operations] = isQuick ? [6, 160] : [200, 40_000];
   const launch = { image, pool: 'btrfs' } as const;
   const names = await launchMany(system, launch, count);
   // Events would take 23,000 operations to reach their limit, and hide until then what has none.
