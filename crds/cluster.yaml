@@ -441,6 +441,35 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 255
+                ovn:
+                  description: >-
+                    An OVN that somebody else runs, for the networks of type ovn. For ssl addresses the Secret ovn-client in
+                    muster-system holds ca.crt, tls.crt and tls.key. Default: Muster runs OVN's databases itself.
+                  type: object
+                  required: [northbound, southbound]
+                  properties:
+                    northbound:
+                      description: 'The servers of the northbound database. LXD: network.ovn.northbound_connection.'
+                      type: array
+                      minItems: 1
+                      maxItems: 9
+                      x-kubernetes-list-type: set
+                      items:
+                        description: ssl:ADDRESS:PORT or tcp:ADDRESS:PORT, an IPv6 address in brackets.
+                        type: string
+                        maxLength: 300
+                        pattern: ^(ssl|tcp):(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9.-]+):[0-9]{1,5}$
+                    southbound:
+                      description: The servers of the southbound database.
+                      type: array
+                      minItems: 1
+                      maxItems: 9
+                      x-kubernetes-list-type: set
+                      items:
+                        description: ssl:ADDRESS:PORT or tcp:ADDRESS:PORT, an IPv6 address in brackets.
+                        type: string
+                        maxLength: 300
+                        pattern: ^(ssl|tcp):(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9.-]+):[0-9]{1,5}$
                 oidc:
                   description: >-
                     An identity provider whose ID tokens log people in, besides client certificates and tokens of
@@ -512,6 +541,52 @@ spec:
                   description: How many members the cluster has, in whatever state.
                   type: integer
                   format: int32
+                ovn:
+                  description: How OVN is run; absent while there is no network of type ovn.
+                  type: object
+                  properties:
+                    id:
+                      description: Of the databases that Muster runs. Another one means that they were founded anew.
+                      type: string
+                    authority:
+                      description: The certificate of OVN's own authority, in PEM.
+                      type: string
+                    databases:
+                      description: The members that run OVN's databases and northd.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One of them.
+                        type: object
+                        required: [member, address, since]
+                        properties:
+                          member:
+                            description: The name of the Member.
+                            type: string
+                          address:
+                            description: The IP address on which it serves them.
+                            type: string
+                          since:
+                            description: When it was chosen. What it has from an earlier time is void.
+                            type: string
+                            format: date-time
+                          isFounder:
+                            description: Whether it is to make the databases, which the others then join.
+                            type: boolean
+                    retired:
+                      description: Servers that the databases still count on, and are to forget.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: An IP address.
+                        type: string
+                    tunnelAddresses:
+                      description: Where the tunnels of the members end. No instance may send to a tunnel there.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: An IP address.
+                        type: string
                 voterCount:
                   description: How many members vote in the database, the leader included.
                   type: integer

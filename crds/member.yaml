@@ -128,7 +128,7 @@ spec:
                     Roles that you give; the database's own are assigned automatically and shown in status.roles. When
                     three or more members have control-plane, only those get database roles. event-hub marks members over
                     which events would be exchanged; here every member gets all events without it. ovn-chassis marks a
-                    gateway for OVN networks, which this release does not serve.
+                    gateway for OVN networks; while no member has it, all are gateways.
                   type: array
                   maxItems: 3
                   x-kubernetes-list-type: set
@@ -136,7 +136,6 @@ spec:
                     description: One role.
                     type: string
                     enum: [control-plane, ovn-chassis, event-hub]
-                    x-muster-served: [control-plane, event-hub]
                 groups:
                   description: >-
                     The cluster groups that it belongs to, at least one. Default: the group "default". LXD: groups.
@@ -185,6 +184,17 @@ spec:
                         Whether the instances that have moved away stay there when it is restored. Default false. LXD:
                         lxc cluster restore --action=skip.
                       type: boolean
+                ovn:
+                  description: Its part in networks of type ovn.
+                  type: object
+                  properties:
+                    tunnelAddress:
+                      description: >-
+                        An IP address that the host has, on which OVN's tunnels end. Default: that of spec.address.
+                      type: string
+                      minLength: 2
+                      maxLength: 45
+                      pattern: ^[0-9A-Fa-f:.]+$
                 watchdog:
                   description: >-
                     A watchdog device of the host that nothing else uses, such as /dev/watchdog. It is armed while healable
@@ -354,6 +364,55 @@ spec:
                       serial:
                         description: The serial number of a USB device.
                         type: string
+                ovn:
+                  description: Its part in OVN; absent while there is no network of type ovn.
+                  type: object
+                  properties:
+                    message:
+                      description: What keeps it from doing its part.
+                      type: string
+                    chassis:
+                      description: Its name in OVN.
+                      type: string
+                    datapath:
+                      description: Where Open vSwitch forwards packets. Userspace is much slower, and needs no kernel module.
+                      type: string
+                      enum: [Kernel, Userspace]
+                    tunnelAddress:
+                      description: Where its tunnels end.
+                      type: string
+                    uplinks:
+                      description: The uplinks that work there.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a Network.
+                        type: string
+                    publicKey:
+                      description: Of the key with which it speaks to OVN's databases, in PEM.
+                      type: string
+                    certificate:
+                      description: What OVN's authority has signed for that key, in PEM. Written by the controllers.
+                      type: string
+                    databaseAddress:
+                      description: Where it could serve OVN's databases; absent where their programs are not installed.
+                      type: string
+                    database:
+                      description: Present while its servers are part of OVN's databases, and know a leader.
+                      type: object
+                      required: [since, servers]
+                      properties:
+                        since:
+                          description: As in its entry of the Cluster's status.ovn.databases.
+                          type: string
+                          format: date-time
+                        servers:
+                          description: The servers that the databases count on.
+                          type: array
+                          x-kubernetes-list-type: atomic
+                          items:
+                            description: An IP address.
+                            type: string
                 instanceCount:
                   description: How many instances are placed on it, running or not.
                   type: integer

@@ -95,6 +95,14 @@ spec:
                   message: externalInterfaces are for the type bridge
                 - rule: self.type != 'routed' || !has(self.vlan)
                   message: a routed network has no vlan; name the member's own VLAN interface as its parent
+                - rule: self.type == 'ovn' || !has(self.ovn)
+                  message: ovn is for the type ovn
+                - rule: self.type in ['bridge', 'host-bridge', 'physical'] || !has(self.uplink)
+                  message: uplink is for the types bridge, host-bridge and physical; a network of type ovn names one in ovn.uplink
+                - rule: self.type != 'bridge' || !has(self.uplink) || !(has(self.uplink.ipv4Gateway) || has(self.uplink.ipv6Gateway))
+                  message: a bridge is its own gateway; remove uplink.ipv4Gateway and uplink.ipv6Gateway
+                - rule: self.type != 'ovn' || !(has(self.members) || (has(self.bridge) && has(self.bridge.mode)))
+                  message: members and bridge.mode are not for the type ovn; where tunnels end is in spec.ovn of each Member
               properties:
                 type:
                   description: >-
@@ -104,7 +112,7 @@ spec:
                     itself. routed: the member routes fixed addresses to them. Cannot be changed.
                   type: string
                   enum: [bridge, ovn, macvlan, sriov, physical, host-bridge, ipvlan, routed]
-                  x-muster-served: [bridge, macvlan, physical, host-bridge, ipvlan, routed]
+                  x-muster-served: [bridge, ovn, macvlan, physical, host-bridge, ipvlan, routed]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: the type of a network cannot be changed; make a new network
@@ -390,6 +398,55 @@ spec:
                     type: string
                     maxLength: 253
                     pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                ovn:
+                  description: Settings of type ovn.
+                  type: object
+                  properties:
+                    uplink:
+                      description: >-
+                        The Network through which it reaches the world, which has a spec.uplink. Default: none, it is closed. LXD:
+                        network.
+                      type: string
+                      maxLength: 15
+                      pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
+                uplink:
+                  description: Makes it a way out for networks of type ovn. For the types bridge, host-bridge and physical.
+                  type: object
+                  properties:
+                    ovnRanges:
+                      description: >-
+                        IPv4 addresses for their routers, each "FIRST-LAST"; a bridge lends none of them. For IPv6 a router makes its
+                        own. LXD: ipv4.ovn.ranges.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: set
+                      items:
+                        description: FIRST-LAST, both within the subnet.
+                        type: string
+                        pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])-((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$
+                    ipv4Gateway:
+                      description: 'The next router and the size of its subnet, as in "192.0.2.1/24". A bridge is its own. LXD: ipv4.gateway.'
+                      type: string
+                      pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])/([89]|[12][0-9]|30)$
+                    ipv6Gateway:
+                      description: 'The same for IPv6, in a /64. LXD: ipv6.gateway.'
+                      type: string
+                      maxLength: 43
+                      format: cidr
+                      pattern: ^[0-9a-f:]+/64$
+                    nameservers:
+                      description: 'The DNS servers that their instances are told. Default: the gateway. LXD: dns.nameservers.'
+                      type: array
+                      minItems: 1
+                      maxItems: 6
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: An IPv4 or IPv6 address.
+                        type: string
+                        maxLength: 39
+                        x-kubernetes-validations:
+                          - rule: isIP(self)
+                            message: has to be an IPv4 or IPv6 address
                 unfilteredInstances:
                   description: >-
                     Instances that may send with any MAC and IP address on this network and act as its router or DHCP
@@ -482,6 +539,27 @@ spec:
                   description: The VNI or key of its tunnels.
                   type: integer
                   format: int32
+                ovn:
+                  description: Of type ovn, how it reaches the world.
+                  type: object
+                  required: [uplink]
+                  properties:
+                    uplink:
+                      description: The Network that it uses for it.
+                      type: string
+                    ipv4Address:
+                      description: The IPv4 address of its router there.
+                      type: string
+                    ipv6Address:
+                      description: The IPv6 address of its router there.
+                      type: string
+                    gateways:
+                      description: The members over which it leaves. The first that is alive carries all.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a Member.
+                        type: string
                 nodes:
                   description: >-
                     Of bridges that are joined: what each member is called in the network. The gateway's address is that of

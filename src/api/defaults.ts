@@ -3,12 +3,13 @@ import type { Image } from './generated/image.ts';
 import type { InstanceSpec } from './generated/instance.ts';
 import type { MemberSpec } from './generated/member.ts';
 import type { Network, NetworkSpec } from './generated/network.ts';
+import { geneveBytes } from './ovn.ts';
 import { defaultClusterGroup, defaultProfile } from './names.ts';
 import { isParentType } from './parent-network.ts';
 
 type PlainSettings = Omit<
   ClusterSpec,
-  'healing' | 'cpuBaselines' | 'hostAccess' | 'oidc' | 'rebalancing' | 'placement' | 'virtualAddress'
+  'healing' | 'cpuBaselines' | 'hostAccess' | 'oidc' | 'ovn' | 'rebalancing' | 'placement' | 'virtualAddress'
 >;
 
 /**
@@ -117,8 +118,11 @@ export interface NetworkSettings {
 export function networkSettings({ spec, status }: Network): NetworkSettings {
   const isOverIpv6 = status?.nodes?.some(({ tunnelAddress }) => tunnelAddress?.includes(':')) ?? false;
   return {
-    bridge: bridgeSettings(isOverIpv6, spec.bridge),
     ipv4: ipv4Settings(isParentType(spec.type) ? { address: 'none' } : spec.ipv4),
+    bridge: bridgeSettings(
+      isOverIpv6,
+      spec.type === 'ovn' ? { mtu: 1_500 - geneveBytes, ...spec.bridge } : spec.bridge,
+    ),
     ipv6: ipv6Settings(spec.ipv6),
     dns: dnsSettings(spec.dns),
   };

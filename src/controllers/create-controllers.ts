@@ -1,4 +1,5 @@
 import { controllerComponent } from '../api/names.ts';
+import type { OvnSigner } from '../api/ovn.ts';
 import type { CompileExpression } from '../api/placement-program.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
@@ -28,6 +29,7 @@ import { createMemberController } from './member.ts';
 import { createNetworkPortController } from './network-port.ts';
 import { createNetworkZoneController } from './network-zone.ts';
 import { createNetworkController } from './network.ts';
+import { createOvnController } from './ovn/ovn.ts';
 import { createPlacementGroupController } from './placement-group.ts';
 import { createProfileController } from './profile.ts';
 import { createRenameController } from './rename.ts';
@@ -54,6 +56,7 @@ export interface ControllersDeps {
   readonly clusterId: string;
   readonly authority: AuthorityControl;
   readonly runHook: RunHook;
+  readonly ovnSigner: OvnSigner;
   /** The member that runs the controllers. */
   readonly memberName: string;
   readonly clock: Clock;
@@ -129,6 +132,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createStoragePoolController(world, tools),
     createStorageVolumeController(world, tools),
     createNetworkController(world, tools),
+    createOvnController(informers, deps, tools),
     createInstancePortsController(world, clusterApi, tools),
     createNetworkPortController(world, tools),
     createNetworkZoneController(world, tools),

@@ -11,6 +11,7 @@ import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { joined, type JoinedDeps } from '../reconcilers/network/joined.ts';
 import { peering, type PeeringDeps } from '../reconcilers/network/peering.ts';
 import { claimsOf } from '../reconcilers/network/subnet-claims.ts';
+import { programmed } from '../reconcilers/ovn/programmed.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
@@ -43,7 +44,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       resource,
       informer: networks,
       metadataSteps: [protection],
-      statusSteps: [departedParts, inUse, peering, allocation, joined, ready],
+      statusSteps: [departedParts, inUse, peering, allocation, joined, programmed, ready],
       deletionSteps: [departedParts, inUse],
       depsFor,
       summarize: (_stored, _draft, unsettled) => unsettled,

@@ -8,6 +8,7 @@ export interface HostPlaces {
   readonly instances: string;
   readonly machines: string;
   readonly networks: string;
+  readonly ovn: string;
   readonly pools: string;
   readonly ports: string;
   readonly records: string;
@@ -25,6 +26,7 @@ function describePlaces(dataDir: string): HostPlaces {
     instances: place('instances'),
     machines: place('machines'),
     networks: place('networks'),
+    ovn: place('ovn'),
     pools: place('pools'),
     ports: place('ports'),
     records: place('records'),

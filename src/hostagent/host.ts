@@ -13,6 +13,8 @@ import { createProcessGuard } from './lease/process-guard.ts';
 import { createBridgeDriver } from './network/bridge/bridge-driver.ts';
 import { createParentDrivers } from './network/parent/parent-driver.ts';
 import type { NetworkDrivers } from './network/network-agent.ts';
+import { createOvnDriver } from './network/ovn/ovn-driver.ts';
+import { OvnHost } from './ovn/ovn-host.ts';
 import { createRecordStore } from './record-store.ts';
 import { createIdBook, type IdBook } from './storage/id-book.ts';
 import { createBtrfsDriver } from './storage/btrfs/btrfs-driver.ts';
@@ -50,6 +52,8 @@ export interface Host {
   readonly commands: CommandRunner;
   readonly storage: StorageDrivers;
   readonly networks: NetworkDrivers;
+  /** Absent where networks are simulated. */
+  readonly ovn?: OvnHost;
   readonly instances: InstanceDriver;
   /** Answers undefined where virtual machines cannot run. */
   readonly findAccelerator?: () => Promise<Accelerator | undefined>;
@@ -76,6 +80,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
   const cgroup = new MemberCgroup(cgroupBaseOf(places.instances), listCgroupRoots);
   const ofBoth = { commands, sessions, clock, cgroup, host: lxcHost, portsDirectory: places.ports };
   const accelerator = readOnce(() => findAccelerator(commands, places.machines));
+  const ovn = new OvnHost({ commands, clock, directory: places.ovn });
   return {
     commands,
     places,
@@ -99,8 +104,10 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
       lvm: guardStorageDriver(createLvmDriver({ ...trees, directory: places.pools }), clock),
       zfs: guardStorageDriver(createZfsDriver({ ...trees, directory: places.pools }), clock),
     },
+    ovn,
     networks: {
       ...createParentDrivers({ commands, directory: places.networks, portsDirectory: places.ports }),
+      ovn: createOvnDriver({ ovn, directory: places.networks, portsDirectory: places.ports }),
       bridge: createBridgeDriver({
         commands,
         clock,

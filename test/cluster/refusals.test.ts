@@ -47,8 +47,8 @@ describe('cluster: refusals', function () {
     },
     {
       name: 'a type of network that is not served',
-      document: buildObject('Network', 'other', { type: 'ovn' }),
-      want: /spec.type: Unsupported value: "ovn": not served by this release; served: "bridge"/,
+      document: buildObject('Network', 'other', { type: 'sriov' }),
+      want: /spec.type: Unsupported value: "sriov": not served by this release; served: "bridge"/,
     },
     {
       name: 'a PCI device',

@@ -15,6 +15,7 @@ import { Departures } from '../../src/consensus/membership/departures.ts';
 import { createControllers } from '../../src/controllers/create-controllers.ts';
 import { createControllerInformers } from '../../src/controllers/informers.ts';
 import type { DatabaseControl, DatabaseNode } from '../../src/controllers/views/database-view.ts';
+import { ovnSigner } from '../../src/membership/pki/ovn-signer.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../src/runtime/create-cluster-api.ts';
 import type { Informer } from '../../src/runtime/informer.ts';
 import { resourcePath } from '../../src/runtime/request.ts';
@@ -71,6 +72,7 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
     ]),
   );
   const controllers = createControllers({
+    ovnSigner,
     runHook: (program) => Promise.reject(new Error(`there is no ${program} here`)),
     ...options,
     ...buildSurroundings(),

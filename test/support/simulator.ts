@@ -10,6 +10,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { createControllers } from '../../src/controllers/create-controllers.ts';
 import { createControllerInformers, type ControllerInformers } from '../../src/controllers/informers.ts';
 import type { DatabaseNode } from '../../src/controllers/views/database-view.ts';
+import { ovnSigner } from '../../src/membership/pki/ovn-signer.ts';
 import type { Informer } from '../../src/runtime/informer.ts';
 import { createRandom } from '../proof/random.ts';
 import { buildImage } from './build-objects.ts';
@@ -76,6 +77,7 @@ export async function startSimulator(
     () => new Map(names.map((name) => [name, clock.now() - (silentSinceMs.get(name) ?? clock.now())])),
   );
   const controllers = createControllers({
+    ovnSigner,
     runHook: (program) => Promise.reject(new Error(`there is no ${program} here`)),
     ...options,
     ...buildSurroundings(),

@@ -67,6 +67,7 @@ export interface ClusterSpec {
    */
   cpuBaselines?: ClusterCpuBaseline[] | undefined;
   virtualAddress?: ClusterVirtualAddress | undefined;
+  ovn?: ClusterOvn | undefined;
   oidc?: ClusterOidc | undefined;
 }
 /**
@@ -275,6 +276,25 @@ export interface ClusterVirtualAddress {
   routerID?: number | undefined;
 }
 /**
+ * An OVN that somebody else runs, for the networks of type ovn. For ssl addresses the Secret ovn-client in muster-system holds ca.crt, tls.crt and tls.key. Default: Muster runs OVN's databases itself.
+ */
+export interface ClusterOvn {
+  /**
+   * The servers of the northbound database. LXD: network.ovn.northbound_connection.
+   *
+   * @minItems 1
+   * @maxItems 9
+   */
+  northbound: string[];
+  /**
+   * The servers of the southbound database.
+   *
+   * @minItems 1
+   * @maxItems 9
+   */
+  southbound: string[];
+}
+/**
  * An identity provider whose ID tokens log people in, besides client certificates and tokens of ServiceAccounts. Names and groups that begin with "system:" are never taken from it. LXD: oidc.*.
  */
 export interface ClusterOidc {
@@ -331,6 +351,7 @@ export interface ClusterStatus {
    * How many members the cluster has, in whatever state.
    */
   memberCount?: number | undefined;
+  ovn?: ClusterStatusOvn | undefined;
   /**
    * How many members vote in the database, the leader included.
    */
@@ -339,4 +360,50 @@ export interface ClusterStatus {
    * Ready is True when as many members vote and stand by as the settings ask for and the cluster's size allows. Each condition has one owner and says in its message what is missing and what would help.
    */
   conditions?: Condition[] | undefined;
+}
+/**
+ * How OVN is run; absent while there is no network of type ovn.
+ */
+export interface ClusterStatusOvn {
+  /**
+   * Of the databases that Muster runs. Another one means that they were founded anew.
+   */
+  id?: string | undefined;
+  /**
+   * The certificate of OVN's own authority, in PEM.
+   */
+  authority?: string | undefined;
+  /**
+   * The members that run OVN's databases and northd.
+   */
+  databases?: ClusterStatusOvnDatabase[] | undefined;
+  /**
+   * Servers that the databases still count on, and are to forget.
+   */
+  retired?: string[] | undefined;
+  /**
+   * Where the tunnels of the members end. No instance may send to a tunnel there.
+   */
+  tunnelAddresses?: string[] | undefined;
+}
+/**
+ * One of them.
+ */
+export interface ClusterStatusOvnDatabase {
+  /**
+   * The name of the Member.
+   */
+  member: string;
+  /**
+   * The IP address on which it serves them.
+   */
+  address: string;
+  /**
+   * When it was chosen. What it has from an earlier time is void.
+   */
+  since: string;
+  /**
+   * Whether it is to make the databases, which the others then join.
+   */
+  isFounder?: boolean | undefined;
 }

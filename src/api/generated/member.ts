@@ -34,7 +34,7 @@ export interface MemberSpec {
    */
   failureDomain?: string | undefined;
   /**
-   * Roles that you give; the database's own are assigned automatically and shown in status.roles. When three or more members have control-plane, only those get database roles. event-hub marks members over which events would be exchanged; here every member gets all events without it. ovn-chassis marks a gateway for OVN networks, which this release does not serve.
+   * Roles that you give; the database's own are assigned automatically and shown in status.roles. When three or more members have control-plane, only those get database roles. event-hub marks members over which events would be exchanged; here every member gets all events without it. ovn-chassis marks a gateway for OVN networks; while no member has it, all are gateways.
    *
    * @maxItems 3
    */
@@ -55,6 +55,7 @@ export interface MemberSpec {
    */
   evacuated?: boolean | undefined;
   evacuation?: MemberEvacuation | undefined;
+  ovn?: MemberOvn | undefined;
   /**
    * A watchdog device of the host that nothing else uses, such as /dev/watchdog. It is armed while healable instances are here, and resets the host when they cannot be stopped at the end of their run leases. The condition WatchdogArmed says how it stands. Default: none.
    */
@@ -90,6 +91,15 @@ export interface MemberEvacuation {
    * Whether the instances that have moved away stay there when it is restored. Default false. LXD: lxc cluster restore --action=skip.
    */
   skipReturn?: boolean | undefined;
+}
+/**
+ * Its part in networks of type ovn.
+ */
+export interface MemberOvn {
+  /**
+   * An IP address that the host has, on which OVN's tunnels end. Default: that of spec.address.
+   */
+  tunnelAddress?: string | undefined;
 }
 /**
  * What the member and the controllers report.
@@ -155,6 +165,7 @@ export interface MemberStatus {
    * Its graphics cards and USB devices, as of the last minute. Placement asks for them.
    */
   hardware?: MemberStatusHardware[] | undefined;
+  ovn?: MemberStatusOvn | undefined;
   /**
    * How many instances are placed on it, running or not.
    */
@@ -263,6 +274,57 @@ export interface MemberStatusHardware {
    * The serial number of a USB device.
    */
   serial?: string | undefined;
+}
+/**
+ * Its part in OVN; absent while there is no network of type ovn.
+ */
+export interface MemberStatusOvn {
+  /**
+   * What keeps it from doing its part.
+   */
+  message?: string | undefined;
+  /**
+   * Its name in OVN.
+   */
+  chassis?: string | undefined;
+  /**
+   * Where Open vSwitch forwards packets. Userspace is much slower, and needs no kernel module.
+   */
+  datapath?: ('Kernel' | 'Userspace') | undefined;
+  /**
+   * Where its tunnels end.
+   */
+  tunnelAddress?: string | undefined;
+  /**
+   * The uplinks that work there.
+   */
+  uplinks?: string[] | undefined;
+  /**
+   * Of the key with which it speaks to OVN's databases, in PEM.
+   */
+  publicKey?: string | undefined;
+  /**
+   * What OVN's authority has signed for that key, in PEM. Written by the controllers.
+   */
+  certificate?: string | undefined;
+  /**
+   * Where it could serve OVN's databases; absent where their programs are not installed.
+   */
+  databaseAddress?: string | undefined;
+  database?: MemberStatusOvnDatabase | undefined;
+}
+/**
+ * Present while its servers are part of OVN's databases, and know a leader.
+ */
+export interface MemberStatusOvnDatabase {
+  /**
+   * As in its entry of the Cluster's status.ovn.databases.
+   */
+  since: string;
+  /**
+   * The servers that the databases count on.
+   */
+  servers: string[];
 }
 /**
  * How it stands with healing; absent while that is off.

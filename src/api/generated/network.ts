@@ -64,6 +64,8 @@ export interface NetworkSpec {
    * @maxItems 16
    */
   acls?: string[] | undefined;
+  ovn?: NetworkOvn | undefined;
+  uplink?: NetworkUplink | undefined;
   /**
    * Instances that may send with any MAC and IP address on this network and act as its router or DHCP server, such as gateways, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all. Every other one sends only with the addresses that are its own: its MAC address, the IP address that it was lent or that is reserved for it, and the IPv6 address that follows from its MAC address. Default none. LXD: security.mac_filtering, security.ipv4_filtering, security.ipv6_filtering, which are always on here.
    *
@@ -232,6 +234,41 @@ export interface NetworkGrant {
   maxPriority?: number | undefined;
 }
 /**
+ * Settings of type ovn.
+ */
+export interface NetworkOvn {
+  /**
+   * The Network through which it reaches the world, which has a spec.uplink. Default: none, it is closed. LXD: network.
+   */
+  uplink?: string | undefined;
+}
+/**
+ * Makes it a way out for networks of type ovn. For the types bridge, host-bridge and physical.
+ */
+export interface NetworkUplink {
+  /**
+   * IPv4 addresses for their routers, each "FIRST-LAST"; a bridge lends none of them. For IPv6 a router makes its own. LXD: ipv4.ovn.ranges.
+   *
+   * @maxItems 32
+   */
+  ovnRanges?: string[] | undefined;
+  /**
+   * The next router and the size of its subnet, as in "192.0.2.1/24". A bridge is its own. LXD: ipv4.gateway.
+   */
+  ipv4Gateway?: string | undefined;
+  /**
+   * The same for IPv6, in a /64. LXD: ipv6.gateway.
+   */
+  ipv6Gateway?: string | undefined;
+  /**
+   * The DNS servers that their instances are told. Default: the gateway. LXD: dns.nameservers.
+   *
+   * @minItems 1
+   * @maxItems 6
+   */
+  nameservers?: string[] | undefined;
+}
+/**
  * One member's part.
  */
 export interface NetworkMember {
@@ -274,6 +311,7 @@ export interface NetworkStatus {
    * The VNI or key of its tunnels.
    */
   tunnelId?: number | undefined;
+  ovn?: NetworkStatusOvn | undefined;
   /**
    * Of bridges that are joined: what each member is called in the network. The gateway's address is that of all, and does not pass between them.
    */
@@ -290,6 +328,27 @@ export interface NetworkStatus {
    * Allocated is True once the subnet is chosen; Peered when all peers answer; Ready when every member that is online has Created its part; InUse while an instance or a profile names the network. Each condition has one owner and says in its message what is missing and what would help.
    */
   conditions?: Condition[] | undefined;
+}
+/**
+ * Of type ovn, how it reaches the world.
+ */
+export interface NetworkStatusOvn {
+  /**
+   * The Network that it uses for it.
+   */
+  uplink: string;
+  /**
+   * The IPv4 address of its router there.
+   */
+  ipv4Address?: string | undefined;
+  /**
+   * The IPv6 address of its router there.
+   */
+  ipv6Address?: string | undefined;
+  /**
+   * The members over which it leaves. The first that is alive carries all.
+   */
+  gateways?: string[] | undefined;
 }
 /**
  * One member as a host of the network.

@@ -1,4 +1,5 @@
 import { controllersGroup, mastersGroup, membersGroup } from '../../api/names.ts';
+import { ovnClientSecret } from '../../api/ovn.ts';
 import { zoneKeysSecret } from '../../api/zone-records.ts';
 import { anonymousUser, authenticatedGroup } from '../authn/user.ts';
 import type { Binding, Role } from './parse-policy.ts';
@@ -127,7 +128,12 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
         resources: ['instances', 'snapshots', 'storagevolumes'],
       },
       { verbs: readVerbs, apiGroups: [''], resources: ['namespaces'] },
-      { verbs: ['get'], apiGroups: [''], resources: ['secrets'], resourceNames: [zoneKeysSecret] },
+      {
+        verbs: ['get'],
+        apiGroups: [''],
+        resources: ['secrets'],
+        resourceNames: [zoneKeysSecret, ovnClientSecret],
+      },
       { verbs: ['create', 'get', 'patch', 'update'], apiGroups: [''], resources: ['events'] },
     ),
   ],

@@ -13,6 +13,7 @@ import { ensureJoinToken } from '../../membership/client/issue-join-token.ts';
 import { createEssentialObjects, createGivenPool } from '../../membership/founding/essential-objects.ts';
 import { keepEssentials } from '../../membership/founding/keep-essentials.ts';
 import { voidJoinTokens } from '../../membership/joining/sweep-tokens.ts';
+import { ovnSigner } from '../../membership/pki/ovn-signer.ts';
 import { runBetweenRenamings } from '../../membership/renaming/run-under-one-name.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
@@ -66,6 +67,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
         offerJoinToken: (name, either) =>
           ensureJoinToken({ ...common, caPem: authority.certPem }, name, either),
         voidJoinTokens: (name, either) => voidJoinTokens(common, name, either),
+        ovnSigner,
         runHook: deps.runHook,
         authority: createAuthorityControl(record, { peers, term, clock }),
         logger: context.logger.child({ part: 'controllers' }),

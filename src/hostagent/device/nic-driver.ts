@@ -25,6 +25,8 @@ export function createNicDriver(drivers: NetworkDrivers, memberName: string): Ni
     const driver = drivers[network.spec.type];
     if (driver === undefined) return notReady(`network ${name} is of a type that is not served here`);
     const wanted = buildNetworkSpec(network, memberName);
+    const wait = driver.findWait?.(wanted);
+    if (wait !== undefined) return notReady(`network ${name} ${wait}`);
     if (!isDeepStrictEqual(seenUp.get(name), wanted)) {
       const missing = planNetwork(wanted, driver.render(wanted), await driver.observe(wanted, signal));
       if (missing.length > 0) return notReady(`network ${name} is not up on this member yet`);

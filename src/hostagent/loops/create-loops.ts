@@ -20,6 +20,7 @@ import { createImageLoop } from './image-loop.ts';
 import { addInstance, addUnknown, createInstanceLoop } from './instance-loop.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
 import { createNetworkLoop } from './network-loop.ts';
+import { createOvnLoop } from './ovn-loop.ts';
 import { createStandbyLoop } from './standby-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId } from '../volume/volume-id.ts';
@@ -100,6 +101,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     driver: host.virtualAddress,
   });
 
+  const ofNetworks = createNetworkLoop(deps, informers, strays);
   const { instanceKeys, networkKeys, memberKeys, volumeKeys } = followRelations(informers, deps);
   return {
     instances: { ...ofInstances, keys: mergeKeys(ofInstances.keys, instanceKeys) },
@@ -116,7 +118,8 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       keys: ownKeys(informers.pools, concernsPartOf(memberName)),
       records: poolRecords,
     },
-    networks: { ...createNetworkLoop(deps, informers, strays), keys: networkKeys },
+    networks: { ...ofNetworks, keys: networkKeys },
+    ovn: createOvnLoop(deps, informers, ofNetworks),
     directories: createDirectoryLoop(deps, informers),
     zones: createZoneLoop(deps, informers),
     virtualAddress: {

@@ -46,6 +46,7 @@ function buildIpv4(network: Network, node: NetworkStatusNode | undefined): Ipv4S
   return {
     ...{ address, natAddress, dhcpRanges, dhcpExpirySeconds },
     nodeAddress: node?.ipv4Address,
+    ...(network.spec.uplink && { ovnRanges: network.spec.uplink.ovnRanges }),
     hasNat: nat,
     hasDhcp: dhcp,
     isUnrouted: !routing,

@@ -5,6 +5,9 @@ import type { NetworkState } from '../../api/network-state.ts';
 export interface NetworkDriver {
   readonly type: Network['spec']['type'];
 
+  /** What it waits for that is not one of its pieces, if anything. Throws where waiting does not help. */
+  findWait?(spec: NetworkSpec): string | undefined;
+
   /** What the network consists of on this host, in the order in which it can work. Pure. */
   render(spec: NetworkSpec): readonly Piece[];
 
@@ -98,6 +101,8 @@ export interface SubnetSpec {
 export interface Ipv4Spec extends SubnetSpec {
   /** `FIRST-LAST` each; empty for the whole subnet. */
   readonly dhcpRanges: readonly string[];
+  /** Kept for the routers of OVN networks, in the same form. */
+  readonly ovnRanges?: readonly string[] | undefined;
   readonly dhcpExpirySeconds: number;
 }
 

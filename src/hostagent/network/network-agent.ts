@@ -93,6 +93,8 @@ async function createNetwork(
   if (!isWaiting && awaitsNode(stored, memberName))
     return { ...waiting, message: 'waits for its place among the members' };
   const spec = buildNetworkSpec(stored, memberName);
+  const wait = driver.findWait?.(spec);
+  if (wait !== undefined) return { ...waiting, message: wait };
   const { externalInterfaces } = spec;
   const known: NetworkRecord = { uid: spec.uid, type, interface: spec.interface };
   // Written down before they are taken and forgotten after they are given back, so that none stays behind.

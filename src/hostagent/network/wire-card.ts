@@ -7,5 +7,6 @@ import { networkInterfaceName } from './names.ts';
 export function wireCard(network: Network): Pick<NicSpec, 'bridge' | 'mtu' | 'network'> {
   const name = networkInterfaceName(network.metadata.name);
   if (network.spec.type === 'bridge') return { bridge: name, mtu: networkSettings(network).bridge.mtu };
+  if (network.spec.type === 'ovn') return { network: name, mtu: networkSettings(network).bridge.mtu };
   return { network: name };
 }

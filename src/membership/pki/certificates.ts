@@ -126,6 +126,20 @@ export function signClientCertificate(
   );
 }
 
+/** For programs that serve and call one another, and ask only who has signed. */
+export function signPeerCertificate(
+  authority: KeyedCertificate,
+  commonName: string,
+  publicKeyPem: string,
+  nowMs: number,
+): Promise<string> {
+  return sign(
+    authority,
+    { commonName, organizations: [], publicKeyPem, usages: ['server', 'client'], hosts: [] },
+    nowMs,
+  );
+}
+
 /** Says nothing but that its bearer holds the key: what a host presents before anybody has signed it one. */
 export async function signOwnCertificate(keyPem: string, commonName: string, nowMs: number): Promise<string> {
   const x509 = await loadX509();

@@ -42,7 +42,7 @@ const cases: Record<string, readonly Case[]> = {
     { spec: { address: 'n1.example.org:8443', groups: ['default', 'gpu'], scheduling: 'group' } },
     { spec: { address: 'n1:8443', roles: ['control-plane'] } },
     { spec: { address: 'n1:8443', roles: ['event-hub'], config: { 'user.rack': '7' } } },
-    { spec: { address: 'n1:8443', roles: ['ovn-chassis'] }, refused: ['spec.roles[0]'] },
+    { spec: { address: 'n1:8443', roles: ['ovn-chassis'] } },
     { spec: { address: 'n1:8443', config: { rack: '7' } }, refused: ['spec.config.rack'] },
     { spec: { address: 'n1:8443', roles: ['database-voter'] }, refused: ['spec.roles[0]'] },
     {
@@ -233,7 +233,7 @@ const cases: Record<string, readonly Case[]> = {
     { spec: { type: 'bridge', ipv4: { address: 'none' }, ipv6: { address: 'auto' } } },
     { spec: { type: 'bridge', ipv4: { dhcpRanges: ['10.5.0.10-10.5.0.99'] } } },
     { spec: { type: 'bridge' }, name: 'a-name-of-16-let', refused: ['metadata.name'] },
-    { spec: { type: 'ovn' }, refused: ['spec.type'] },
+    { spec: { type: 'ovn', ovn: { uplink: 'out' } } },
     { spec: { type: 'bridge', bridge: { mode: 'fan' } } },
     { spec: { type: 'bridge', bridge: { mode: 'geneve' } }, refused: ['spec.bridge.mode'] },
     { spec: { type: 'bridge', bridge: { mtu: 100 } }, refused: ['spec.bridge.mtu'] },

@@ -77,6 +77,11 @@ export class AddressBook {
     if (reserved !== undefined) {
       if (spec.ipv4 !== undefined) refuseOutside(spec.name, spec.ipv4.address, reserved);
       this.#refuseTaken(spec, host.id, reserved);
+      if (isForRouters(spec.ipv4, reserved))
+        throw new HostError(
+          'InUse',
+          `taking address ${reserved} on network ${spec.name}: it is in spec.uplink.ovnRanges; choose another`,
+        );
       return reserved;
     }
     if (spec.ipv4?.hasDhcp !== true) return undefined;
@@ -87,7 +92,8 @@ export class AddressBook {
   }
 
   #canLend(ipv4: Ipv4Spec | undefined, id: string, address: string): boolean {
-    if (ipv4 === undefined || address === hostOfCidr(ipv4.address)) return false;
+    if (ipv4 === undefined || address === hostOfCidr(ipv4.address) || isForRouters(ipv4, address))
+      return false;
     return isInRanges(lendableRanges(ipv4), address) && (this.#holders.get(address) ?? id) === id;
   }
 
@@ -125,6 +131,11 @@ function listIpv6({ ipv6 }: NetworkSpec, hwaddr: string, reserved: string | unde
     isHandedOut ? undefined : deriveIpv6(ipv6?.address, hwaddr),
   ];
   return [...new Set(found.filter((address) => address !== undefined))];
+}
+
+function isForRouters(ipv4: Ipv4Spec | undefined, address: string): boolean {
+  const { address: subnet = '', ovnRanges: dhcpRanges = [] } = ipv4 ?? {};
+  return dhcpRanges.length > 0 && isInRanges(lendableRanges({ address: subnet, dhcpRanges }), address);
 }
 
 function refuseOutside(network: string, subnet: string, address: string): void {

@@ -73,7 +73,7 @@ function routeLines(subnet: string): readonly string[] {
 const burstSeconds = 0.1;
 const leastBurstBytes = 65_536;
 
-function limitLines(rate: number | undefined): readonly string[] {
+export function limitLines(rate: number | undefined): readonly string[] {
   if (rate === undefined) return [];
   const burst = Math.max(leastBurstBytes, Math.round(rate * burstSeconds));
   return [`limit rate over ${Math.round(rate)} bytes/second burst ${burst} bytes drop`];

@@ -1,0 +1,59 @@
+import { createPublicKey, X509Certificate } from 'node:crypto';
+import { secrets } from '../../api/builtin.ts';
+import { systemNamespace } from '../../api/names.ts';
+import { ovnAuthoritySecret, type OvnCredentials, type OvnSigner, type SigningKey } from '../../api/ovn.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+
+export interface OvnAuthority {
+  readonly certPem: string;
+  /** Answers the one that is given while that is good, and undefined for what is no key. */
+  certify(name: string, publicKeyPem: string, certPem: string | undefined): Promise<string | undefined>;
+  /** Of the controllers. */
+  readonly credentials: OvnCredentials;
+}
+
+/** Reads it from its Secret each time, and makes a new one where that is gone: so it is replaced. */
+export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner, clock: Clock) {
+  const held: { authority?: OvnAuthority } = {};
+  const name = { namespace: systemNamespace, name: ovnAuthoritySecret };
+  async function load(signal: AbortSignal): Promise<SigningKey> {
+    const { data } = (await clusterApi.get(secrets, name, signal)) ?? {};
+    const decode = (key: string): string => Buffer.from(data?.[key] ?? '', 'base64').toString();
+    if (data !== undefined) return { certPem: decode('tls.crt'), keyPem: decode('tls.key') };
+    const made = await signer.createAuthority(clock.now());
+    const stringData = { 'tls.crt': made.certPem, 'tls.key': made.keyPem };
+    await clusterApi.create(
+      secrets,
+      { apiVersion: 'v1', kind: 'Secret', metadata: name, stringData },
+      signal,
+    );
+    return made;
+  }
+  return async (signal: AbortSignal): Promise<OvnAuthority> => {
+    const key = await load(signal);
+    if (held.authority?.certPem === key.certPem) return held.authority;
+    const issuer = new X509Certificate(key.certPem);
+    const own = signer.createKey();
+    const certPem = await signer.sign(key, 'muster-controllers', own.publicKeyPem, clock.now());
+    return (held.authority = {
+      certPem: key.certPem,
+      credentials: { caPem: key.certPem, certPem, keyPem: own.keyPem },
+      async certify(member, publicKeyPem, known) {
+        if (known !== undefined && isIssued(known, issuer, publicKeyPem)) return known;
+        return signer.sign(key, member, publicKeyPem, clock.now()).catch(() => undefined);
+      },
+    });
+  };
+}
+
+function isIssued(certPem: string, issuer: X509Certificate, publicKeyPem: string): boolean {
+  try {
+    const certificate = new X509Certificate(certPem);
+    return (
+      certificate.verify(issuer.publicKey) && certificate.publicKey.equals(createPublicKey(publicKeyPem))
+    );
+  } catch {
+    return false; // A member has written what is no certificate, or no key.
+  }
+}

@@ -1,0 +1,64 @@
+import { ovnDatabases } from '../../api/ovn.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { keyMark, planTransaction, type FoundRow } from '../../reconcilers/ovn/plan-transaction.ts';
+import { tables, type Row } from '../../reconcilers/ovn/rows.ts';
+import { TransactionError, type OvsdbConnection } from './ovsdb-connection.ts';
+
+const { schema } = ovnDatabases.northbound;
+const clusterMark = 'muster-cluster';
+const ownerMark = 'muster-owner';
+
+/**
+ * Makes the rows that carry the cluster's mark as wanted, with one transaction for each owner that has changed, and answers
+ * why those failed that did. Rows of others are never read.
+ */
+export async function writeRows(
+  connection: OvsdbConnection,
+  clusterId: string,
+  wanted: ReadonlyMap<string, readonly Row[]>,
+): Promise<ReadonlyMap<string, string>> {
+  // Whoever has read before, such as a leader that is deposed, can write no more.
+  const lock = `muster_${clusterId.replaceAll(/\W/g, '_')}`;
+  await connection.call('steal', [lock]);
+  const found = await readRows(connection, clusterId);
+  const failures = new Map<string, string>();
+  for (const owner of new Set([...wanted.keys(), ...found.keys()])) {
+    const marks = { [clusterMark]: clusterId, [ownerMark]: owner };
+    const operations = planTransaction(wanted.get(owner) ?? [], found.get(owner) ?? [], marks);
+    if (operations.length === 0) continue;
+    await connection.transact(schema, [{ op: 'assert', lock }, ...operations]).catch((error: unknown) => {
+      if (!(error instanceof TransactionError)) throw error;
+      failures.set(owner, describeError(error));
+    });
+  }
+  return failures;
+}
+
+async function readRows(
+  connection: OvsdbConnection,
+  clusterId: string,
+): Promise<ReadonlyMap<string, readonly FoundRow[]>> {
+  const where = [['external_ids', 'includes', ['map', [[clusterMark, clusterId]]]]];
+  const results = await connection.transact(
+    schema,
+    tables.map((table) => ({ op: 'select', table, where })),
+  );
+  const rows = tables.flatMap((table, index) =>
+    (results[index]?.rows ?? []).map((columns) => {
+      const marks = new Map((columns['external_ids'] as ['map', [string, string][]])[1]); // it has ours, so it is a map
+      const [, uuid] = columns['_uuid'] as ['uuid', string]; // as RFC 7047 says
+      return { table, uuid, columns, key: marks.get(keyMark) ?? '', owner: marks.get(ownerMark) ?? '' };
+    }),
+  );
+  return Map.groupBy(rows, ({ owner }) => owner);
+}
+
+/** Of members that are gone without taking leave: all others would keep a tunnel to them, and their address stay taken. */
+export async function removeOtherChassis(
+  connection: OvsdbConnection,
+  names: readonly string[],
+): Promise<void> {
+  const where = names.map((name) => ['name', '!=', name]);
+  const operations = ['Chassis', 'Chassis_Private'].map((table) => ({ op: 'delete', table, where }));
+  await connection.transact(ovnDatabases.southbound.schema, operations);
+}

@@ -1,0 +1,83 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { clusterName } from '../../api/names.ts';
+import { isOvn, type OvnSigner } from '../../api/ovn.ts';
+import { unavailability } from '../../reconcilers/member/availability.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import type { Informer, InformerChange } from '../../runtime/informer.ts';
+import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { createWorkQueue } from '../../runtime/work-queue.ts';
+import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import type { ControllerInformers } from '../informers.ts';
+import { createAuthorityReader } from './authority.ts';
+import { keepDeployment } from './keep-deployment.ts';
+import { keepNetworks } from './keep-networks.ts';
+import type { OvnTerm } from './ovn-term.ts';
+import { liveTargetOf } from './read-world.ts';
+
+export interface OvnControllerDeps {
+  readonly clusterApi: ClusterApi;
+  readonly clusterId: string;
+  readonly ovnSigner: OvnSigner;
+}
+
+const quietMs = 50;
+const both = ['deployment', 'networks'];
+
+/** Two keys, so that a database that does not answer keeps nobody from mending it. */
+export function createOvnController(
+  informers: ControllerInformers,
+  { clusterApi, clusterId, ovnSigner }: OvnControllerDeps,
+  tools: ControllerTools,
+): Controller {
+  const { clock, logger, random } = tools;
+  const term: OvnTerm = {
+    ...{ ...tools, clusterApi, clusterId, informers },
+    readAuthority: createAuthorityReader(clusterApi, ovnSigner, clock),
+    ...{ connectedAtMs: new Map(), answeredAtMs: -Infinity, hasRows: true },
+  };
+  const isInUse = (): boolean => informers.clusters.get(clusterName)?.status?.ovn !== undefined;
+  const queue = createWorkQueue({
+    ...{ name: 'ovn', workers: 2, deadlineMs: 120_000, clock, random, logger },
+    async handle(key, signal) {
+      const cluster = informers.clusters.get(clusterName);
+      if (cluster === undefined || !(isInUse() || informers.networks.list().some(isOvn))) return undefined;
+      return (key === 'deployment' ? keepDeployment : keepNetworks)(term, cluster, signal);
+    },
+  });
+  for (const key of both) queue.add(key);
+  const on = <T extends KubernetesObject>(
+    informer: Informer<T>,
+    keys: readonly string[],
+    what: (object: T) => unknown,
+  ): KeyStream => {
+    const matters = ({ before, after }: InformerChange<T>): boolean =>
+      (isInUse() || informer === (informers.networks as unknown)) &&
+      !isDeepStrictEqual(before && what(before), after && what(after));
+    return burstKeys(informer, matters, () => keys, { quietMs, clock });
+  };
+  return createQueueController(
+    'ovn',
+    queue,
+    mergeKeys(
+      on(informers.clusters, both, ({ spec, status }) => [spec?.ovn, status?.ovn]),
+      on(informers.networks, both, ({ metadata, status }) => [
+        metadata.uid,
+        metadata.generation,
+        status?.ipv4Address,
+        status?.ipv6Address,
+      ]),
+      on(informers.members, both, (member) => [
+        member.spec.roles,
+        member.status?.ovn,
+        unavailability(member),
+      ]),
+      on(informers.networkPorts, ['networks'], ({ metadata, spec, status }) => [
+        metadata.labels,
+        spec,
+        status,
+      ]),
+      on(informers.instances, ['networks'], liveTargetOf),
+    ),
+  );
+}

@@ -1,0 +1,44 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { isOvn } from '../../api/ovn.ts';
+import type { Informer, InformerChange } from '../../runtime/informer.ts';
+import { mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { AgentInformers } from '../informers.ts';
+import { createOvnAgent } from '../ovn/ovn-agent.ts';
+import { queueOf } from './loop.ts';
+import type { createNetworkLoop } from './network-loop.ts';
+
+const key = 'chassis';
+
+export function createOvnLoop(
+  deps: HostAgentDeps,
+  { clusters, members, networks }: AgentInformers,
+  { queue: networkQueue, records }: ReturnType<typeof createNetworkLoop>,
+) {
+  const { ovn } = deps.host;
+  const reconcile =
+    ovn &&
+    createOvnAgent({
+      ...{ ...deps, ovn, clusters, members, networks },
+      async hasParts() {
+        const found = await Promise.all((await records.list()).map((name) => records.get(name)));
+        return found.some((record) => record?.type === 'ovn');
+      },
+      onChange() {
+        for (const { metadata } of networks.list().filter(isOvn)) networkQueue.add(metadata.name);
+      },
+    });
+  const queue = queueOf(deps, 'ovn', 1, reconcile ?? (() => Promise.resolve(undefined)));
+  queue.add(key);
+  const on = <T extends KubernetesObject>(informer: Informer<T>, what: (object: T) => unknown) =>
+    relatedKeys(informer, ({ before, after }: InformerChange<T>) =>
+      isDeepStrictEqual(before && what(before), after && what(after)) ? [] : [key],
+    );
+  const keys = mergeKeys(
+    on(clusters, ({ spec, status }) => [spec?.ovn, status?.ovn]),
+    on(members, ({ spec, status }) => [spec.address, spec.ovn, status?.ovn?.certificate]),
+    on(networks, ({ metadata, status }) => [metadata.generation, status?.ovn?.uplink]),
+  );
+  return { queue, keys };
+}

@@ -1,0 +1,172 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { logicalPortName } from '../../../api/ovn.ts';
+import { HostError } from '../../exec/host-error.ts';
+import { listDirectory } from '../../exec/list-directory.ts';
+import { readText } from '../../exec/read-text.ts';
+import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
+import { isThere } from '../../is-there.ts';
+import { listLinks, listTables, loadRules } from '../../ovn/host-network.ts';
+import { formatMarks, integrationBridge, type Switch } from '../../ovn/open-switch.ts';
+import type { OvnHost } from '../../ovn/ovn-host.ts';
+import { createPortGuard } from '../bridge/port-guard.ts';
+import type { NetworkDriver, NetworkHost, NetworkRef, NetworkSpec } from '../driver.ts';
+import { portScriptCommand, putPortScript, removePortScript } from '../port-script.ts';
+import { buildSplice, buildSpliceScript, switchEndOf } from './port-splice.ts';
+
+export interface OvnDriverDeps {
+  readonly ovn: OvnHost;
+  /** Of all networks; each has a folder there that names its owner and its ports. */
+  readonly directory: string;
+  readonly portsDirectory: string;
+}
+
+/** The network itself is in OVN's databases. A host has only ports of it, on the chassis that all such networks share. */
+export function createOvnDriver(deps: OvnDriverDeps): NetworkDriver {
+  const { ovn } = deps;
+  const ports = new OvnPorts(deps);
+  const ownerFile = ({ name }: NetworkRef): string => join(deps.directory, name, 'owner');
+  return {
+    type: 'ovn',
+    findWait({ mtu }) {
+      const { state } = ovn;
+      if (state.kind === 'failed') throw new HostError('NotSupported', `starting OVN: ${state.message}`);
+      if (state.kind !== 'up') return state.message;
+      if (mtu <= state.largestMtu) return undefined;
+      const remedy = `set spec.bridge.mtu to ${state.largestMtu}, or raise the MTU of the hosts`;
+      throw new HostError(
+        'NotSupported',
+        `packets of ${mtu} bytes do not fit into this member's tunnels; ${remedy}`,
+      );
+    },
+    render: ({ uid }) => [{ id: 'owner', text: uid, digest: uid }],
+    async observe(network) {
+      const ownerUid = await readText(ownerFile(network));
+      const hostIds = await ports.list(network);
+      return ownerUid === ''
+        ? { pieces: new Map(), hostIds }
+        : { ownerUid, pieces: new Map([['owner', ownerUid]]), hostIds };
+    },
+    async apply(network, step, signal) {
+      switch (step.action) {
+        case 'putPiece':
+          await mkdir(ports.folderOf(network), { recursive: true, mode: 0o700 });
+          await writeFileAtomic(ownerFile(network), step.piece.text);
+          return;
+        case 'putHost':
+          return ports.put(step.network, step.host, signal);
+        case 'guardPorts':
+          return ports.mend(step.ids, signal);
+        case 'removeHost':
+          return ports.remove(network, step.id, signal);
+        case 'removePiece':
+        case 'deleteNetwork':
+          for (const id of await ports.list(network)) await ports.remove(network, id, signal);
+          if ((await ports.list(network)).length > 0)
+            throw new HostError('InUse', 'interfaces of instances are on it');
+          await rm(join(deps.directory, network.name), { recursive: true, force: true });
+      }
+    },
+  };
+}
+
+class OvnPorts {
+  readonly #deps: OvnDriverDeps;
+  readonly #guard;
+  /** The logical port of each that this process has given to the switch: most passes then start no command for it. */
+  readonly #added = new Map<
+    string,
+    { readonly logicalPort: string; readonly mtu: number; readonly digest: string }
+  >();
+
+  constructor(deps: OvnDriverDeps) {
+    this.#deps = deps;
+    this.#guard = createPortGuard(deps.ovn.tools.commands, deps.portsDirectory);
+  }
+
+  folderOf({ name }: NetworkRef): string {
+    return join(this.#deps.directory, name, 'ports');
+  }
+
+  async list(network: NetworkRef): Promise<readonly string[]> {
+    return (await listDirectory(this.folderOf(network))).filter((name) => !name.endsWith('.new'));
+  }
+
+  async put(network: NetworkSpec, host: NetworkHost, signal: AbortSignal): Promise<void> {
+    const { id } = host;
+    const note = join(this.folderOf(network), id);
+    const isNoted = await isThere(note);
+    if (!isNoted) await writeFileAtomic(note, '');
+    const rules = buildSplice(host);
+    await this.#guard.put(id, rules);
+    await putPortScript(this.#deps.portsDirectory, id, buildSpliceScript(id));
+    const port = { logicalPort: logicalPortName(network, id), mtu: network.mtu, digest: rules.digest };
+    const known = this.#added.get(id);
+    if (!isNoted || known?.logicalPort !== port.logicalPort || known.mtu !== port.mtu)
+      await this.#add(id, port, signal);
+    this.#added.set(id, port);
+  }
+
+  /** After somebody has flushed the host's rules, or the switch has made its interfaces anew. */
+  async mend(ids: readonly string[], signal: AbortSignal): Promise<void> {
+    if (ids.length === 0) return;
+    const { ovn, portsDirectory } = this.#deps;
+    const { commands } = ovn.tools;
+    const [links, tables] = await Promise.all([listLinks(commands, signal), listTables(commands, signal)]);
+    for (const id of ids) {
+      const [port, end] = [this.#added.get(id), links.get(switchEndOf(id))];
+      if (port === undefined) continue;
+      if (end === undefined) await this.#add(id, port, signal);
+      const isWhole = end?.flags.includes('UP') === true && tables.get(`netdev muster.${id}`) === port.digest;
+      if (isWhole || !links.has(id)) continue;
+      try {
+        await loadRules(commands, await readText(join(portsDirectory, id)), signal);
+        await commands.run(portScriptCommand(portsDirectory, id), signal);
+      } catch (error) {
+        // It may have gone with its instance in the meantime.
+        if ((await listLinks(commands, signal)).has(id)) throw error;
+      }
+    }
+  }
+
+  /** Waits, without a word, while the instance's interface is there. */
+  async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<void> {
+    const { ovn, portsDirectory } = this.#deps;
+    const vswitch = (await isThere(ovn.tools.directory)) ? await this.#openSwitch(signal) : undefined;
+    const end = switchEndOf(id);
+    const found = await vswitch?.change(
+      [['--if-exists', 'get', 'Interface', end, 'external_ids:iface-id']],
+      signal,
+    );
+    // A card that has gone over to another network keeps its name, and all that is called after it.
+    const isOthers = (found ?? '').trim() !== '' && found?.includes(logicalPortName(network, id)) !== true;
+    if (!isOthers) {
+      const isSpliced = (await readText(join(portsDirectory, id))).includes(end);
+      if (isSpliced && (await listLinks(ovn.tools.commands, signal)).has(id)) return;
+      this.#added.delete(id);
+      await vswitch?.change([['--if-exists', 'del-port', end]], signal);
+      if (isSpliced) await removePortScript(portsDirectory, id);
+      if (isSpliced && !(await this.#guard.remove(id, signal))) return;
+    }
+    await rm(join(this.folderOf(network), id), { force: true });
+  }
+
+  async #add(
+    id: string,
+    { logicalPort, mtu }: { logicalPort: string; mtu: number },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const end = switchEndOf(id);
+    const settings = ['type=internal', `mtu_request=${mtu}`, ...formatMarks({ 'iface-id': logicalPort })];
+    const commands = [
+      ['--may-exist', 'add-port', integrationBridge, end],
+      ['set', 'Interface', end, ...settings],
+    ];
+    await (await this.#openSwitch(signal)).change(commands, signal);
+  }
+
+  async #openSwitch(signal: AbortSignal): Promise<Switch> {
+    const { ovn } = this.#deps;
+    return ovn.state.kind === 'up' ? ovn.state.vswitch : ovn.openSwitch(signal);
+  }
+}

@@ -1,0 +1,117 @@
+import { randomBytes } from 'node:crypto';
+import { physicalName } from '../../api/ovn.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { TlsFiles } from './credentials.ts';
+import { control, findDaemon, keepDaemon, stopDaemon, type OvnTools } from './daemons.ts';
+import { findHostDaemon, formatMarks, integrationBridge, type Switch } from './open-switch.ts';
+
+export interface ChassisWish {
+  readonly memberName: string;
+  /** Of the databases that Muster runs; absent where somebody else does. */
+  readonly id?: string | undefined;
+  readonly southbound: readonly string[];
+  readonly tunnelAddress: string;
+  readonly mappings: readonly string[];
+  readonly tls?: TlsFiles | undefined;
+}
+
+const hostsController = '/run/ovn/ovn-controller.pid';
+/** Says that the settings for OVN are ours, and for which databases and credentials they were made. */
+const ownMark = 'muster';
+const mappingsMark = 'ovn-bridge-mappings';
+const settingMarks = ['ovn-remote', 'ovn-encap-type', 'ovn-encap-ip', 'ovn-bridge-datapath-type', ownMark];
+
+/** Makes the switch a chassis of OVN, and answers its name. One that the host has made so stays as it is. */
+export async function keepChassis(
+  tools: OvnTools,
+  vswitch: Switch,
+  wish: ChassisWish,
+  signal: AbortSignal,
+): Promise<string> {
+  const { tls, id } = wish;
+  const marks = await readMarks(vswitch, signal);
+  const isForeign = marks.has('ovn-remote') && !marks.has(ownMark);
+  if (isForeign && id !== undefined) {
+    const remedy = 'name its databases in spec.ovn of the Cluster, or take ovn-remote away';
+    throw new HostError('InUse', `the Open vSwitch of this host belongs to another OVN; ${remedy}`);
+  }
+  const name = marks.get('system-id') ?? `${wish.memberName}-${randomBytes(4).toString('hex')}`;
+  const revision = `${id ?? 'external'} ${tls?.digest ?? ''}`;
+  const settings = {
+    'system-id': name,
+    'ovn-remote': wish.southbound.join(),
+    'ovn-encap-type': 'geneve',
+    'ovn-encap-ip': wish.tunnelAddress,
+    'ovn-bridge-datapath-type': vswitch.datapathType,
+    [ownMark]: revision,
+  };
+  const wanted = { ...(isForeign ? {} : settings), [mappingsMark]: mergeMappings(marks, wish.mappings) };
+  const hostsPid = vswitch.isHosts ? await findHostDaemon(hostsController) : undefined;
+  if (Object.entries(wanted).some(([key, value]) => marks.get(key) !== value)) {
+    const own = [
+      tls === undefined ? ['del-ssl'] : ['set-ssl', ...tls.paths],
+      ['--may-exist', 'add-br', integrationBridge],
+      [
+        'set',
+        'Bridge',
+        integrationBridge,
+        'fail_mode=secure',
+        'other_config:disable-in-band=true',
+        `datapath_type=${vswitch.datapathType}`,
+      ],
+    ];
+    await vswitch.change(
+      [...(isForeign ? [] : own), ['set', 'Open_vSwitch', '.', ...formatMarks(wanted)]],
+      signal,
+    );
+    // It would take databases that were founded anew for stale copies of the old ones.
+    if (hostsPid !== undefined && !isForeign && marks.get(ownMark) !== revision) {
+      const args = [
+        '--timeout=10',
+        `--target=/run/ovn/ovn-controller.${hostsPid}.ctl`,
+        'sb-cluster-state-reset',
+      ];
+      await tools.commands.run({ program: 'ovs-appctl', args }, signal);
+    }
+  }
+  if (hostsPid !== undefined) await stopDaemon(tools, 'controller', signal);
+  else if (!isForeign) {
+    const { runDirectory: switchDirectory } = vswitch;
+    const args = [`unix:${switchDirectory}/db.sock`];
+    await keepDaemon(
+      tools,
+      { name: 'controller', program: 'ovn-controller', args, revision, switchDirectory },
+      signal,
+    );
+  }
+  return name;
+}
+
+export async function removeChassis(tools: OvnTools, vswitch: Switch, signal: AbortSignal): Promise<void> {
+  // Asked, it takes its chassis out of the database, for which that has to be there: so it is not waited for long.
+  if ((await findDaemon(tools, 'controller')) !== undefined) {
+    await control(tools, 'controller', ['exit'], signal).catch(() => signal.throwIfAborted());
+    for (let left = 10; left > 0 && (await findDaemon(tools, 'controller')) !== undefined; left -= 1)
+      await tools.clock.sleep(100, signal);
+  }
+  await stopDaemon(tools, 'controller', signal);
+  const marks = await readMarks(vswitch, signal);
+  const mappings = ['set', 'Open_vSwitch', '.', ...formatMarks({ [mappingsMark]: mergeMappings(marks, []) })];
+  const own = [
+    ['del-ssl'],
+    ['--if-exists', 'del-br', integrationBridge],
+    ['remove', 'Open_vSwitch', '.', 'external_ids', ...settingMarks],
+  ];
+  await vswitch.change([mappings, ...(marks.has(ownMark) ? own : [])], signal);
+}
+
+async function readMarks(vswitch: Switch, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
+  return (await vswitch.list('Open_vSwitch', signal))[0]?.marks ?? new Map();
+}
+
+function mergeMappings(marks: ReadonlyMap<string, string>, own: readonly string[]): string {
+  const others = (marks.get(mappingsMark) ?? '')
+    .split(',')
+    .filter((one) => one !== '' && !one.startsWith(physicalName('')));
+  return [...others, ...own].join();
+}

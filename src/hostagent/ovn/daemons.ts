@@ -1,0 +1,103 @@
+import { rename, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Clock } from '../../base/clock.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import { HostError } from '../exec/host-error.ts';
+import { identifyProcess, isAlive, sendSignal } from '../exec/process-identity.ts';
+import { readText } from '../exec/read-text.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+
+export interface OvnTools {
+  readonly commands: CommandRunner;
+  readonly clock: Clock;
+  /** Of OVN alone: databases, keys, sockets and logs. */
+  readonly directory: string;
+}
+
+export interface Daemon {
+  /** Of its files in the directory. */
+  readonly name: string;
+  readonly program: string;
+  readonly args: readonly string[];
+  /** It is started anew when this, its arguments or its program are not those that it runs with. */
+  readonly revision?: string;
+  /** Where it finds the switch, if not in the directory. */
+  readonly switchDirectory?: string;
+}
+
+/** The one that cannot be told where to listen: its socket is named after its process. */
+const controller = 'controller';
+const programFolders = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'];
+const stopMs = 5_000;
+const logBytes = 10 * 2 ** 20;
+
+/** Undefined where it is not installed. */
+export async function findProgram(name: string): Promise<{ path: string; changedMs: number } | undefined> {
+  for (const path of programFolders.map((folder) => join(folder, name))) {
+    const found = await stat(path).catch(() => undefined);
+    if (found !== undefined) return { path, changedMs: found.mtimeMs };
+  }
+  return undefined;
+}
+
+/** The daemons outlive musterd, and are found again by their pid files. Answers the id of its process. */
+export async function keepDaemon(tools: OvnTools, daemon: Daemon, signal: AbortSignal): Promise<number> {
+  const { commands, directory } = tools;
+  const { name, args, revision, switchDirectory = directory } = daemon;
+  const file = (ending: string): string => join(directory, `${name}.${ending}`);
+  const program = await findProgram(daemon.program);
+  const wanted = JSON.stringify([program, args, revision, switchDirectory]);
+  const pid = await findDaemon(tools, name);
+  if (pid !== undefined && (await readText(file('started'))) === wanted) {
+    if (((await stat(file('log')).catch(() => undefined))?.size ?? 0) > logBytes) {
+      await rename(file('log'), file('log.1'));
+      await control(tools, name, ['vlog/reopen'], signal);
+    }
+    return pid;
+  }
+  await stopDaemon(tools, name, signal);
+  await writeFileAtomic(file('started'), wanted);
+  const places = [`OVS_RUNDIR=${switchDirectory}`, `OVN_RUNDIR=${directory}`];
+  // The monitor starts it again after a crash, also while musterd is away.
+  const manner = ['--detach', '--monitor', '-vconsole:err', '-vsyslog:off'];
+  const files = [`--pidfile=${file('pid')}`, `--log-file=${file('log')}`];
+  if (name !== controller) files.push(`--unixctl=${file('ctl')}`);
+  const words = [...places, program?.path ?? daemon.program, ...manner, ...files, ...args];
+  await commands.run({ program: 'env', args: words }, signal);
+  return Number(await readText(file('pid')));
+}
+
+export async function findDaemon({ directory }: OvnTools, name: string): Promise<number | undefined> {
+  const pidFile = join(directory, `${name}.pid`);
+  const pid = Number(await readText(pidFile));
+  if (!Number.isSafeInteger(pid) || pid <= 1) return undefined;
+  const words = (await readText(`/proc/${pid}/cmdline`).catch(() => '')).split('\0');
+  return words.includes(`--pidfile=${pidFile}`) ? pid : undefined;
+}
+
+export async function stopDaemon(tools: OvnTools, name: string, signal: AbortSignal): Promise<void> {
+  const { clock, directory } = tools;
+  const pid = await findDaemon(tools, name);
+  const identity = pid === undefined ? undefined : await identifyProcess(pid);
+  const startMs = clock.monotonicMs();
+  while (identity !== undefined && (await isAlive(identity))) {
+    const waitedMs = clock.monotonicMs() - startMs;
+    if (waitedMs > 2 * stopMs)
+      throw new HostError('Busy', `stopping ${name} (process ${identity.pid}): it does not end`);
+    sendSignal(identity.pid, waitedMs > stopMs ? 'SIGKILL' : 'SIGTERM');
+    await clock.sleep(20, signal);
+  }
+  await rm(join(directory, `${name}.pid`), { force: true });
+}
+
+export async function control(
+  tools: OvnTools,
+  name: string,
+  words: readonly string[],
+  signal: AbortSignal,
+): Promise<string> {
+  const { commands, directory } = tools;
+  const socket = name === controller ? `ovn-controller.${(await findDaemon(tools, name)) ?? 0}` : name;
+  const args = ['--timeout=10', `--target=${join(directory, `${socket}.ctl`)}`, ...words];
+  return commands.run({ program: 'ovs-appctl', args }, signal);
+}

@@ -1,0 +1,160 @@
+import { mkdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ClusterStatusOvnDatabase } from '../../api/generated/cluster.ts';
+import type { MemberStatusOvnDatabase } from '../../api/generated/member.ts';
+import { formatRemote, ovnDatabases, type OvnDatabase } from '../../api/ovn.ts';
+import { readText } from '../exec/read-text.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import { isThere } from '../is-there.ts';
+import type { TlsFiles } from './credentials.ts';
+import { control, findDaemon, keepDaemon, stopDaemon, type OvnTools } from './daemons.ts';
+import { findSchema } from './open-switch.ts';
+import { parseRaftStatus, type RaftStatus } from './raft-status.ts';
+
+export interface DatabaseWish {
+  readonly id: string;
+  readonly own: ClusterStatusOvnDatabase;
+  /** Addresses of all that are to run them. */
+  readonly addresses: readonly string[];
+  readonly retired: readonly string[];
+  readonly tls: TlsFiles;
+}
+
+const both: readonly OvnDatabase[] = ['northbound', 'southbound'];
+const schemaFiles = { northbound: 'ovn/ovn-nb', southbound: 'ovn/ovn-sb' };
+// OVN's own second is too short for hosts that are busy with instances.
+const electionMs = 3_000;
+const leaveMs = 5_000;
+const backupEveryMs = 24 * 3_600_000;
+
+/** Runs this member's servers of both databases, and northd. Answers undefined until they are part of the whole. */
+export async function keepDatabases(
+  tools: OvnTools,
+  wish: DatabaseWish,
+  signal: AbortSignal,
+): Promise<MemberStatusOvnDatabase | undefined> {
+  const { id, own, addresses, tls } = wish;
+  const seatFile = join(folderOf(tools), 'seat');
+  const seat = `${id} ${own.address} ${own.since}`;
+  if ((await readText(seatFile)) !== seat) {
+    await removeDatabases(tools, signal);
+    await mkdir(folderOf(tools), { recursive: true, mode: 0o700 });
+    await writeFileAtomic(seatFile, seat);
+  }
+  const states: RaftStatus[] = [];
+  for (const database of both) states.push(await keepServer(tools, database, wish, signal));
+  const remotes = (database: OvnDatabase) =>
+    addresses.map((one) => formatRemote(one, ovnDatabases[database].port)).join();
+  const args = [`--ovnnb-db=${remotes('northbound')}`, `--ovnsb-db=${remotes('southbound')}`, ...tls.args];
+  await keepDaemon(tools, { name: 'northd', program: 'ovn-northd', args, revision: tls.digest }, signal);
+  if (!states.every(({ isConnected }) => isConnected)) return undefined;
+  return { since: own.since, servers: [...new Set(states.flatMap(({ servers }) => servers))].toSorted() };
+}
+
+async function keepServer(
+  tools: OvnTools,
+  database: OvnDatabase,
+  wish: DatabaseWish,
+  signal: AbortSignal,
+): Promise<RaftStatus> {
+  const { schema, port, raftPort } = ovnDatabases[database];
+  const { own, retired, tls } = wish;
+  const file = join(folderOf(tools), `${database}.db`);
+  if (!(await isThere(file))) await makeFile(tools, database, file, wish, signal);
+  const listener = formatRemote(own.address, port).replace(/^ssl:(.*):(\d+)$/, 'pssl:$2:$1');
+  const args = [`--remote=p${socketOf(tools, database)}`, `--remote=${listener}`, ...tls.args, file];
+  await keepDaemon(tools, { name: database, program: 'ovsdb-server', args, revision: tls.digest }, signal);
+  const status = await readStatus(tools, database, signal);
+  const gone = status.servers.find((address) => retired.includes(address) && address !== own.address);
+  if (status.isLeader && gone !== undefined)
+    await control(tools, database, ['cluster/kick', schema, formatRemote(gone, raftPort)], signal);
+  return status;
+}
+
+async function makeFile(
+  tools: OvnTools,
+  database: OvnDatabase,
+  file: string,
+  { own, addresses }: DatabaseWish,
+  signal: AbortSignal,
+): Promise<void> {
+  const { schema, raftPort } = ovnDatabases[database];
+  const draft = `${file}.new`;
+  const local = formatRemote(own.address, raftPort);
+  const others = addresses.filter((one) => one !== own.address).map((one) => formatRemote(one, raftPort));
+  const args =
+    own.isFounder === true
+      ? [
+          `--election-timer=${electionMs}`,
+          'create-cluster',
+          draft,
+          await findSchema(schemaFiles[database]),
+          local,
+        ]
+      : ['join-cluster', draft, schema, local, ...others];
+  await rm(draft, { force: true });
+  await tools.commands.run({ program: 'ovsdb-tool', args }, signal);
+  await rename(draft, file);
+}
+
+/** A copy each day, and one before the schema becomes that of a newer OVN on this host. Never the other way. */
+export async function maintainDatabases(tools: OvnTools, signal: AbortSignal): Promise<void> {
+  const { commands, clock, directory } = tools;
+  for (const database of both) {
+    const socket = socketOf(tools, database);
+    const client = (...args: string[]) =>
+      commands.run({ program: 'ovsdb-client', args: ['--no-leader-only', ...args] }, signal);
+    const schemaFile = await findSchema(schemaFiles[database]);
+    const { version } = JSON.parse(await readFile(schemaFile, 'utf8')) as { version: string }; // OVN's own file
+    const running = (await client('get-schema-version', socket, ovnDatabases[database].schema)).trim();
+    const isNewer = version.localeCompare(running, 'en', { numeric: true }) > 0;
+    const backup = join(directory, `${database}${isNewer ? `-${running}` : ''}.backup`);
+    const madeMs = (await stat(backup).catch(() => undefined))?.mtimeMs ?? 0;
+    if (clock.now() - madeMs > backupEveryMs) {
+      const script = 'ovsdb-client --no-leader-only backup "$1" "$2" >"$3.new"; mv "$3.new" "$3"';
+      await commands.run(
+        { program: 'sh', args: ['-ec', script, 'sh', socket, ovnDatabases[database].schema, backup] },
+        signal,
+      );
+    }
+    if (isNewer) await client('convert', socket, schemaFile);
+  }
+}
+
+/** Takes leave where somebody listens: otherwise the others count on this server until they are told. */
+export async function removeDatabases(tools: OvnTools, signal: AbortSignal): Promise<void> {
+  if (!(await isThere(folderOf(tools)))) return;
+  await stopDaemon(tools, 'northd', signal);
+  for (const database of both) {
+    if ((await findDaemon(tools, database)) !== undefined)
+      await leave(tools, database, signal).catch(() => signal.throwIfAborted());
+    await stopDaemon(tools, database, signal);
+  }
+  // First, so that what a removal that is cut short leaves is never taken for whole.
+  await rm(join(folderOf(tools), 'seat'), { force: true });
+  await rm(folderOf(tools), { recursive: true, force: true });
+}
+
+async function leave(tools: OvnTools, database: OvnDatabase, signal: AbortSignal): Promise<void> {
+  const { clock } = tools;
+  const { isConnected, servers } = await readStatus(tools, database, signal);
+  if (!isConnected || servers.length < 2) return;
+  await control(tools, database, ['cluster/leave', ovnDatabases[database].schema], signal);
+  const untilMs = clock.monotonicMs() + leaveMs;
+  while (clock.monotonicMs() < untilMs && !(await readStatus(tools, database, signal)).hasLeft)
+    await clock.sleep(200, signal);
+}
+
+async function readStatus(tools: OvnTools, database: OvnDatabase, signal: AbortSignal): Promise<RaftStatus> {
+  return parseRaftStatus(
+    await control(tools, database, ['cluster/status', ovnDatabases[database].schema], signal),
+  );
+}
+
+function folderOf({ directory }: OvnTools): string {
+  return join(directory, 'databases');
+}
+
+function socketOf({ directory }: OvnTools, database: OvnDatabase): string {
+  return `unix:${join(directory, `${database}.sock`)}`;
+}

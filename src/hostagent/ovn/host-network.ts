@@ -1,0 +1,94 @@
+import { createHash } from 'node:crypto';
+import type { CommandRunner } from '../exec/command.ts';
+import { digestChainPrefix } from '../network/bridge/firewall.ts';
+
+/** As `ip -json -details addr show` has it. */
+export interface Link {
+  readonly ifindex: number;
+  readonly ifname: string;
+  readonly mtu: number;
+  readonly flags: readonly string[];
+  readonly master?: string;
+  readonly linkinfo?: { readonly info_kind?: string };
+  readonly addr_info?: readonly { readonly local?: string; readonly scope?: string }[];
+}
+
+export async function listLinks(
+  commands: CommandRunner,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, Link>> {
+  const args = ['-json', '-details', 'addr', 'show'];
+  const text = await commands.run({ program: 'ip', args, outputLimitBytes: 64 * 2 ** 20 }, signal);
+  return new Map((JSON.parse(text) as readonly Link[]).map((link) => [link.ifname, link])); // iproute2's own form
+}
+
+/** Lines for the shell that keep the host itself from speaking on an interface, and from listening. */
+export function silenceLines(name: string): readonly string[] {
+  return [
+    `[ ! -d /proc/sys/net/ipv6 ] || echo 1 >/proc/sys/net/ipv6/conf/${name}/disable_ipv6`,
+    `echo 1 >/proc/sys/net/ipv4/conf/${name}/rp_filter`,
+    `echo 0 >/proc/sys/net/ipv4/conf/${name}/forwarding`,
+  ];
+}
+
+export async function runLines(
+  commands: CommandRunner,
+  lines: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  await commands.run({ program: 'sh', args: ['-ec', lines.join('\n')] }, signal);
+}
+
+/** A table of nftables that is replaced as a whole, and says by a chain's name which rules it has. */
+export interface Table {
+  /** With its family. */
+  readonly name: string;
+  readonly digest: string;
+  readonly text: string;
+}
+
+/** `salt` is what the rules depend on besides their text: they hold the numbers of interfaces, not their names. */
+export function buildTable(name: string, chains: readonly string[], salt = ''): Table {
+  const digest = createHash('sha256')
+    .update([...chains, salt].join('\n'))
+    .digest('hex')
+    .slice(0, 16);
+  const all = [`chain ${digestChainPrefix}${digest} {\n}`, ...chains];
+  return { name, digest, text: `${dropTable(name)}table ${name} {\n${all.join('\n')}\n}\n` };
+}
+
+export function dropTable(name: string): string {
+  return `table ${name}\ndelete table ${name}\n`;
+}
+
+/** What arrives on an interface passes these rules before the host sees it. */
+export function buildIngress(chain: string, link: string, rules: readonly string[]): string {
+  const hook = `type filter hook ingress device "${link}" priority filter + 50;`;
+  return `chain ${chain} {\n${[hook, ...rules].join('\n')}\n}`;
+}
+
+interface Chains {
+  readonly nftables: readonly {
+    readonly chain?: { readonly family: string; readonly table: string; readonly name: string };
+  }[];
+}
+
+/** Of each table that tells one its digest. */
+export async function listTables(
+  commands: CommandRunner,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
+  const text = await commands.run({ program: 'nft', args: ['--json', 'list', 'chains'] }, signal);
+  const { nftables } = JSON.parse(text.trim() === '' ? '{"nftables":[]}' : text) as Chains; // nftables' own form
+  return new Map(
+    nftables.flatMap(({ chain }) =>
+      chain?.name.startsWith(digestChainPrefix) === true
+        ? [[`${chain.family} ${chain.table}`, chain.name.slice(digestChainPrefix.length)] as const]
+        : [],
+    ),
+  );
+}
+
+export async function loadRules(commands: CommandRunner, text: string, signal: AbortSignal): Promise<void> {
+  await commands.run({ program: 'nft', args: ['-f', '-'], input: { kind: 'text', text } }, signal);
+}

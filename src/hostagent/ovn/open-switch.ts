@@ -1,0 +1,109 @@
+import { readlink, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { readText } from '../exec/read-text.ts';
+import { isThere } from '../is-there.ts';
+import { findDaemon, keepDaemon, type OvnTools } from './daemons.ts';
+
+/** An Open vSwitch that runs. */
+export interface Switch {
+  /** Of its sockets. */
+  readonly runDirectory: string;
+  /** The host runs it, not we. */
+  readonly isHosts: boolean;
+  readonly datapathType: 'netdev' | 'system';
+  /** Of ovs-vswitchd, which forgets some things when it ends. */
+  readonly pid: number;
+  /** One transaction of these commands of ovs-vsctl. */
+  change(commands: readonly (readonly string[])[], signal: AbortSignal): Promise<string>;
+  /** Of each row of the table its name and its external_ids. */
+  list(table: 'Bridge' | 'Interface' | 'Open_vSwitch', signal: AbortSignal): Promise<readonly MarkedRow[]>;
+}
+
+export interface MarkedRow {
+  readonly name: string;
+  readonly marks: ReadonlyMap<string, string>;
+}
+
+export const integrationBridge = 'br-int';
+export const switchDaemons = ['vswitchd', 'switch-database'];
+const hostsDirectory = '/run/openvswitch';
+
+/** The id of a daemon that the host's own services run. Not one of another network namespace, as test hosts see them. */
+export async function findHostDaemon(pidFile: string): Promise<number | undefined> {
+  const pid = Number(await readText(pidFile));
+  const [ours, its] = await Promise.all(
+    ['self', pid].map((which) => readlink(`/proc/${which}/ns/net`).catch(() => undefined)),
+  );
+  return its !== undefined && its === ours ? pid : undefined;
+}
+
+/** Two cannot share the kernel's datapath, so the host's own is taken where it runs. */
+export async function findHostSwitch(tools: OvnTools): Promise<Switch | undefined> {
+  if ((await findDaemon(tools, 'vswitchd')) !== undefined) return undefined;
+  const pid = await findHostDaemon(join(hostsDirectory, 'ovs-vswitchd.pid'));
+  if (pid === undefined) return undefined;
+  return describe(tools, { runDirectory: hostsDirectory, isHosts: true, datapathType: 'system', pid });
+}
+
+export async function keepOwnSwitch(
+  tools: OvnTools,
+  hasModule: boolean,
+  signal: AbortSignal,
+): Promise<Switch> {
+  const { commands, directory } = tools;
+  const [file, socket] = [join(directory, 'switch.db'), join(directory, 'db.sock')];
+  const schema = await findSchema('openvswitch/vswitch');
+  const run = (program: string, ...args: string[]) => commands.run({ program, args }, signal);
+  if (!(await isThere(file))) {
+    await rm(`${file}.new`, { force: true });
+    await run('ovsdb-tool', 'create', `${file}.new`, schema);
+    await rename(`${file}.new`, file);
+  }
+  const former = await findDaemon(tools, 'switch-database');
+  const server = {
+    name: 'switch-database',
+    program: 'ovsdb-server',
+    args: [`--remote=punix:${socket}`, file],
+  };
+  if ((await keepDaemon(tools, server, signal)) !== former) {
+    if ((await run('ovsdb-client', 'needs-conversion', `unix:${socket}`, schema)).trim() === 'yes')
+      await run('ovsdb-client', 'convert', `unix:${socket}`, schema);
+    await run('ovs-vsctl', `--db=unix:${socket}`, '--no-wait', 'init');
+  }
+  const args = [...(hasModule ? [] : ['--disable-system']), `unix:${socket}`];
+  const pid = await keepDaemon(tools, { name: 'vswitchd', program: 'ovs-vswitchd', args }, signal);
+  const datapathType = hasModule ? 'system' : 'netdev';
+  return describe(tools, { runDirectory: directory, isHosts: false, datapathType, pid });
+}
+
+export async function findSchema(name: string): Promise<string> {
+  const local = `/usr/local/share/${name}.ovsschema`;
+  return (await isThere(local)) ? local : `/usr/share/${name}.ovsschema`;
+}
+
+interface Listing {
+  readonly data: readonly (readonly [readonly ['map', readonly (readonly [string, string])[]], string?])[];
+}
+
+function describe({ commands: runner }: OvnTools, facts: Omit<Switch, 'change' | 'list'>): Switch {
+  const options = [`--db=unix:${join(facts.runDirectory, 'db.sock')}`, '--timeout=20', '--format=json'];
+  const change: Switch['change'] = (commands, signal) =>
+    runner.run(
+      { program: 'ovs-vsctl', args: [...options, ...commands.flatMap((one) => ['--', ...one])] },
+      signal,
+    );
+  return {
+    ...facts,
+    change,
+    async list(table, signal) {
+      const columns = `--columns=external_ids${table === 'Open_vSwitch' ? '' : ',name'}`;
+      const { data } = JSON.parse(await change([[columns, 'list', table]], signal)) as Listing; // the tool's own form
+      return data.map(([[, marks], name = '']) => ({ name, marks: new Map(marks) }));
+    },
+  };
+}
+
+/** For `set`: quoted, since values hold colons and commas. */
+export function formatMarks(marks: Readonly<Record<string, string>>): readonly string[] {
+  return Object.entries(marks).map(([key, value]) => `external_ids:${key}=${JSON.stringify(value)}`);
+}

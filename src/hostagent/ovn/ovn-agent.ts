@@ -1,0 +1,161 @@
+import { lookup } from 'node:dns/promises';
+import { secrets } from '../../api/builtin.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
+import type { Member, MemberStatusOvn } from '../../api/generated/member.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { members as resource } from '../../api/generated/resources.ts';
+import { clusterName, systemNamespace } from '../../api/names.ts';
+import { isOvn, listRemotes, ovnClientSecret, parseClientSecret } from '../../api/ovn.ts';
+import { parentOn } from '../../api/parent-network.ts';
+import { canonicalIp } from '../../base/canonical-ip.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { orAborted } from '../../base/or-aborted.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { commitDraft, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { networkInterfaceName } from '../network/names.ts';
+import { keepOwnKey, keepTlsFiles, type TlsFiles } from './credentials.ts';
+import { findProgram } from './daemons.ts';
+import { keepDatabases, maintainDatabases, removeDatabases } from './databases.ts';
+import type { OvnHost } from './ovn-host.ts';
+import type { Uplink } from './uplinks.ts';
+
+export interface OvnAgentDeps extends AgentTools {
+  readonly ovn: OvnHost;
+  readonly clusters: Informer<Cluster>;
+  readonly members: Informer<Member>;
+  readonly networks: Informer<Network>;
+  /** Whether this host has a part of such a network, also of one that the API does not know. */
+  readonly hasParts: () => Promise<boolean>;
+  /** The networks of type ovn have to be looked at again. */
+  readonly onChange: () => void;
+}
+
+interface Pass extends OvnAgentDeps {
+  readonly cluster: Cluster;
+  readonly member: Member;
+  /** Filled step by step, so that what was reached before a failure is told. */
+  readonly report: MemberStatusOvn;
+}
+
+const settledMs = 5_000;
+const joiningMs = 500;
+const maintainEveryMs = 10 * 60_000;
+
+/** Runs this member's part of OVN while there is a network of that type, and says in the Member how it stands. */
+export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
+  const { clock, clusters, members, memberName, networks, ovn } = deps;
+  const maintenance = { dueMs: 0 };
+  const describeState = (): string => (ovn.state.kind === 'up' ? ovn.state.revision : ovn.state.message);
+  return async (_key, signal) => {
+    const [cluster, member] = [clusters.get(clusterName), members.get(memberName)];
+    if (cluster === undefined || member === undefined) return undefined;
+    if (cluster.status?.ovn === undefined && !networks.list().some(isOvn)) {
+      if (await deps.hasParts()) return { recheckMs: settledMs };
+      await ovn.remove(signal);
+      await tell(deps, undefined, signal);
+      return undefined;
+    }
+    const pass: Pass = { ...deps, cluster, member, report: {} };
+    const before = describeState();
+    let isJoining = false;
+    try {
+      isJoining = await keep(pass, signal);
+      if (pass.report.database !== undefined && clock.monotonicMs() >= maintenance.dueMs) {
+        maintenance.dueMs = clock.monotonicMs() + maintainEveryMs;
+        await maintainDatabases(ovn.tools, signal);
+      }
+    } catch (error) {
+      signal.throwIfAborted();
+      pass.report.message = describeError(error);
+      if (ovn.state.kind !== 'up') ovn.state = { kind: 'failed', message: pass.report.message };
+    }
+    if (describeState() !== before) deps.onChange();
+    // A look that fails says nothing against a chassis that forwards packets.
+    const { chassis, datapath, tunnelAddress, uplinks, publicKey } = member.status?.ovn ?? {};
+    await tell(deps, { ...{ chassis, datapath, tunnelAddress, uplinks, publicKey }, ...pass.report }, signal);
+    return { recheckMs: isJoining ? joiningMs : settledMs };
+  };
+}
+
+/** True while its databases are not part of the whole. */
+async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
+  const { cluster, member, memberName, ovn, report } = pass;
+  await ovn.prepare();
+  const address = await resolveHost(member.status?.address ?? member.spec.address, signal);
+  const isManaged = cluster.spec?.ovn === undefined;
+  if (isManaged && (await findProgram('ovn-northd')) !== undefined) report.databaseAddress = address;
+  const tls = await (isManaged ? findOwnTls(pass) : findGivenTls(pass, signal));
+  const southbound = listRemotes(cluster, 'southbound');
+  const { id, databases = [], retired = [], tunnelAddresses = [] } = cluster.status?.ovn ?? {};
+  if (isManaged && (tls === undefined || id === undefined || southbound.length === 0)) {
+    if (ovn.state.kind !== 'up') ovn.state = { kind: 'waiting', message: 'waits for the databases of OVN' };
+    return false;
+  }
+  const own = databases.find((one) => one.address === report.databaseAddress);
+  const wish = { retired, addresses: databases.map((one) => one.address) };
+  const serve = async (): Promise<void> => {
+    if (own === undefined || id === undefined || tls === undefined) await removeDatabases(ovn.tools, signal);
+    else report.database = await keepDatabases(ovn.tools, { ...wish, id, own, tls }, signal);
+  };
+  // Neither needs the other on this host.
+  const [served] = await Promise.allSettled([serve()]);
+  const tunnelAddress = canonicalIp(member.spec.ovn?.tunnelAddress ?? address);
+  const uplinks = listUplinks(pass.networks, memberName);
+  const chassis = { memberName, id: isManaged ? id : undefined, southbound, tunnelAddress, tls };
+  Object.assign(report, await ovn.keep({ ...chassis, tunnelAddresses, uplinks }, signal));
+  if (served.status === 'rejected') throw served.reason;
+  return own !== undefined && report.database === undefined;
+}
+
+async function resolveHost(hostAndPort: string, signal: AbortSignal): Promise<string> {
+  const host = hostAndPort.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
+  return canonicalIp((await orAborted(lookup(host), signal)).address);
+}
+
+async function findOwnTls({ ovn, cluster, member, report }: Pass): Promise<TlsFiles | undefined> {
+  const { keyPem, publicKeyPem } = await keepOwnKey(ovn.tools.directory);
+  report.publicKey = publicKeyPem;
+  const { publicKey, certificate: certPem } = member.status?.ovn ?? {};
+  const caPem = cluster.status?.ovn?.authority;
+  if (caPem === undefined || certPem === undefined || publicKey !== publicKeyPem) return undefined;
+  return keepTlsFiles(ovn.tools.directory, { keyPem, certPem, caPem });
+}
+
+async function findGivenTls(
+  { cluster, clusterApi, ovn }: Pass,
+  signal: AbortSignal,
+): Promise<TlsFiles | undefined> {
+  if (!listRemotes(cluster, 'southbound').some((remote) => remote.startsWith('ssl:'))) return undefined;
+  const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name: ovnClientSecret }, signal);
+  return keepTlsFiles(ovn.tools.directory, parseClientSecret(secret?.data));
+}
+
+function listUplinks(networks: Informer<Network>, memberName: string): readonly Uplink[] {
+  const names = new Set(
+    networks
+      .list()
+      .flatMap(({ spec, status }) =>
+        status?.ovn?.uplink === undefined || spec.type !== 'ovn' ? [] : [status.ovn.uplink],
+      ),
+  );
+  return [...names].toSorted().flatMap((name) => {
+    const uplink = networks.get(name);
+    const parent =
+      uplink?.spec.type === 'bridge' ? networkInterfaceName(name) : uplink && parentOn(uplink, memberName);
+    return parent === undefined ? [] : [{ name, parent }];
+  });
+}
+
+/** The certificate is the controllers' to write, and void with another key. */
+async function tell(
+  deps: OvnAgentDeps,
+  report: MemberStatusOvn | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  const stored = deps.members.get(deps.memberName);
+  if (stored === undefined) return;
+  const known = stored.status?.ovn;
+  const certificate = known?.publicKey === report?.publicKey ? known?.certificate : undefined;
+  const ovn = report && { ...report, certificate };
+  await commitDraft(deps, resource, stored, { ...stored, status: { ...stored.status, ovn } }, signal);
+}

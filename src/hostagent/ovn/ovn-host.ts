@@ -1,0 +1,138 @@
+import { mkdir, rm } from 'node:fs/promises';
+import type { MemberStatusOvn } from '../../api/generated/member.ts';
+import { geneveBytes } from '../../api/ovn.ts';
+import { canonicalIp } from '../../base/canonical-ip.ts';
+import { readOnce } from '../../base/read-once.ts';
+import { Turns } from '../../base/turns.ts';
+import { HostError } from '../exec/host-error.ts';
+import { isThere } from '../is-there.ts';
+import { keepChassis, removeChassis, type ChassisWish } from './chassis.ts';
+import { findProgram, stopDaemon, type OvnTools } from './daemons.ts';
+import { removeDatabases } from './databases.ts';
+import { dropTable, listLinks, listTables, loadRules } from './host-network.ts';
+import { findHostSwitch, keepOwnSwitch, switchDaemons, type Switch } from './open-switch.ts';
+import {
+  buildDetour,
+  buildTunnelGuard,
+  detourTable,
+  guardTable,
+  makeDetour,
+  tunnelBridge,
+} from './tunnels.ts';
+import { keepUplinks, type Uplink } from './uplinks.ts';
+
+export interface HostWish extends Omit<ChassisWish, 'mappings'> {
+  readonly tunnelAddresses: readonly string[];
+  readonly uplinks: readonly Uplink[];
+}
+
+/** What the networks of type ovn on this host can count on. */
+export type ChassisState =
+  | { readonly kind: 'waiting' | 'failed'; readonly message: string }
+  /** `revision` changes when their ports may have lost something. */
+  | { readonly kind: 'up'; readonly vswitch: Switch; readonly largestMtu: number; readonly revision: string };
+
+/** This host as a chassis of OVN. Its agent alone changes it; the driver of the networks reads `state`. */
+export class OvnHost {
+  readonly tools: OvnTools;
+  state: ChassisState = { kind: 'waiting', message: 'waits for OVN to start' };
+  #guardsLoaded = 0;
+  readonly #turns = new Turns();
+  readonly #hasModule: () => Promise<boolean>;
+
+  constructor(tools: OvnTools) {
+    this.tools = tools;
+    this.#hasModule = readOnce(async () => {
+      const load = { program: 'modprobe', args: ['openvswitch'] };
+      await tools.commands.run(load, new AbortController().signal).catch(() => undefined); // the next line tells
+      return isThere('/sys/module/openvswitch');
+    });
+  }
+
+  /** Throws where programs are missing. */
+  async prepare(): Promise<void> {
+    for (const program of ['ovs-vswitchd', 'ovn-controller']) {
+      if ((await findProgram(program)) !== undefined) continue;
+      const remedy = 'install the packages openvswitch-switch and ovn-host, and on three members ovn-central';
+      throw new HostError('NotSupported', `${program} is missing; ${remedy}`);
+    }
+    await mkdir(this.tools.directory, { recursive: true, mode: 0o700 });
+  }
+
+  async keep(wish: HostWish, signal: AbortSignal): Promise<MemberStatusOvn> {
+    const { tools } = this;
+    const { commands } = tools;
+    const address = wish.tunnelAddress;
+    const vswitch = await this.openSwitch(signal);
+    const [links, tables] = await Promise.all([listLinks(commands, signal), listTables(commands, signal)]);
+    const underlay = links
+      .values()
+      .find(({ addr_info: own = [] }) =>
+        own.some(({ local = '' }) => local !== '' && canonicalIp(local) === address),
+      );
+    if (underlay === undefined) {
+      const remedy = 'name one that it has in spec.ovn.tunnelAddress of the Member';
+      throw new HostError(
+        'NotFound',
+        `ending tunnels on ${address}: this host does not have that address; ${remedy}`,
+      );
+    }
+    const guard = buildTunnelGuard(wish.tunnelAddresses);
+    if (tables.get(guard.name) !== guard.digest) await loadRules(commands, guard.text, signal);
+    // Whoever flushes the host's rules takes those of the ports too.
+    if (!tables.has(guard.name)) this.#guardsLoaded += 1;
+    const isUserspace = vswitch.datapathType === 'netdev';
+    if (isUserspace && tables.get(detourTable) !== buildDetour({ address, underlay }, links, vswitch).digest)
+      await makeDetour(tools, vswitch, { address, underlay }, signal);
+    const { working, mappings, problems } = await keepUplinks(
+      { commands, vswitch, links, tables },
+      wish.uplinks,
+      signal,
+    );
+    const chassis = await keepChassis(tools, vswitch, { ...wish, mappings }, signal);
+    const largestMtu = underlay.mtu - geneveBytes - (address.includes(':') ? 20 : 0);
+    this.state = {
+      kind: 'up',
+      vswitch,
+      largestMtu,
+      revision: `${vswitch.pid} ${this.#guardsLoaded} ${largestMtu}`,
+    };
+    return {
+      chassis,
+      datapath: isUserspace ? 'Userspace' : 'Kernel',
+      tunnelAddress: address,
+      uplinks: [...working],
+      message: problems.length === 0 ? undefined : problems.join('; '),
+    };
+  }
+
+  /** Starts one where none runs. */
+  openSwitch(signal: AbortSignal): Promise<Switch> {
+    const open = async () =>
+      (await findHostSwitch(this.tools)) ?? keepOwnSwitch(this.tools, await this.#hasModule(), signal);
+    return this.#turns.take('switch', signal, open);
+  }
+
+  /** The directory goes last: while it is there, something else may be. */
+  async remove(signal: AbortSignal): Promise<void> {
+    const { tools } = this;
+    const { commands, directory } = tools;
+    this.state = { kind: 'waiting', message: 'waits for OVN to start' };
+    if (!(await isThere(directory))) return;
+    // Its interfaces outlast a switch, which therefore has to run to remove them.
+    if ((await findProgram('ovs-vswitchd')) !== undefined) {
+      const vswitch = await this.openSwitch(signal);
+      await removeChassis(tools, vswitch, signal);
+      await keepUplinks(
+        { commands, vswitch, links: await listLinks(commands, signal), tables: new Map() },
+        [],
+        signal,
+      );
+      await vswitch.change([['--if-exists', 'del-br', tunnelBridge]], signal);
+    }
+    for (const name of ['controller', ...switchDaemons]) await stopDaemon(tools, name, signal);
+    await loadRules(commands, dropTable(guardTable) + dropTable(detourTable), signal);
+    await removeDatabases(tools, signal);
+    await rm(directory, { recursive: true, force: true });
+  }
+}

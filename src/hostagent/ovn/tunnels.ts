@@ -1,0 +1,127 @@
+import { HostError } from '../exec/host-error.ts';
+import { control, type OvnTools } from './daemons.ts';
+import {
+  buildIngress,
+  buildTable,
+  listLinks,
+  loadRules,
+  runLines,
+  silenceLines,
+  type Link,
+  type Table,
+} from './host-network.ts';
+import type { Switch } from './open-switch.ts';
+
+const genevePort = 6081;
+// The names of networks hold no underscore, so none of them can be in the way.
+export const guardTable = 'inet muster_ovn';
+export const detourTable = 'netdev muster_ovn';
+export const tunnelBridge = 'muster_tunnels';
+const wire = 'muster_wire';
+const inner = { address: '169.254.60.82', hwaddr: '02:00:00:00:60:81' };
+const wireAddress = '169.254.60.81';
+
+/** Tunnels trust their sender's address, and whatever a host translates on its way out has the host's. */
+export function buildTunnelGuard(tunnelAddresses: readonly string[]): Table {
+  const rules = [false, true].flatMap((isIpv6) => {
+    const addresses = tunnelAddresses.filter((address) => address.includes(':') === isIpv6);
+    const target = `${isIpv6 ? 'ip6' : 'ip'} daddr { ${addresses.join(', ')} }`;
+    return addresses.length === 0 ? [] : [`udp dport ${genevePort} ${target} iifname != "${wire}" drop`];
+  });
+  const hook = 'type filter hook forward priority filter - 10;';
+  return buildTable(guardTable, [`chain forward {\n${[hook, ...rules].join('\n')}\n}`]);
+}
+
+export interface Detour {
+  readonly address: string;
+  /** The interface that has it. */
+  readonly underlay: Link;
+}
+
+/**
+ * In userspace Open vSwitch ends tunnels only on a bridge of its own that has their address. Instead of moving the host's
+ * address there, the bridge gets a private one, and the host rewrites and passes on the tunnels' packets alone (ADR 136).
+ */
+export async function makeDetour(
+  tools: OvnTools,
+  vswitch: Switch,
+  detour: Detour,
+  signal: AbortSignal,
+): Promise<void> {
+  const { commands } = tools;
+  const { address, underlay } = detour;
+  if (address.includes(':')) {
+    const remedy =
+      'load the kernel module openvswitch, or name an IPv4 address in spec.ovn.tunnelAddress of the Member';
+    throw new HostError(
+      'NotSupported',
+      `ending tunnels on ${address}: userspace serves IPv4 only; ${remedy}`,
+    );
+  }
+  const mtu = `mtu_request=${underlay.mtu}`;
+  await vswitch.change(
+    [
+      ['--may-exist', 'add-br', tunnelBridge],
+      [
+        'set',
+        'Bridge',
+        tunnelBridge,
+        'datapath_type=netdev',
+        `other_config:hwaddr="${inner.hwaddr}"`,
+        'external_ids:muster=tunnels',
+      ],
+      ['set', 'Interface', tunnelBridge, mtu],
+      ['--may-exist', 'add-port', tunnelBridge, wire],
+      ['set', 'Interface', wire, 'type=internal', mtu],
+    ],
+    signal,
+  );
+  // What comes out of the wire has an address of this host, which the kernel has to be told to take.
+  const settings = Object.entries({ accept_local: 1, forwarding: 1, rp_filter: 2, send_redirects: 0 });
+  await runLines(
+    commands,
+    [
+      ...[tunnelBridge, wire].flatMap(silenceLines),
+      ...settings.map(([name, value]) => `echo ${value} >/proc/sys/net/ipv4/conf/${wire}/${name}`),
+      `ip addr replace ${inner.address}/30 dev ${tunnelBridge} scope link noprefixroute`,
+      `ip addr replace ${wireAddress}/32 dev ${wire} scope link`,
+      `ip link set dev ${tunnelBridge} arp off up`,
+      `ip link set dev ${wire} up`,
+    ],
+    signal,
+  );
+  await addRoute(tools, signal);
+  await loadRules(commands, buildDetour(detour, await listLinks(commands, signal), vswitch).text, signal);
+}
+
+/** It is refused until the switch has heard of the bridge's address. */
+async function addRoute(tools: OvnTools, signal: AbortSignal): Promise<void> {
+  for (let left = 20; ; left -= 1) {
+    try {
+      await control(tools, 'vswitchd', ['ovs/route/add', '0.0.0.0/0', tunnelBridge, wireAddress], signal);
+      return;
+    } catch (error) {
+      if (left === 0) throw error;
+      await tools.clock.sleep(100, signal);
+    }
+  }
+}
+
+/** Loaded last, and signed with the switch's process, which forgets its route: where it is there, all of the detour is. */
+export function buildDetour(
+  { address, underlay }: Detour,
+  links: ReadonlyMap<string, Link>,
+  { pid }: Switch,
+): Table {
+  const rewrite = `ip daddr set ${inner.address} ether daddr set ${inner.hwaddr}`;
+  return buildTable(
+    detourTable,
+    [
+      buildIngress('arriving', underlay.ifname, [
+        `meta pkttype host ip daddr ${address} udp dport ${genevePort} ${rewrite} fwd to "${wire}"`,
+      ]),
+      buildIngress('leaving', wire, [`udp dport ${genevePort} ip saddr set ${address}`]),
+    ],
+    [pid, underlay.ifindex, underlay.mtu, links.get(wire)?.ifindex].join(),
+  );
+}

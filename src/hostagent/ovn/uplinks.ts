@@ -1,0 +1,142 @@
+import { createHash } from 'node:crypto';
+import { physicalName } from '../../api/ovn.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import {
+  buildIngress,
+  buildTable,
+  dropTable,
+  listLinks,
+  loadRules,
+  runLines,
+  silenceLines,
+  type Link,
+} from './host-network.ts';
+import { formatMarks, type MarkedRow, type Switch } from './open-switch.ts';
+
+export interface Uplink {
+  /** Of its Network. */
+  readonly name: string;
+  /** A bridge of the kernel or of the switch, or an interface without an address. */
+  readonly parent: string;
+}
+
+export interface UplinkDeps {
+  readonly commands: CommandRunner;
+  readonly vswitch: Switch;
+  readonly links: ReadonlyMap<string, Link>;
+  readonly tables: ReadonlyMap<string, string>;
+}
+
+export interface UplinkReport {
+  readonly working: readonly string[];
+  /** For ovn-bridge-mappings. */
+  readonly mappings: readonly string[];
+  readonly problems: readonly string[];
+}
+
+const parentMark = 'muster-parent';
+
+/** Each uplink has a bridge of the switch, whose own interface leads to the parent. One that fails costs no other. */
+export async function keepUplinks(
+  deps: UplinkDeps,
+  wanted: readonly Uplink[],
+  signal: AbortSignal,
+): Promise<UplinkReport> {
+  const bridges = await deps.vswitch.list('Bridge', signal);
+  const names = new Set(wanted.map(bridgeOf));
+  for (const bridge of bridges.filter(({ name, marks }) => marks.has(parentMark) && !names.has(name)))
+    await removeBridge(deps, bridge, signal);
+  const report = { working: [] as string[], mappings: [] as string[], problems: [] as string[] };
+  for (const uplink of wanted) {
+    try {
+      const parent = deps.links.get(uplink.parent);
+      if (parent === undefined) throw new Error(`there is no interface ${uplink.parent}`);
+      const isOfSwitch = bridges.some(({ name }) => name === uplink.parent);
+      if (!isOfSwitch) await connect(deps, bridgeOf(uplink), parent, signal);
+      report.mappings.push(`${physicalName(uplink.name)}:${isOfSwitch ? uplink.parent : bridgeOf(uplink)}`);
+      if (!isOfSwitch && !parent.flags.includes('LOWER_UP')) throw new Error(`${uplink.parent} has no link`);
+      report.working.push(uplink.name);
+    } catch (error) {
+      signal.throwIfAborted();
+      report.problems.push(`uplink ${uplink.name}: ${describeError(error)}`);
+    }
+  }
+  return report;
+}
+
+function bridgeOf({ name, parent }: Uplink): string {
+  return `mu${createHash('sha256').update(`${name}\n${parent}`).digest('hex').slice(0, 12)}`;
+}
+
+async function connect(deps: UplinkDeps, bridge: string, parent: Link, signal: AbortSignal): Promise<void> {
+  const { commands, vswitch, links, tables } = deps;
+  const isBridge = parent.linkinfo?.info_kind === 'bridge';
+  if (!isBridge) refuseUsed(parent);
+  const own = links.get(bridge);
+  const isJoined = isBridge
+    ? own?.master === parent.ifname
+    : tables.get(tableOf(bridge)) === splice(bridge, own, parent).digest;
+  if (isJoined && own?.mtu === parent.mtu && own.flags.includes('UP')) return;
+  // A bridge of the kernel without an address of its own takes the lowest of its ports.
+  const hwaddr = `fe:${(bridge.slice(2, 12).match(/../g) ?? []).join(':')}`;
+  await vswitch.change(
+    [
+      ['--may-exist', 'add-br', bridge],
+      ['set', 'Bridge', bridge, `datapath_type=${vswitch.datapathType}`, `other_config:hwaddr="${hwaddr}"`],
+      [
+        'set',
+        'Bridge',
+        bridge,
+        ...formatMarks({ muster: isBridge ? 'bridged' : 'spliced', [parentMark]: parent.ifname }),
+      ],
+      ['set', 'Interface', bridge, `mtu_request=${parent.mtu}`],
+    ],
+    signal,
+  );
+  const set = (...words: string[]) =>
+    commands.run({ program: 'ip', args: ['link', 'set', 'dev', ...words] }, signal);
+  await runLines(commands, silenceLines(bridge), signal);
+  if (!isBridge) {
+    await loadRules(
+      commands,
+      splice(bridge, (await listLinks(commands, signal)).get(bridge), parent).text,
+      signal,
+    );
+    await set(parent.ifname, 'promisc', 'on', 'up');
+  }
+  await set(bridge, ...(isBridge ? ['master', parent.ifname] : []), 'up');
+}
+
+/** All that arrives there goes to OVN, and the host would hear nothing any more. */
+function refuseUsed({ ifname, master, addr_info: addresses = [] }: Link): void {
+  const use = addresses.some(({ scope }) => scope === 'global')
+    ? 'has an address'
+    : master && `belongs to ${master}`;
+  if (use !== undefined)
+    throw new Error(`${ifname} ${use}; name a bridge, or an interface that the host does not use`);
+}
+
+function tableOf(bridge: string): string {
+  return `netdev muster_${bridge}`;
+}
+
+function splice(bridge: string, own: Link | undefined, parent: Link) {
+  const chains = [
+    buildIngress('arriving', parent.ifname, [`fwd to "${bridge}"`]),
+    buildIngress('leaving', bridge, [`fwd to "${parent.ifname}"`]),
+  ];
+  return buildTable(tableOf(bridge), chains, [own?.ifindex, parent.ifindex].join());
+}
+
+async function removeBridge(
+  { commands, vswitch, links }: UplinkDeps,
+  { name, marks }: MarkedRow,
+  signal: AbortSignal,
+): Promise<void> {
+  const parent = marks.get(parentMark) ?? '';
+  await loadRules(commands, dropTable(tableOf(name)), signal);
+  if (marks.get('muster') === 'spliced' && links.has(parent))
+    await commands.run({ program: 'ip', args: ['link', 'set', 'dev', parent, 'promisc', 'off'] }, signal);
+  await vswitch.change([['--if-exists', 'del-br', name]], signal);
+}

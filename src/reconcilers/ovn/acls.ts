@@ -1,0 +1,142 @@
+import {
+  flattenTiers,
+  type CardGroup,
+  type Direction,
+  type FlatRule,
+  type Match,
+  type Service,
+} from '../../api/policy/compiled-policy.ts';
+import { hostOfCidr } from '../../base/subnets.ts';
+import { gatewaysOf, nameserversOf, type LogicalNetwork } from './logical-network.ts';
+import { families, familyOf, hashOf, matchAny, pairs, present, row, type Row } from './rows.ts';
+
+const actions = { Allow: 'allow-related', Drop: 'drop', Reject: 'reject' } as const;
+const firstPriority = 30_000;
+/** Of one card and direction, when the rules of the network are multiplied with those of the namespace. */
+const mostRules = 5_000;
+const longestName = 63;
+
+/**
+ * Egress is judged where the sender is and ingress where the receiver is, and the other side always by its address: a
+ * chassis knows only the ports of a group that are its own.
+ */
+export function renderAcls(
+  logical: LogicalNetwork,
+  ports: ReadonlyMap<string, Row>,
+  problems: string[],
+): readonly Row[] {
+  const { network, policy } = logical;
+  const prefix = `muster_${hashOf(network.metadata.uid ?? '').slice(0, 8)}`;
+  const sets = [...policy.sets].flatMap(([name, subnets]) => renderAddressSets(`${prefix}_${name}`, subnets));
+  const groups = policy.groups.map((group) => {
+    const name = `${prefix}_group_${group.name}`;
+    const acls = (['egress', 'ingress'] as const).flatMap((direction) => {
+      const rules = listRules(group, direction, problems).map((rule) => ({
+        ...rule,
+        match: formatMatch(rule, direction, prefix),
+      }));
+      const services = {
+        action: 'Allow',
+        isLogged: false,
+        origin: 'services',
+        match: matchServices(logical),
+      } as const;
+      const all = direction === 'egress' && rules.length > 0 ? [services, ...rules] : rules;
+      return all.map(({ action, isLogged, origin, match }, index) =>
+        row('ACL', `${group.name} ${direction} ${index}`, {
+          name: origin.slice(-longestName),
+          direction: direction === 'egress' ? 'from-lport' : 'to-lport',
+          priority: firstPriority - index,
+          match: `${direction === 'egress' ? 'inport' : 'outport'} == @${name} && ${match}`,
+          ...{ action: actions[action], log: isLogged },
+          options: pairs(direction === 'egress' ? { 'apply-after-lb': 'true' } : {}),
+        }),
+      );
+    });
+    // OVN tracks connections only on a switch that has a rule of this kind, and answers have to pass.
+    const tracking = row('ACL', `${group.name} tracking`, {
+      direction: 'to-lport',
+      priority: 0,
+      match: `outport == @${name} && ip`,
+      action: actions.Allow,
+    });
+    return row('Port_Group', group.name, {
+      name,
+      ports: group.cards.flatMap((id) => ports.get(id) ?? []),
+      acls: [...acls, tracking],
+    });
+  });
+  return [...sets, ...groups];
+}
+
+/** A set holds one family. */
+export function renderAddressSets(prefix: string, subnets: readonly string[]): readonly Row[] {
+  return families.map((family) => {
+    const name = `${prefix}_${family}`;
+    return row('Address_Set', name, { name, addresses: subnets.filter((one) => familyOf(one) === family) });
+  });
+}
+
+function listRules(group: CardGroup, direction: Direction, problems: string[]): readonly FlatRule[] {
+  const tiers = group[direction];
+  if (tiers.reduce((product, tier) => product * tier.length, 1) <= mostRules) return flattenTiers(tiers);
+  const origin = tiers.at(-1)?.at(-1)?.origin ?? '';
+  problems.push(
+    `the rules of the network times those up to ${origin} are more than ${mostRules}, so nothing passes those cards`,
+  );
+  return [{ action: 'Drop', isLogged: false, origin: 'too many rules', matches: [] }];
+}
+
+function matchServices(logical: LogicalNetwork): string {
+  const dhcp = matchAny('dst', [
+    '255.255.255.255',
+    'ff02::1:2',
+    ...gatewaysOf(logical.network).map(hostOfCidr),
+  ]);
+  const dns = matchAny('dst', nameserversOf(logical));
+  const parts = present(
+    dhcp && `udp.dst == {67, 547} && ${dhcp}`,
+    dns && `(udp.dst == 53 || tcp.dst == 53) && ${dns}`,
+    'nd || nd_rs || mldv1 || mldv2',
+  );
+  return anyOf(parts);
+}
+
+function formatMatch({ matches }: FlatRule, direction: Direction, prefix: string): string {
+  const side = direction === 'egress' ? 'dst' : 'src';
+  const formatOne = ({ peers, services }: Match): readonly string[] =>
+    present(
+      peers &&
+        anyOf(
+          families.map(
+            (family) =>
+              `${family}.${side} == {${peers.map((name) => `$${prefix}_${name}_${family}`).join(', ')}}`,
+          ),
+        ),
+      services && anyOf(services.map(formatService)),
+    );
+  return ['ip', ...matches.flatMap(formatOne)].join(' && ');
+}
+
+function formatService(service: Service): string {
+  if ('first' in service) {
+    const { protocol, first, last } = service;
+    if (first === last) return `${protocol}.dst == ${first}`;
+    return present(
+      protocol,
+      first > 0 && `${protocol}.dst >= ${first}`,
+      last < 65_535 && `${protocol}.dst <= ${last}`,
+    ).join(' && ');
+  }
+  const { type, code } = service;
+  const icmp = service.protocol === 'icmp' ? 'icmp4' : 'icmp6';
+  return present(
+    icmp,
+    type !== undefined && `${icmp}.type == ${type}`,
+    code !== undefined && `${icmp}.code == ${code}`,
+  ).join(' && ');
+}
+
+function anyOf(parts: readonly string[]): string {
+  return `(${parts.map((part) => `(${part})`).join(' || ')})`;
+}

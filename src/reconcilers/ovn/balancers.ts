@@ -1,0 +1,90 @@
+import { logicalName, logicalPortName } from '../../api/ovn.ts';
+import type { CompiledForward, ForwardedPorts } from '../../api/policy/forwards.ts';
+import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { gatewaysOf, type LogicalNetwork } from './logical-network.ts';
+import { familyOf, pairs, row, type Row } from './rows.ts';
+
+/** OVN knows no ranges: each port is an entry with all targets. */
+const mostEntries = 10_000;
+
+/** One for each forward and protocol. */
+export function renderBalancers(logical: LogicalNetwork, problems: string[]): readonly Row[] {
+  return logical.forwards.flatMap((forward) => {
+    const { key, listenAddress, ports, targets } = forward;
+    if (ports === undefined)
+      return renderBalancer(
+        logical,
+        forward,
+        'all',
+        new Map([[listenAddress, targets.map(({ address }) => address).join()]]),
+      );
+    const count = ports.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+    if (count * Math.max(1, targets.length) > mostEntries) {
+      problems.push(
+        `NetworkForward ${key} is left out: its ports times its targets are more than ${mostEntries}; forward all ports instead`,
+      );
+      return [];
+    }
+    return [...Map.groupBy(ports, ({ protocol }) => protocol)].map(([protocol, ranges]) =>
+      renderBalancer(
+        logical,
+        forward,
+        protocol,
+        new Map(ranges.flatMap((range) => listEntries(forward, range))),
+      ),
+    );
+  });
+}
+
+function listEntries(
+  { listenAddress, targets }: CompiledForward,
+  { first, last, targetPort }: ForwardedPorts,
+): (readonly [string, string])[] {
+  return Array.from({ length: last - first + 1 }, (_, index) => [
+    `${bracket(listenAddress)}:${first + index}`,
+    targets.map(({ address }) => `${bracket(address)}:${targetPort ?? first + index}`).join(),
+  ]);
+}
+
+function renderBalancer(
+  { network }: LogicalNetwork,
+  forward: CompiledForward,
+  protocol: string,
+  vips: ReadonlyMap<string, string>,
+): Row {
+  const { key, listenAddress, targets } = forward;
+  const subnet = gatewaysOf(network).find((one) => familyOf(one) === familyOf(listenAddress));
+  const check = protocol === 'all' || subnet === undefined ? undefined : forward.healthCheck;
+  // OVN answers for the source of its probes, so that cannot be the router's; the subnet's first address is nobody's.
+  const prober = subnet === undefined ? '' : bracket(hostOfCidr(canonicalSubnet(subnet)));
+  const options =
+    check &&
+    pairs({
+      interval: check.intervalSeconds,
+      timeout: check.timeoutSeconds,
+      success_count: check.successCount,
+      failure_count: check.failureCount,
+    });
+  return row('Load_Balancer', `${key} ${protocol}`, {
+    name: `${logicalName(network.metadata)} ${key} ${protocol}`,
+    protocol: protocol === 'all' ? [] : protocol,
+    vips,
+    options: pairs({ reject: 'true', neighbor_responder: 'all' }),
+    health_check:
+      options === undefined
+        ? []
+        : [...vips.keys()].map((vip) =>
+            row('Load_Balancer_Health_Check', `${key} ${protocol} ${vip}`, { vip, options }),
+          ),
+    ip_port_mappings: new Map(
+      (check === undefined ? [] : targets).map(({ card, address }) => [
+        bracket(address),
+        `${logicalPortName(network.metadata, card)}:${prober}`,
+      ]),
+    ),
+  });
+}
+
+function bracket(address: string): string {
+  return familyOf(address) === 'ip6' ? `[${address}]` : address;
+}

@@ -1,0 +1,95 @@
+import type { ClusterStatusOvnDatabase } from '../../api/generated/cluster.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { isOnline, unavailability } from '../member/availability.ts';
+
+export type Seat = ClusterStatusOvnDatabase;
+
+export interface SeatFacts {
+  readonly seats: readonly Seat[];
+  readonly members: readonly Member[];
+  /** Whether a seat has been out of the databases for too long. */
+  readonly isLost: (seat: Seat) => boolean;
+  /** Whether the northbound database has answered lately: its servers outlive musterd, and with it their reports. */
+  readonly isAnswering: boolean;
+  readonly now: string;
+}
+
+export interface SeatPlan {
+  readonly seats: readonly Seat[];
+  readonly retired: readonly string[];
+  /** The databases are made anew, and all that they held is written again. */
+  readonly isFounding: boolean;
+}
+
+const mostSeats = 3;
+
+export function findHolder(seat: Seat, members: readonly Member[]): Member | undefined {
+  return members.find(({ status }) => status?.ovn?.databaseAddress === seat.address);
+}
+
+export function isConnected(seat: Seat, members: readonly Member[]): boolean {
+  const holder = findHolder(seat, members);
+  return holder !== undefined && isOnline(holder) && holder.status?.ovn?.database?.since === seat.since;
+}
+
+/** Who runs OVN's databases: three members where there are so many, else one. One change at a time, as Raft needs it. */
+export function planSeats({ seats, members, isLost, isAnswering, now }: SeatFacts): SeatPlan {
+  const able = members
+    .filter((member) => unavailability(member) === undefined)
+    .flatMap((member) => toSeat(member, now));
+  const connected = seats.filter((seat) => isConnected(seat, members));
+  if (connected.length === 0) {
+    const isOver = seats.every((seat) => findHolder(seat, members) === undefined || isLost(seat));
+    const [founder] = byPreference(able, members);
+    if (!isOver || founder === undefined || (isAnswering && seats.length > 0))
+      return { seats, retired: [], isFounding: false };
+    return { seats: [{ ...founder, isFounder: true }], retired: [], isFounding: true };
+  }
+  // A founder that lost its files would make second databases of the same id.
+  const present = seats.map(({ isFounder: _founder, ...seat }) => ({
+    ...seat,
+    member: findHolder(seat, members)?.metadata.name ?? seat.member,
+  }));
+  const servers = new Set(
+    connected.flatMap((seat) => findHolder(seat, members)?.status?.ovn?.database?.servers ?? []),
+  );
+  const planOf = (next: readonly Seat[]): SeatPlan => ({
+    seats: next,
+    retired: [...servers].filter((address) => next.every((seat) => seat.address !== address)).toSorted(),
+    isFounding: false,
+  });
+  if (planOf(present).retired.length > 0) return planOf(present);
+  const spares = able.filter(({ address }) => seats.every((seat) => seat.address !== address));
+  const leaving = present.find((seat) => {
+    const holder = findHolder(seat, members);
+    if (holder === undefined) return true;
+    // One that is online and stays out begins again with nothing.
+    if (!isConnected(seat, members)) return isLost(seat) && (isOnline(holder) || spares.length > 0);
+    return connected.length === mostSeats && unavailability(holder) !== undefined && spares.length > 0;
+  });
+  if (leaving !== undefined) return planOf(present.filter((seat) => seat !== leaving));
+  const [next] = byPreference(spares, members);
+  const mayGrow =
+    connected.length === seats.length &&
+    seats.length < mostSeats &&
+    seats.length + spares.length >= mostSeats;
+  return planOf(mayGrow && next !== undefined ? [...present, next] : present);
+}
+
+function toSeat({ metadata, status }: Member, since: string): readonly Seat[] {
+  const { databaseAddress: address, certificate } = status?.ovn ?? {};
+  return address === undefined || certificate === undefined
+    ? []
+    : [{ member: metadata.name, address, since }];
+}
+
+/** The voters of the cluster's own database are spread over its failure domains already. */
+function byPreference(seats: readonly Seat[], members: readonly Member[]): readonly Seat[] {
+  const voters = new Set(
+    members.filter(({ status }) => status?.databaseRole === 'voter').map(({ metadata }) => metadata.name),
+  );
+  return seats.toSorted(
+    (a, b) => Number(voters.has(b.member)) - Number(voters.has(a.member)) || compareText(a.member, b.member),
+  );
+}

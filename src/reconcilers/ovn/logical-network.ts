@@ -1,0 +1,48 @@
+import type { Network } from '../../api/generated/network.ts';
+import type { CompiledPolicy } from '../../api/policy/compiled-policy.ts';
+import type { CompiledForward } from '../../api/policy/forwards.ts';
+import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { present } from './rows.ts';
+import type { Way } from './uplinks.ts';
+
+/** A card that has its addresses. */
+export interface LogicalPort {
+  readonly id: string;
+  readonly namespace: string;
+  readonly instance: string;
+  readonly hwaddr: string;
+  readonly addresses: readonly string[];
+  readonly routes: readonly string[];
+  readonly isUnfiltered: boolean;
+  /** Where it is; during a live move also where it goes. */
+  readonly chassis: readonly string[];
+}
+
+export interface Segment {
+  readonly network: Network;
+  readonly ports: readonly LogicalPort[];
+}
+
+/** All that the rows of one network follow from. */
+export interface LogicalNetwork extends Segment {
+  readonly way?: Way | undefined;
+  readonly peers: readonly Segment[];
+  /** Begins the names of the address sets that hold the networks which it must not reach. */
+  readonly barredSet: string;
+  readonly policy: CompiledPolicy;
+  readonly forwards: readonly CompiledForward[];
+}
+
+/** The router's addresses, each with the size of its subnet. */
+export function gatewaysOf({ status }: Network): readonly string[] {
+  return present(status?.ipv4Address, status?.ipv6Address);
+}
+
+export function subnetsOf({ network, ports }: Segment): readonly string[] {
+  return [...gatewaysOf(network).map(canonicalSubnet), ...ports.flatMap(({ routes }) => routes)];
+}
+
+/** OVN answers for the names that it knows on the way to any server. */
+export function nameserversOf({ network, way }: LogicalNetwork): readonly string[] {
+  return way?.nameservers ?? gatewaysOf(network).map(hostOfCidr);
+}

@@ -1,0 +1,85 @@
+import type { Atom, Row, Table, Value } from './rows.ts';
+
+/** A row that carries our mark, with its columns as RFC 7047 writes them. */
+export interface FoundRow {
+  readonly table: Table;
+  readonly uuid: string;
+  readonly key: string;
+  readonly columns: Readonly<Record<string, unknown>>;
+}
+
+export type Operation = Readonly<Record<string, unknown>>;
+
+export const keyMark = 'muster-key';
+
+/**
+ * What makes the rows of one owner as wanted, in one transaction; nothing where they are. `marks` go into the external_ids
+ * of each new row, and are how it is found again.
+ */
+export function planTransaction(
+  roots: readonly Row[],
+  found: readonly FoundRow[],
+  marks: Readonly<Record<string, string>>,
+): readonly Operation[] {
+  const wanted = collect(roots, new Map());
+  const known = new Map(found.map((one) => [idOf(one), one]));
+  const names = new Map([...wanted.keys()].map((id, index) => [id, `row${index}`]));
+  const encodeAtom = (atom: Atom): unknown => {
+    if (typeof atom !== 'object') return atom;
+    const uuid = known.get(idOf(atom))?.uuid;
+    return uuid === undefined ? ['named-uuid', names.get(idOf(atom))] : ['uuid', uuid];
+  };
+  const encode = (value: Value): unknown => {
+    if (typeof value !== 'object' || 'table' in value) return encodeAtom(value);
+    return 'size' in value ? ['map', [...value]] : ['set', [...new Set(value)].map(encodeAtom)];
+  };
+  const writes = [...wanted].flatMap(([id, { table, key, columns }]): Operation[] => {
+    const encoded = Object.entries(columns).map(([name, value]) => [name, encode(value)] as const);
+    const there = known.get(id);
+    if (there === undefined) {
+      const ids = ['map', Object.entries({ ...marks, [keyMark]: key })];
+      return [
+        {
+          op: 'insert',
+          table,
+          'uuid-name': names.get(id),
+          row: { ...Object.fromEntries(encoded), external_ids: ids },
+        },
+      ];
+    }
+    const changed = encoded.filter(([name, value]) => spell(value) !== spell(there.columns[name]));
+    return changed.length === 0
+      ? []
+      : [{ op: 'update', table, where: whereIs(there), row: Object.fromEntries(changed) }];
+  });
+  // Also the second of two with one key, which a write that was given up can leave.
+  const stale = found.filter((one) => !wanted.has(idOf(one)) || known.get(idOf(one)) !== one);
+  return [...stale.map((one) => ({ op: 'delete', table: one.table, where: whereIs(one) })), ...writes];
+}
+
+function collect(values: Iterable<Value>, into: Map<string, Row>): ReadonlyMap<string, Row> {
+  for (const value of values) {
+    if (typeof value !== 'object' || 'size' in value) continue;
+    if (!('table' in value)) collect(value, into);
+    else if (!into.has(idOf(value))) collect(Object.values(value.columns), into.set(idOf(value), value));
+  }
+  return into;
+}
+
+function idOf({ table, key }: Pick<Row, 'key' | 'table'>): string {
+  return `${table} ${key}`;
+}
+
+function whereIs({ uuid }: FoundRow): unknown {
+  return [['_uuid', '==', ['uuid', uuid]]];
+}
+
+/** One spelling for each value: the database keeps no order, and writes a set of one as that one. */
+function spell(datum: unknown): string {
+  const isMany = Array.isArray(datum) && (datum[0] === 'set' || datum[0] === 'map');
+  const items = isMany ? (datum[1] as readonly unknown[]) : [datum]; // as RFC 7047 says
+  return items
+    .map((item) => JSON.stringify(item))
+    .toSorted()
+    .join();
+}

@@ -1,0 +1,107 @@
+import type { Member } from '../../api/generated/member.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { addressesOfPort, arePeers } from '../../api/network.ts';
+import { isOvn, logicalName } from '../../api/ovn.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { canonicalSubnet, containsSubnet } from '../../base/subnets.ts';
+import { renderAddressSets } from './acls.ts';
+import { gatewaysOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
+import { renderNetwork } from './render-network.ts';
+import { hashOf, present, type Row } from './rows.ts';
+import { planWays, routerHwaddr, type WayVerdict } from './uplinks.ts';
+
+export interface OvnWorld {
+  readonly clusterId: string;
+  /** Of all types. */
+  readonly networks: readonly Network[];
+  readonly members: readonly Member[];
+  readonly ports: readonly NetworkPort[];
+  /** The member to which the port's machine moves while it runs. */
+  readonly findLiveTarget: (port: NetworkPort) => string | undefined;
+  readonly compileRules: (
+    network: Network,
+    ports: readonly NetworkPort[],
+  ) => Pick<LogicalNetwork, 'forwards' | 'policy'>;
+}
+
+export interface RenderedCluster {
+  /** By their owner: a network, or what all share. */
+  readonly rows: ReadonlyMap<string, readonly Row[]>;
+  readonly ways: ReadonlyMap<string, WayVerdict>;
+  /** An entry for each network that has rows. */
+  readonly problems: ReadonlyMap<string, readonly string[]>;
+}
+
+/** All that the northbound database is to hold of this cluster. */
+export function renderCluster(world: OvnWorld): RenderedCluster {
+  const { networks, members } = world;
+  const ways = planWays(networks, members);
+  const portsOn = Map.groupBy(
+    world.ports.toSorted((a, b) => compareText(a.metadata.name, b.metadata.name)),
+    ({ spec }) => spec.network,
+  );
+  const chassisOf = new Map(members.map(({ metadata, status }) => [metadata.name, status?.ovn?.chassis]));
+  const segments = new Map<string, Segment>();
+  for (const network of networks.filter((one) => isOvn(one) && gatewaysOf(one).length > 0)) {
+    const ports = (portsOn.get(network.metadata.name) ?? []).flatMap((port) => {
+      const places = new Set(present(port.spec.member, world.findLiveTarget(port)));
+      return toLogicalPort(
+        network,
+        port,
+        [...places].flatMap((member) => chassisOf.get(member) ?? []),
+      );
+    });
+    segments.set(network.metadata.name, { network, ports });
+  }
+  const prefix = `muster_${hashOf(world.clusterId).slice(0, 8)}`;
+  const rows = new Map<string, readonly Row[]>(
+    segments.size === 0 ? [] : [['shared', renderSharedSets(prefix, networks)]],
+  );
+  const problems = new Map<string, readonly string[]>();
+  for (const [name, segment] of segments) {
+    const { network } = segment;
+    const way = ways.get(name);
+    const rendered = renderNetwork({
+      ...segment,
+      way: way === undefined || 'problem' in way ? undefined : way,
+      peers: (network.spec.peers ?? [])
+        .flatMap((other) => segments.get(other) ?? [])
+        .filter((peer) => arePeers(network, peer.network)),
+      barredSet: `${prefix}_${isPrivate(network) ? 'all' : 'private'}`,
+      ...world.compileRules(network, portsOn.get(name) ?? []),
+    });
+    rows.set(logicalName(network.metadata), rendered.rows);
+    problems.set(name, rendered.problems);
+  }
+  return { rows, ways, problems };
+}
+
+/** None before it has its addresses, and none that would pose as the router. */
+function toLogicalPort(
+  network: Network,
+  port: NetworkPort,
+  chassis: readonly string[],
+): readonly LogicalPort[] {
+  const { metadata, spec } = port;
+  const { hwaddr, routes = [] } = port.status ?? {};
+  if (hwaddr === undefined || hwaddr === routerHwaddr(network)) return [];
+  const addresses = addressesOfPort(port).filter((one) =>
+    gatewaysOf(network).some((subnet) => containsSubnet(subnet, one)),
+  );
+  const who = { id: metadata.name, namespace: metadata.namespace ?? '', instance: spec.instance };
+  return [{ ...who, hwaddr, addresses, routes, chassis, isUnfiltered: spec.unfiltered === true }];
+}
+
+function renderSharedSets(prefix: string, networks: readonly Network[]): readonly Row[] {
+  const subnetsOf = (some: readonly Network[]): readonly string[] =>
+    some.flatMap(gatewaysOf).map(canonicalSubnet);
+  return [
+    ...renderAddressSets(`${prefix}_all`, subnetsOf(networks)),
+    ...renderAddressSets(`${prefix}_private`, subnetsOf(networks.filter(isPrivate))),
+  ];
+}
+
+function isPrivate({ spec }: Network): boolean {
+  return spec.namespaces !== undefined;
+}

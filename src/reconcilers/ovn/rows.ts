@@ -1,0 +1,70 @@
+import { createHash } from 'node:crypto';
+
+/** The tables of the northbound database in which Muster has rows. */
+export const tables = [
+  'ACL',
+  'Address_Set',
+  'DHCP_Options',
+  'DNS',
+  'HA_Chassis',
+  'HA_Chassis_Group',
+  'Load_Balancer',
+  'Load_Balancer_Health_Check',
+  'Logical_Router',
+  'Logical_Router_Policy',
+  'Logical_Router_Port',
+  'Logical_Router_Static_Route',
+  'Logical_Switch',
+  'Logical_Switch_Port',
+  'NAT',
+  'Port_Group',
+] as const;
+
+export type Table = (typeof tables)[number];
+export type Atom = Row | boolean | number | string;
+export type Pairs = ReadonlyMap<string, string>;
+export type Value = Atom | Pairs | readonly Atom[];
+
+/** A row as it is wanted, with the rows that it refers to. Columns that it does not name are left alone. */
+export interface Row {
+  readonly table: Table;
+  /** Unique among those of its table and owner. */
+  readonly key: string;
+  readonly columns: Readonly<Record<string, Value>>;
+}
+
+export function row(table: Table, key: string, columns: Row['columns']): Row {
+  return { table, key, columns };
+}
+
+/** Without those that are undefined. */
+export function pairs(entries: Readonly<Record<string, number | string | undefined>>): Pairs {
+  return new Map(
+    Object.entries(entries).flatMap(([key, value]) =>
+      value === undefined ? [] : [[key, `${value}`] as const],
+    ),
+  );
+}
+
+export function present<T>(...values: readonly (T | false | undefined)[]): readonly T[] {
+  return values.filter((value): value is T => value !== undefined && value !== false);
+}
+
+export const families = ['ip4', 'ip6'] as const;
+export type Family = (typeof families)[number];
+
+export function familyOf(address: string): Family {
+  return address.includes(':') ? 'ip6' : 'ip4';
+}
+
+/** For a match: any of the subnets, of either family. Undefined where there is none. */
+export function matchAny(side: 'dst' | 'src', subnets: readonly string[]): string | undefined {
+  const parts = [...Map.groupBy(subnets, familyOf)].map(
+    ([family, some]) => `${family}.${side} == {${some.join(', ')}}`,
+  );
+  return parts.length === 0 ? undefined : `(${parts.join(' || ')})`;
+}
+
+export function hashOf(...parts: readonly string[]): string {
+  return createHash('sha256').update(parts.join('\n')).digest('hex');
+}

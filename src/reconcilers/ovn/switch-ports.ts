@@ -1,0 +1,94 @@
+import ipaddr from 'ipaddr.js';
+import { networkSettings } from '../../api/defaults.ts';
+import { logicalPortName } from '../../api/ovn.ts';
+import { deriveIpv6 } from '../../base/eui64.ts';
+import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { nameserversOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
+import { familyOf, pairs, present, row, type Row } from './rows.ts';
+import { routerHwaddr } from './uplinks.ts';
+
+/** By the ids of the cards. */
+export function renderPorts(logical: LogicalNetwork): ReadonlyMap<string, Row> {
+  const rows = new Map<string, Row>();
+  for (const [namespace, ports] of Map.groupBy(logical.ports, (port) => port.namespace)) {
+    const dhcp = renderDhcp(logical, namespace);
+    for (const port of ports) rows.set(port.id, renderPort(logical, port, dhcp));
+  }
+  return rows;
+}
+
+function renderPort({ network }: LogicalNetwork, port: LogicalPort, dhcp: Row['columns']): Row {
+  const { id, hwaddr, addresses, routes, isUnfiltered, chassis } = port;
+  const { dhcpStateful } = networkSettings(network).ipv6;
+  // Unless DHCPv6 hands out addresses, a card makes one for itself whatever is reserved for it.
+  const own = [
+    ...new Set([...addresses, ...present(!dhcpStateful && deriveIpv6(network.status?.ipv6Address, hwaddr))]),
+  ];
+  return row('Logical_Switch_Port', id, {
+    name: logicalPortName(network.metadata, id),
+    addresses: present([hwaddr, ...own].join(' '), isUnfiltered && 'unknown'),
+    port_security: present(!isUnfiltered && [hwaddr, ...own, ...routes].join(' ')),
+    // No chassis has this name: without the option any could claim the port.
+    options: pairs({ 'requested-chassis': chassis.join() || 'nowhere' }),
+    ...dhcp,
+  });
+}
+
+/** For each namespace, since an instance looks for a name in its own. */
+function renderDhcp(logical: LogicalNetwork, namespace: string): Row['columns'] {
+  const { network } = logical;
+  const { bridge, ipv4, ipv6, dns } = networkSettings(network);
+  const { ipv4Address, ipv6Address } = network.status ?? {};
+  const domain = dns.mode === 'none' ? undefined : `${namespace}.${dns.domain}`;
+  const search = present(domain, ...dns.search);
+  const quote = (text: string | undefined): string | undefined =>
+    text === undefined || text === '' ? undefined : `"${text}"`;
+  const servers = (family: string): string | undefined => {
+    const found = nameserversOf(logical).filter((one) => familyOf(one) === family);
+    return found.length === 0 ? undefined : `{${found.join(', ')}}`;
+  };
+  const build = (gateway: string, options: Parameters<typeof pairs>[0]): Row =>
+    row('DHCP_Options', `${namespace} ${familyOf(gateway)}`, {
+      cidr: canonicalSubnet(gateway),
+      options: pairs(options),
+    });
+  const hwaddr = routerHwaddr(network);
+  return {
+    dhcpv4_options:
+      ipv4Address === undefined || !ipv4.dhcp
+        ? []
+        : build(ipv4Address, {
+            ...{ server_id: hostOfCidr(ipv4Address), server_mac: hwaddr, router: hostOfCidr(ipv4Address) },
+            ...{ lease_time: ipv4.dhcpExpirySeconds, mtu: bridge.mtu, dns_server: servers('ip4') },
+            domain_name: quote(domain),
+            domain_search_list: dns.search.length === 0 ? undefined : quote(search.join()),
+          }),
+    dhcpv6_options:
+      ipv6Address === undefined || !ipv6.dhcp
+        ? []
+        : build(ipv6Address, {
+            ...{ server_id: hwaddr, dns_server: servers('ip6'), domain_search: quote(search[0]) },
+            dhcpv6_stateless: ipv6.dhcpStateful ? undefined : 'true',
+          }),
+  };
+}
+
+/** The names of its own instances, and of its peers'. */
+export function renderNames(logical: LogicalNetwork): readonly Row[] {
+  const records = new Map<string, string>();
+  for (const { network, ports } of [logical, ...logical.peers] satisfies Segment[]) {
+    const { domain, mode } = networkSettings(network).dns;
+    for (const { instance, namespace, addresses } of mode === 'none' ? [] : ports) {
+      const name = `${instance}.${namespace}.${domain}`;
+      if (addresses.length > 0) records.set(name, present(records.get(name), ...addresses).join(' '));
+      for (const address of addresses) records.set(reverseNameOf(address), name);
+    }
+  }
+  return records.size === 0 ? [] : [row('DNS', 'names', { records })];
+}
+
+function reverseNameOf(address: string): string {
+  if (familyOf(address) === 'ip4') return `${address.split('.').toReversed().join('.')}.in-addr.arpa`;
+  const digits = Buffer.from(ipaddr.parse(address).toByteArray()).toString('hex').match(/./g) ?? [];
+  return `${digits.toReversed().join('.')}.ip6.arpa`;
+}

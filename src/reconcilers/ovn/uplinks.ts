@@ -1,0 +1,124 @@
+import { memberSettings, networkSettings } from '../../api/defaults.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { Network, NetworkStatusOvn } from '../../api/generated/network.ts';
+import { isJoinedBridge } from '../../api/network.ts';
+import { isOvn } from '../../api/ovn.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { deriveIpv6 } from '../../base/eui64.ts';
+import { isInRanges, lendableRanges, walkRangesDown } from '../../base/ipv4-ranges.ts';
+import { hostOfCidr } from '../../base/subnets.ts';
+import { hashOf, present } from './rows.ts';
+
+/** How a network reaches the world. */
+export interface Way {
+  readonly uplink: string;
+  readonly vlan?: number | undefined;
+  /** Of the router, and of the next one, each with the size of the uplink's subnet. */
+  readonly legs: readonly { readonly own: string; readonly next: string }[];
+  readonly nameservers: readonly string[];
+  /** The first that lives carries all. */
+  readonly gateways: readonly { readonly member: string; readonly chassis: string }[];
+}
+
+export type WayVerdict = Way | { readonly problem: string };
+
+// Each chassis watches each gateway of its networks.
+const mostGateways = 5;
+
+export function routerHwaddr(network: Network): string {
+  const bytes = hashOf(network.metadata.uid ?? '', 'router').match(/../g) ?? [];
+  return networkSettings(network).bridge.hwaddr ?? ['02', ...bytes.slice(0, 5)].join(':');
+}
+
+/** Of each network that names an uplink. A router keeps its address; of two with the same, the older does. */
+export function planWays(
+  networks: readonly Network[],
+  members: readonly Member[],
+): ReadonlyMap<string, WayVerdict> {
+  const byName = new Map(networks.map((network) => [network.metadata.name, network]));
+  const rankOf = ({ metadata, spec, status }: Network): string =>
+    `${status?.ovn?.uplink === spec.ovn?.uplink && status?.ovn?.ipv4Address !== undefined ? 0 : 1} ${metadata.creationTimestamp ?? ''} ${metadata.name}`;
+  const taken = new Set<string>();
+  const ways = new Map<string, WayVerdict>();
+  for (const network of networks.filter(isOvn).toSorted((a, b) => compareText(rankOf(a), rankOf(b)))) {
+    const name = network.spec.ovn?.uplink;
+    if (name === undefined) continue;
+    const uplink = byName.get(name);
+    const way =
+      uplink === undefined
+        ? 'does not exist'
+        : (findUnfitness(uplink) ?? planWay(network, uplink, members, taken));
+    ways.set(network.metadata.name, typeof way === 'string' ? { problem: `its uplink ${name} ${way}` } : way);
+  }
+  return ways;
+}
+
+export function describeWay({ uplink, legs, gateways }: Way): NetworkStatusOvn {
+  const [ipv4Address, ipv6Address] = [false, true].map((isIpv6) =>
+    legs.map(({ own }) => hostOfCidr(own)).find((one) => one.includes(':') === isIpv6),
+  );
+  return { uplink, ipv4Address, ipv6Address, gateways: gateways.map(({ member }) => member) };
+}
+
+function findUnfitness(uplink: Network): string | undefined {
+  // There the gateway has another MAC address on each member, which a router that changes members would not learn.
+  if (isJoinedBridge(uplink)) return 'spans the members; take a bridge in the mode standard';
+  return uplink.spec.uplink === undefined
+    ? 'has no spec.uplink, which says what routers may have of it'
+    : undefined;
+}
+
+function planWay(
+  network: Network,
+  uplink: Network,
+  members: readonly Member[],
+  taken: Set<string>,
+): Way | string {
+  const { name } = uplink.metadata;
+  const {
+    ovnRanges = [],
+    ipv4Gateway = uplink.status?.ipv4Address,
+    ipv6Gateway = uplink.status?.ipv6Address,
+    nameservers,
+  } = uplink.spec.uplink ?? {};
+  const ipv6 =
+    network.status?.ipv6Address === undefined ? undefined : deriveIpv6(ipv6Gateway, routerHwaddr(network));
+  const legs =
+    ipv6 === undefined || ipv6Gateway === undefined ? [] : [{ own: `${ipv6}/64`, next: ipv6Gateway }];
+  if (ipv4Gateway !== undefined && ovnRanges.length > 0 && networkSettings(network).ipv4.address !== 'none') {
+    const ranges = lendableRanges({ address: ipv4Gateway, dhcpRanges: ovnRanges });
+    const isFree = (address: string): boolean =>
+      isInRanges(ranges, address) && address !== hostOfCidr(ipv4Gateway) && !taken.has(`${name} ${address}`);
+    const own = present(network.status?.ovn?.ipv4Address).find(isFree) ?? walkRangesDown(ranges).find(isFree);
+    if (own === undefined) return `has no free address of ${ipv4Gateway} in spec.uplink.ovnRanges`;
+    taken.add(`${name} ${own}`);
+    legs.unshift({ own: ipv4Gateway.replace(/^[^/]*/, own), next: ipv4Gateway });
+  }
+  if (legs.length === 0)
+    return 'has no address for it; IPv4 takes a gateway and spec.uplink.ovnRanges, IPv6 a gateway in a /64';
+  return {
+    uplink: name,
+    vlan: uplink.spec.vlan,
+    legs,
+    nameservers: nameservers ?? legs.map(({ next }) => hostOfCidr(next)),
+    gateways: chooseGateways(network, name, members),
+  };
+}
+
+/** In an order of the network's own, so that the networks spread. Who is alive is for OVN to see: it is faster. */
+function chooseGateways({ metadata }: Network, uplink: string, members: readonly Member[]): Way['gateways'] {
+  const marked = members.filter(({ spec }) => spec.roles?.includes('ovn-chassis') === true);
+  return (marked.length > 0 ? marked : members)
+    .filter(
+      (member) => !memberSettings(member.spec).evacuated && member.metadata.deletionTimestamp === undefined,
+    )
+    .flatMap(({ metadata: { name: member }, status }) => {
+      const { chassis, uplinks = [] } = status?.ovn ?? {};
+      return chassis !== undefined && uplinks.includes(uplink)
+        ? [{ member, chassis, rank: hashOf(metadata.uid ?? '', chassis) }]
+        : [];
+    })
+    .toSorted((a, b) => compareText(a.rank, b.rank))
+    .slice(0, mostGateways)
+    .map(({ member, chassis }) => ({ member, chassis }));
+}
