@@ -139,5 +139,7 @@ function describeMachine(socket: string, { tap, memoryGib = 2 }: GuestRun): read
         ]),
     ...drive('nvme', 'if=none,id=worn'),
     ...['-device', 'nvme,drive=worn,serial=worn,smart_critical_warning=4'],
+    // Hardware to lend to a container. No cable is in it.
+    ...['-device', 'virtio-net-pci,mac=52:54:00:00:00:99,romfile='],
   ];
 }
