@@ -1,0 +1,7 @@
+import { useGuestHost } from '../support/guest/guest-host.ts';
+import { describeJoinedBridge } from '../support/joined-bridge-contract.ts';
+
+const guest = useGuestHost();
+
+for (const underlay of ['192.0.2.', '2001:db8::'])
+  describeJoinedBridge(() => guest.host.commands, 'gre', underlay);

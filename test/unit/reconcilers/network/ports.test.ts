@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import type { InstanceDeviceNic } from '../../../../src/api/generated/instance.ts';
+import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
+import type { Network } from '../../../../src/api/generated/network.ts';
+import type { Draft } from '../../../../src/reconcilers/draft.ts';
+import { Claims, claimsOfNetwork, claimsOfPort } from '../../../../src/reconcilers/network/claims.ts';
+import { portAllocation } from '../../../../src/reconcilers/network/port-allocation.ts';
+import { listPortWishes } from '../../../../src/reconcilers/network/port-wishes.ts';
+import { buildInstance, buildNetwork, runStep } from '../../../support/build-objects.ts';
+
+const node = { name: 'a', hwaddr: '0e:00:00:00:00:01', ipv4Address: '10.9.0.6', tunnelAddress: '10.20.3.7' };
+
+function buildFabric(spec: Partial<Network['spec']> = {}, ipv4Address = '10.9.0.1/29'): Network {
+  const grants = [{ instances: ['*'], routes: ['198.18.0.0/15', '10.0.0.0/8'] }];
+  return buildNetwork('lan', {
+    spec: { bridge: { mode: 'vxlan' }, grants, ...spec },
+    status: { ipv4Address, ipv6Address: 'fd42:9::1/64', nodes: [node] },
+  });
+}
+
+function wish(
+  name: string,
+  network: Network,
+  nic: Partial<InstanceDeviceNic> = {},
+  status: object = { member: 'a' },
+) {
+  const devices = new Map([['eth0', { type: 'nic', nic: { network: 'lan', ...nic } } as const]]);
+  return listPortWishes(
+    buildInstance(name, { uid: name, labels: { app: name }, status }),
+    devices,
+    () => network,
+  );
+}
+
+function openWorld(network = buildFabric()) {
+  const claims = new Claims();
+  claims.set('lan', claimsOfNetwork(network));
+  const allocate = (port: Draft<NetworkPort>, seen: readonly string[] = []) =>
+    runStep(portAllocation, port, {
+      claims,
+      getNetwork: () => network,
+      listNetworks: () => [network],
+      listSeenAddresses: () => seen,
+    });
+  const build = (name: string, nic: Partial<InstanceDeviceNic> = {}): Draft<NetworkPort> => ({
+    ...(wish(name, network, nic)[0] ?? assert.fail()),
+    status: {},
+  });
+  return { claims, allocate, build };
+}
+
+describe('reconcilers/network/port-wishes', () => {
+  it('asks for a port with the labels of the instance, and the routes that are granted', () => {
+    const [port] = wish('web', buildFabric(), { ipv4Routes: ['198.18.0.1/24', '192.0.2.0/24'] });
+    assert.deepEqual(
+      [port?.metadata.labels, port?.spec.member, port?.spec.routes],
+      [{ app: 'web' }, 'a', ['198.18.0.0/24']],
+    );
+  });
+
+  const without = {
+    'on a bridge that each member has by itself': () => wish('web', buildNetwork('lan')),
+    'on a network of other namespaces': () => wish('web', buildFabric({ namespaces: ['red'] })),
+    'before it is placed': () => wish('web', buildFabric(), {}, {}),
+    'once it is being renamed': () =>
+      wish('web', buildFabric(), {}, { member: 'a', renamedTo: { name: 'www', uid: 'u' } }),
+  };
+  for (const [name, list] of Object.entries(without))
+    it(`asks for none ${name}`, () => assert.deepEqual(list(), []));
+});
+
+describe('reconcilers/network/port-allocation', () => {
+  it('gives out each address once, before any write is seen, and then says that none is left', async () => {
+    const { allocate, build, claims } = openWorld();
+    const ports = ['a', 'b', 'c', 'd'].map((name) => build(name));
+    for (const port of ports) await allocate(port);
+    assert.deepEqual(ports.map(({ status }) => status.ipv4Address).toSorted(), [
+      '10.9.0.2',
+      '10.9.0.3',
+      '10.9.0.4',
+      '10.9.0.5',
+    ]);
+    const late = build('e');
+    assert.match(await allocate(late), /^blocked: NoFreeAddress/);
+    claims.set(`default/${ports[1]?.metadata.name ?? ''}`, []);
+    await allocate(late);
+    assert.equal(late.status.ipv4Address, ports[1]?.status.ipv4Address);
+  });
+
+  const first = {
+    hwaddr: '00:16:3e:00:00:01',
+    ipv4Address: '10.9.0.2',
+    ipv6Address: 'fd42:9::2',
+    ipv4Routes: ['198.18.0.0/24'],
+  };
+  const cases: readonly (readonly [string, Partial<InstanceDeviceNic>, RegExp])[] = [
+    [
+      'free addresses',
+      { ipv4Address: '10.9.0.3', ipv6Address: 'FD42:9:0::3' },
+      /^settled: 10.9.0.3, fd42:9::3$/,
+    ],
+    [
+      'its own derived address',
+      { hwaddr: '00:16:3e:00:00:02', ipv6Address: 'fd42:9::216:3eff:fe00:2' },
+      /^settled/,
+    ],
+    ['another’s IPv4 address', { ipv4Address: '10.9.0.2' }, /AddressTaken/],
+    ['another’s IPv6 address', { ipv6Address: 'fd42:9::2' }, /AddressTaken/],
+    ['the address that another makes for itself', { ipv6Address: 'fd42:9::216:3eff:fe00:1' }, /AddressTaken/],
+    ['another’s MAC address', { hwaddr: first.hwaddr }, /AddressTaken/],
+    ['a member’s MAC address', { hwaddr: node.hwaddr }, /AddressTaken/],
+    ['a member’s address', { ipv4Address: node.ipv4Address }, /AddressTaken/],
+    ['the gateway’s address', { ipv6Address: 'fd42:9::1' }, /AddressTaken/],
+    ['the broadcast address', { ipv4Address: '10.9.0.7' }, /AddressOutside/],
+    ['an address of another subnet', { ipv6Address: 'fd42:8::2' }, /AddressOutside/],
+    ['a free route', { ipv4Routes: ['198.18.1.0/24'] }, /^settled/],
+    ['a route within another’s', { ipv4Routes: ['198.18.0.128/25'] }, /RouteTaken/],
+    ['a route around a network', { ipv4Routes: ['10.9.0.0/16'] }, /RouteTaken/],
+  ];
+  for (const [name, nic, want] of cases) {
+    it(`judges a wish for ${name}`, async () => {
+      const { allocate, build } = openWorld();
+      assert.match(await allocate(build('first', first)), /^settled/);
+      assert.match(await allocate(build('second', nic)), want);
+    });
+  }
+
+  it('keeps what it holds while a new wish is refused', async () => {
+    const { allocate, build } = openWorld();
+    const port = build('web', { ipv4Address: '10.9.0.3' });
+    await allocate(port);
+    port.spec.ipv4Address = node.ipv4Address;
+    assert.match(await allocate(port), /AddressTaken/);
+    assert.equal(port.status.ipv4Address, '10.9.0.3');
+  });
+
+  it('parts two that were stored with the same address', async () => {
+    const { allocate, build, claims } = openWorld();
+    const ports = ['a', 'b'].map((name) => ({ ...build(name), status: { ipv4Address: '10.9.0.2' } }));
+    for (const port of ports) claims.set(`default/${port.metadata.name}`, claimsOfPort(port));
+    for (const port of ports.toReversed()) await allocate(port);
+    assert.deepEqual(
+      ports.map(({ status }) => status.ipv4Address === '10.9.0.2'),
+      [true, false],
+    );
+  });
+
+  it('leaves an instance the address that it is seen with, if that is free', async () => {
+    const { allocate, build } = openWorld(buildFabric({}, '10.9.0.1/16'));
+    assert.match(await allocate(build('a'), ['fe80::1', '10.9.0.1', '10.9.7.7']), /10\.9\.7\.7,/);
+    assert.doesNotMatch(await allocate(build('b'), ['10.9.7.7']), /10\.9\.7\.7,/);
+  });
+
+  it('takes an address of the member’s block in a fan', async () => {
+    const { allocate, build } = openWorld(buildFabric({ bridge: { mode: 'fan' } }, '240.0.0.1/8'));
+    assert.match(await allocate(build('a')), /^settled: 240\.3\.7\.\d+,/);
+  });
+});
