@@ -121,6 +121,15 @@ spec:
                     type: string
                     maxLength: 43
                     format: cidr
+                acls:
+                  description: The NetworkACLs that the card names.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: set
+                  items:
+                    description: The name of a NetworkACL of the same namespace.
+                    type: string
+                    maxLength: 253
                 unfiltered:
                   description: Whether the network lets it send with any address.
                   type: boolean

@@ -34,6 +34,10 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     standbys: _standbys,
     ports: _ports,
     zones: _zones,
+    acls: _acls,
+    addressSets: _addressSets,
+    forwards: _forwards,
+    namespaces: _namespaces,
     ...needed
   } = informers;
   await Promise.race([

@@ -1,9 +1,13 @@
+import { namespaces } from '../api/builtin.ts';
 import {
   clusters,
   imageRemotes,
   images,
   instances,
   members,
+  networkACLs,
+  networkAddressSets,
+  networkForwards,
   networkPorts,
   networks,
   networkZones,
@@ -52,6 +56,10 @@ export function createInformers(createInformer: InformerFactory, memberName: str
     networks: createInformer(networks),
     ports: createInformer(networkPorts),
     zones: createInformer(networkZones),
+    acls: createInformer(networkACLs),
+    addressSets: createInformer(networkAddressSets),
+    forwards: createInformer(networkForwards),
+    namespaces: createInformer(namespaces),
     clusters: createInformer(clusters),
     members: createInformer(members, { fieldSelector: `metadata.name=${memberName}` }),
   };

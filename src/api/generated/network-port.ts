@@ -50,6 +50,12 @@ export interface NetworkPortSpec {
    */
   routes?: string[] | undefined;
   /**
+   * The NetworkACLs that the card names.
+   *
+   * @maxItems 16
+   */
+  acls?: string[] | undefined;
+  /**
    * Whether the network lets it send with any address.
    */
   unfiltered?: boolean | undefined;

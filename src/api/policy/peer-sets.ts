@@ -44,7 +44,7 @@ export class PeerSets {
     if (ipBlock !== undefined) return mergeSubnets([ipBlock.cidr], ipBlock.except);
     if (addressSet !== undefined) {
       const set = this.#sources.getAddressSet(namespace, addressSet);
-      return isUsable(set) ? mergeSubnets(set.spec.addresses ?? []) : undefined;
+      return set && subnetsOf(set);
     }
     const isChosen = (name: string): boolean => {
       if (namespaceSelector === undefined) return name === namespace;
@@ -60,9 +60,14 @@ export class PeerSets {
   }
 }
 
-/** To leave out the entry that is wrong could let through whom it was meant to stop. */
-export function isUsable(set: NetworkAddressSet | undefined): set is NetworkAddressSet {
-  return set !== undefined && findBadEntry(set) === undefined;
+/** A large set takes a tenth of a second, and is asked for at each launch. Objects of a cache never change. */
+const merged = new WeakMap<NetworkAddressSet, readonly string[] | undefined>();
+
+/** None where an entry is wrong: to leave that out could let through whom it was meant to stop. */
+function subnetsOf(set: NetworkAddressSet): readonly string[] | undefined {
+  if (!merged.has(set))
+    merged.set(set, findBadEntry(set) === undefined ? mergeSubnets(set.spec.addresses ?? []) : undefined);
+  return merged.get(set);
 }
 
 export function findBadEntry({ spec }: NetworkAddressSet): string | undefined {

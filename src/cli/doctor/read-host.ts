@@ -12,6 +12,7 @@ const programs: readonly (readonly [string, string])[] = [
   ['nft', 'nftables'],
   ['dnsmasq', 'dnsmasq-base'],
   ['dhcp_release', 'dnsmasq-utils'],
+  ['conntrack', 'conntrack'],
   ['rsync', 'rsync'],
   ['tar', 'tar'],
   ['xz', 'xz-utils'],

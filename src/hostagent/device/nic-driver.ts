@@ -3,6 +3,7 @@ import { buildNetworkSpec } from '../network/build-network-spec.ts';
 import type { NetworkSpec } from '../network/driver.ts';
 import type { NetworkDrivers } from '../network/network-agent.ts';
 import { planNetwork } from '../network/plan.ts';
+import type { KeepPolicies } from '../network/policy-keeper.ts';
 import type { Card, DeviceDriver, DeviceTrouble, ResolvedNic } from './driver.ts';
 import { attachmentOf } from './nic.ts';
 
@@ -15,7 +16,11 @@ export interface NicDriver extends DeviceDriver<ResolvedNic> {
  * The network's status may say `Created` from before the host was booted, and an address that is fixed must be known before
  * the instance asks for one.
  */
-export function createNicDriver(drivers: NetworkDrivers, memberName: string): NicDriver {
+export function createNicDriver(
+  drivers: NetworkDrivers,
+  memberName: string,
+  keepPolicies: KeepPolicies,
+): NicDriver {
   /** Each network as this process has seen it up. From then on its agent keeps it so, and a start need not look. */
   const seenUp = new Map<string, NetworkSpec>();
   const takeAddresses: NicDriver['takeAddresses'] = async ({ network, host }, signal) => {
@@ -33,6 +38,7 @@ export function createNicDriver(drivers: NetworkDrivers, memberName: string): Ni
       seenUp.set(name, wanted);
     }
     await driver.apply(wanted, { action: 'putHost', host, network: wanted }, signal);
+    await keepPolicies(network, signal, host.owner);
     return undefined;
   };
   return {

@@ -66,7 +66,7 @@ export function attachmentOf({ type: _type, id: hostName, routes: _routes, ...ni
 
 /** One interface as its network's DHCP and DNS have to know it. */
 export function buildNetworkHost(
-  { metadata: { name, namespace = defaultNamespace, uid = '' }, spec }: Instance,
+  { metadata: { name, namespace = defaultNamespace, uid = '', labels = {} }, spec }: Instance,
   device: string,
   nic: InstanceDeviceNic,
   network: Network,
@@ -78,6 +78,7 @@ export function buildNetworkHost(
   return {
     id: deviceId(uid, device),
     hwaddr: hwaddr ?? nicHwaddr(uid, device),
+    owner: { namespace, instance: name, labels, acls: nic.acls ?? [] },
     ...(networkSettings(network).dns.mode === 'none' ? {} : { name: { name, namespace } }),
     ...(ipv4Address === undefined ? {} : { ipv4Address }),
     ...(ipv6Address === undefined ? {} : { ipv6Address }),

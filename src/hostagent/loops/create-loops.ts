@@ -10,6 +10,7 @@ import { readHostFacts } from '../member/host-facts.ts';
 import { createMemberAgent } from '../member/member-agent.ts';
 import type { Jobs } from '../jobs.ts';
 import { concernsPartOf } from '../member-part-agent.ts';
+import { followPolicies } from '../network/policy-keeper.ts';
 import { createRecordStore } from '../record-store.ts';
 import { createSnapshotAgent } from '../snapshot/snapshot-agent.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';
@@ -118,7 +119,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       keys: ownKeys(informers.pools, concernsPartOf(memberName)),
       records: poolRecords,
     },
-    networks: { ...ofNetworks, keys: networkKeys },
+    networks: { ...ofNetworks, keys: mergeKeys(networkKeys, followPolicies(informers, deps)) },
     ovn: createOvnLoop(deps, informers, ofNetworks),
     directories: createDirectoryLoop(deps, informers),
     zones: createZoneLoop(deps, informers),

@@ -17,6 +17,7 @@ import { OwnReports } from '../instance/own-reports.ts';
 import { createReadyProbes } from '../instance/ready-probes.ts';
 import { createRestartPolicy } from '../instance/restart-policy.ts';
 import { createStrayList } from '../instance/stray-list.ts';
+import { createPolicyKeeper } from '../network/policy-keeper.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
 
@@ -32,7 +33,7 @@ export function createInstanceLoop(
   const strays = createStrayList(
     told.map((stray) => [instanceHostName(stray.namespace, stray.name), stray] as const),
   );
-  const nic = createNicDriver(host.networks, memberName);
+  const nic = createNicDriver(host.networks, memberName, createPolicyKeeper(deps, informers, host.networks));
   const ownReports = new OwnReports();
   const reconcile = createInstanceAgent({
     ...{ ...deps, informers, disks, records, ownReports, strays, volumeCopies },

@@ -3,6 +3,7 @@ import type { AgentInformers } from '../informers.ts';
 import { hasPortsOn, listNetworkHosts } from '../instance/network-ports.ts';
 import type { StrayList } from '../instance/stray-list.ts';
 import { createNetworkAgent, type NetworkRecord } from '../network/network-agent.ts';
+import { createPolicyKeeper } from '../network/policy-keeper.ts';
 import { createRecordStore } from '../record-store.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import { queueOf } from './loop.ts';
@@ -15,6 +16,7 @@ export function createNetworkLoop(deps: HostAgentDeps, informers: AgentInformers
     drivers: host.networks,
     networks: informers.networks,
     listHosts: (network) => listNetworkHosts(network, informers, strays),
+    keepPolicies: createPolicyKeeper(deps, informers, host.networks),
     hasPortsOn: (bridge, signal) => hasPortsOn(host.instances, bridge, signal),
   });
   return { queue: queueOf(deps, 'networks', 1, reconcile), records };

@@ -1,5 +1,6 @@
 import type { Network } from '../../api/generated/network.ts';
 import type { NetworkState } from '../../api/network-state.ts';
+import type { CardOwner, PlanPolicies } from './policies.ts';
 
 /** What one kind of network implements. Deciding what to do is `plan.ts`; drivers look and act. */
 export interface NetworkDriver {
@@ -21,6 +22,9 @@ export interface NetworkDriver {
 
   /** Of a network that spans the members, where each member tells names and routes by itself. */
   putDirectory?(network: NetworkRef, directory: Directory, signal: AbortSignal): Promise<void>;
+
+  /** Where each member carries out ACLs and forwards by itself. They are in force when it returns. */
+  putPolicies?(network: NetworkSpec, plan: PlanPolicies, signal: AbortSignal): Promise<void>;
 }
 
 export interface Directory {
@@ -138,6 +142,7 @@ export interface NetworkHost {
   readonly isUnfiltered: boolean;
   /** The network is not for its namespace any more: it may send nothing. */
   readonly isBarred?: true;
+  readonly owner?: CardOwner;
   /** On a network with a parent. */
   readonly card?: ParentCard;
 }

@@ -20,6 +20,7 @@ import type {
 } from './driver.ts';
 import { awaitsNode } from './judge-node.ts';
 import { planHosts, planNetwork, planNetworkRemoval } from './plan.ts';
+import type { KeepPolicies } from './policy-keeper.ts';
 
 export type NetworkDrivers = Readonly<
   Record<'bridge', NetworkDriver> & Partial<Record<NetworkDriver['type'], NetworkDriver>>
@@ -39,6 +40,7 @@ export interface NetworkAgentDeps extends AgentTools {
   readonly networks: Informer<Network>;
   /** Interfaces of the instances on this host that are attached to the network. */
   readonly listHosts: (network: Network) => readonly NetworkHost[];
+  readonly keepPolicies: KeepPolicies;
   /** Whether an instance runs here with a port on this bridge, known to the API or not. */
   readonly hasPortsOn: (bridge: string, signal: AbortSignal) => Promise<boolean>;
 }
@@ -75,7 +77,7 @@ export async function tearDownNetwork(
 }
 
 async function createNetwork(
-  { drivers, listHosts, logger, memberName, records }: NetworkAgentDeps,
+  { drivers, keepPolicies, listHosts, logger, memberName, records }: NetworkAgentDeps,
   stored: Network,
   record: NetworkRecord | undefined,
   signal: AbortSignal,
@@ -113,6 +115,7 @@ async function createNetwork(
       logger.warn({ network: name, cause: describeError(error) }, 'an instance cannot have its address');
     });
   }
+  await keepPolicies(stored, signal);
   return { name: memberName, state: 'Created' };
 }
 

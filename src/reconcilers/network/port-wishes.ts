@@ -38,6 +38,7 @@ export function listPortWishes(
         ipv4Address: nic.ipv4Address,
         ipv6Address: nic.ipv6Address && canonicalIp(nic.ipv6Address),
         routes: routes && [...routes],
+        acls: nic.acls,
         unfiltered: isUnfiltered || undefined,
       },
     };

@@ -7,6 +7,7 @@ import { servedPorts, type AclCase, type Fate } from './acl-cases.ts';
 
 export interface Attempt extends Pick<AclCase, 'port' | 'protocol'> {
   readonly address: string;
+  readonly waitMs?: number;
 }
 
 export interface ProberQuestion extends Attempt {
@@ -47,7 +48,7 @@ export async function startProber(name: string, enter: readonly string[], waitMs
       ended.then(() => Promise.reject(new Error(`the prober of ${name} has ended`))),
     ]);
   const ask = (question: object, id: string = randomUUID()): Promise<Reply> => {
-    child.stdin.write(`${JSON.stringify({ ...question, id, waitMs })}\n`);
+    child.stdin.write(`${JSON.stringify({ waitMs, ...question, id })}\n`);
     return replyTo(id);
   };
   await replyTo('ready');

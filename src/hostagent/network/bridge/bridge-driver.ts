@@ -20,6 +20,7 @@ import { FarRoutes } from './far-routes.ts';
 import { firewallTable } from './firewall.ts';
 import { enableForwarding } from './forwarding.ts';
 import { describeLink, findLink, listLinks, putLink } from './link.ts';
+import { BridgePolicies } from './policy/bridge-policies.ts';
 import { createPortGuard, type PortGuard } from './port-guard.ts';
 import { PortRoutes } from './port-routes.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from './port-rules.ts';
@@ -45,16 +46,28 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const farRoutes = new FarRoutes(commands);
   const books = new Map<string, () => Promise<AddressBook>>();
   const services = new Map<string, DnsmasqProcess>();
+  const keptPolicies = new Map<string, BridgePolicies>();
   const toolsOf = ({ name }: Pick<NetworkRef, 'name'>): BridgeTools => {
     const directory = join(deps.directory, name);
     const dnsmasq = services.get(name) ?? createDnsmasqProcess(commands, clock, directory);
     services.set(name, dnsmasq);
+    const policies = keptPolicies.get(name) ?? new BridgePolicies(commands, directory);
+    keptPolicies.set(name, policies);
     const openBook = (): Promise<AddressBook> => {
       const open = books.get(name) ?? readOnce(async () => new AddressBook(await dnsmasq.readSeats()));
       books.set(name, open);
       return open();
     };
-    return { commands, directory, dnsmasq, ports, routing, openBook, closeBook: () => books.delete(name) };
+    return {
+      commands,
+      directory,
+      dnsmasq,
+      policies,
+      ports,
+      routing,
+      openBook,
+      closeBook: () => books.delete(name),
+    };
   };
   return {
     type: 'bridge',
@@ -62,6 +75,10 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     observe: (network, signal) => observe(toolsOf(network), network, signal),
     apply: (network, step, signal) => apply(toolsOf(network), network, step, signal),
     readState: (network, signal) => readBridgeState(toolsOf(network), network, signal),
+    async putPolicies(network, plan, signal) {
+      const { openBook, policies } = toolsOf(network);
+      await policies.put(network, await openBook(), plan, signal);
+    },
     async putDirectory(network, { names, routes }, signal) {
       await toolsOf(network).dnsmasq.putNames(
         names.map(({ name, address }) => `${address} ${name}\n`).join(''),
@@ -75,6 +92,7 @@ interface BridgeTools {
   readonly commands: CommandRunner;
   readonly directory: string;
   readonly dnsmasq: DnsmasqProcess;
+  readonly policies: BridgePolicies;
   readonly ports: PortGuard;
   readonly routing: PortRoutes;
   /** One for each network: who asks at the same time must see what the other got. */
@@ -195,12 +213,13 @@ async function removePiece(
 }
 
 async function putHost(
-  { dnsmasq, openBook, ports, routing }: BridgeTools,
+  { dnsmasq, openBook, policies, ports, routing }: BridgeTools,
   spec: NetworkSpec,
   host: NetworkHost,
   signal: AbortSignal,
 ): Promise<void> {
   const { id, isUnfiltered, name } = host;
+  policies.note(id, host.owner);
   if (host.isBarred === true) {
     await routing.remove(id, signal);
     return ports.put(id, buildBarredPort(id));
@@ -210,6 +229,7 @@ async function putHost(
   const leases = book.get(id) === undefined ? await dnsmasq.readLeases() : new Map<string, string>();
   const seat = book.take(spec, host, leases);
   const { routes, refusal } = await routing.put({ id, network: spec, seat }, host.routes ?? [], signal);
+  policies.note(id, host.owner, routes);
   const rules = isUnfiltered
     ? buildOpenPort(id, host)
     : buildPortRules(id, { ...addressesOf(spec, seat), routes }, host);
@@ -240,7 +260,7 @@ function addressesOf(
 }
 
 async function removeHost(
-  { dnsmasq, openBook, ports, routing }: BridgeTools,
+  { dnsmasq, openBook, policies, ports, routing }: BridgeTools,
   network: NetworkRef,
   id: string,
   signal: AbortSignal,
@@ -249,6 +269,7 @@ async function removeHost(
   if (!(await ports.remove(id, signal))) return;
   await dnsmasq.removeHost(id, network.interface, signal);
   (await openBook()).release(id);
+  policies.forget(id);
 }
 
 async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: AbortSignal): Promise<void> {
@@ -257,6 +278,7 @@ async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: Ab
     await tools.routing.remove(id, signal);
     await tools.ports.remove(id, signal);
   }
+  await tools.policies.remove(network, signal);
   tools.closeBook();
   for (const id of [...pieces.keys()].toReversed()) await removePiece(tools, network, id, signal);
   await rm(tools.directory, { recursive: true, force: true });

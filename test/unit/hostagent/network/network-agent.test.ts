@@ -38,6 +38,7 @@ function build() {
       list: () => [],
       subscribe: () => () => undefined,
     },
+    keepPolicies: () => Promise.resolve(),
     listHosts: () => [],
     hasPortsOn: () => Promise.resolve(false),
   });

@@ -1,0 +1,160 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { linkLocalAddress } from '../../../../base/eui64.ts';
+import { readOnce } from '../../../../base/read-once.ts';
+import { Turns } from '../../../../base/turns.ts';
+import type { CommandRunner } from '../../../exec/command.ts';
+import { readText } from '../../../exec/read-text.ts';
+import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
+import type { NetworkRef, NetworkSpec } from '../../driver.ts';
+import type { CardOwner, LocalCard, NetworkPolicies, PlanPolicies } from '../../policies.ts';
+import type { AddressBook } from '../address-book.ts';
+import { allowHairpins, forgetFlows, hideBridged, showBridged, type Flow } from './bridge-switches.ts';
+import {
+  buildScript,
+  listContents,
+  noTables,
+  parseContents,
+  renderPolicyTables,
+  type PolicyTables,
+} from './policy-tables.ts';
+
+type NotedCard = CardOwner & Pick<LocalCard, 'routes'>;
+
+interface Memory {
+  readonly cards: Readonly<Record<string, NotedCard>>;
+  readonly flows: readonly Flow[];
+}
+
+/**
+ * The ACLs and forwards of one bridge. A file is there as long as rules may be: a bridge without it costs no program. It
+ * says whose each card is, so that one stays guarded while it has its interface, whatever the API or this process knows.
+ */
+export class BridgePolicies {
+  readonly #commands: CommandRunner;
+  readonly #path: string;
+  readonly #cards = new Map<string, NotedCard>();
+  readonly #turns = new Turns();
+  #written = '';
+  #flows: readonly Flow[] = [];
+
+  constructor(commands: CommandRunner, directory: string) {
+    this.#commands = commands;
+    this.#path = join(directory, 'policies.json');
+  }
+
+  note(id: string, owner: CardOwner | undefined, routes = this.#cards.get(id)?.routes ?? []): void {
+    if (owner !== undefined) this.#cards.set(id, { ...owner, routes });
+  }
+
+  forget(id: string): void {
+    this.#cards.delete(id);
+  }
+
+  /** Asks for the plan when it is its turn: a later call never puts older rules. */
+  put(
+    network: NetworkSpec,
+    book: Pick<AddressBook, 'get'>,
+    plan: PlanPolicies,
+    signal: AbortSignal,
+  ): Promise<void> {
+    return this.#turns.take('', signal, async () => {
+      await this.#recall();
+      const cards = this.#listCards(book);
+      const policies = plan(cards);
+      await (policies === undefined
+        ? this.#clear(network, signal)
+        : this.#enforce(network, cards, policies, signal));
+    });
+  }
+
+  remove(network: NetworkRef, signal: AbortSignal): Promise<void> {
+    return this.#turns.take('', signal, async () => {
+      await this.#recall();
+      await this.#clear(network, signal);
+      this.#cards.clear();
+    });
+  }
+
+  readonly #recall = readOnce(async () => {
+    this.#written = await readText(this.#path);
+    const { cards = {}, flows = [] } = parseMemory(this.#written);
+    for (const [id, card] of Object.entries(cards)) if (!this.#cards.has(id)) this.#cards.set(id, card);
+    this.#flows = flows;
+  });
+
+  #listCards(book: Pick<AddressBook, 'get'>): readonly LocalCard[] {
+    return [...this.#cards.keys()].toSorted().flatMap((id) => {
+      const [card, seat] = [this.#cards.get(id), book.get(id)];
+      if (card === undefined || seat === undefined) return [];
+      const { hwaddr, ipv4Address, ipv6Addresses } = seat;
+      const addresses = [...(ipv4Address === undefined ? [] : [ipv4Address]), ...ipv6Addresses];
+      return { ...card, id, hwaddr, addresses, otherAddresses: [linkLocalAddress(hwaddr), ...card.routes] };
+    });
+  }
+
+  async #enforce(
+    network: NetworkSpec,
+    cards: readonly LocalCard[],
+    policies: NetworkPolicies,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { acls, forwards } = policies;
+    const flows = forwards.flatMap(({ listenAddress: listen, targets }) =>
+      targets.map(({ address }) => ({ listen, target: address })),
+    );
+    const seated = new Set(cards.map(({ id }) => id));
+    const text = JSON.stringify({
+      cards: Object.fromEntries([...this.#cards].filter(([id]) => seated.has(id))),
+      flows,
+    } satisfies Memory);
+    // The first has to be there before any rule is. Later a full disk must not keep a rule from coming into force.
+    if (this.#written === '') await this.#write(text);
+    // Also where that fails: then the rules let nothing pass, which is better than everything.
+    const [shown] = await Promise.allSettled(
+      acls.groups.length === 0 ? [] : [showBridged(this.#commands, network.interface, signal)],
+    );
+    await this.#load(network, renderPolicyTables(network, cards, policies), signal);
+    const targets = new Set(forwards.flatMap((forward) => forward.targets.map(({ card }) => card)));
+    await allowHairpins(
+      this.#commands,
+      [...seated].filter((id) => targets.has(id)),
+      signal,
+    );
+    const listens = new Set(forwards.map(({ listenAddress }) => listenAddress));
+    await forgetFlows(this.#commands, this.#flows, { flows, listens }, signal);
+    this.#flows = flows;
+    await this.#write(text);
+    if (shown?.status === 'rejected') throw shown.reason;
+  }
+
+  async #clear(network: NetworkRef, signal: AbortSignal): Promise<void> {
+    if (this.#written === '') return;
+    await this.#load(network, noTables, signal);
+    await forgetFlows(this.#commands, this.#flows, { flows: [], listens: new Set() }, signal);
+    await rm(this.#path, { force: true });
+    [this.#written, this.#flows] = ['', []];
+  }
+
+  async #load({ interface: bridge }: NetworkRef, tables: PolicyTables, signal: AbortSignal): Promise<void> {
+    const commands = this.#commands;
+    const present = parseContents(await commands.run({ program: 'nft', args: listContents }, signal), bridge);
+    const text = buildScript(bridge, tables, present);
+    if (text !== '')
+      await commands.run({ program: 'nft', args: ['-f', '-'], input: { kind: 'text', text } }, signal);
+    if (text.includes('delete table bridge ')) await hideBridged(commands, bridge, signal);
+  }
+
+  async #write(text: string): Promise<void> {
+    if (text !== this.#written) await writeFileAtomic(this.#path, text, 0o600);
+    this.#written = text;
+  }
+}
+
+function parseMemory(text: string): Partial<Memory> {
+  try {
+    return (JSON.parse(text) as Memory | null) ?? {}; // written above
+  } catch {
+    return {}; // none, or damaged: the network's next pass tells of all cards that the API knows
+  }
+}

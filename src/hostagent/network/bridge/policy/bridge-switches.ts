@@ -1,0 +1,87 @@
+import type { CommandRunner } from '../../../exec/command.ts';
+import { HostError, isHostError } from '../../../exec/host-error.ts';
+
+// Once loaded, the module filters all bridges of the host unless told otherwise, also those of others.
+const script = `
+set -e
+if [ "$2" = 1 ] && [ ! -d /proc/sys/net/bridge ]; then
+  modprobe br_netfilter
+  for switch in /proc/sys/net/bridge/bridge-nf-call-*; do echo 0 >"$switch"; done
+fi
+exec ip link set dev "$1" type bridge nf_call_iptables "$2" nf_call_ip6tables "$2"
+`;
+
+/** Has br_netfilter show what stays within this bridge to the rules of the inet family. */
+export async function showBridged(
+  commands: CommandRunner,
+  bridge: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await commands
+    .run({ program: 'sh', args: ['-c', script, 'show', bridge, '1'] }, signal)
+    .catch((cause: unknown) => {
+      if (!isHostError(cause, 'CommandFailed')) throw cause;
+      const message = `filtering within bridge ${bridge}: ACLs take the kernel's module br_netfilter`;
+      throw new HostError('NotSupported', message, { cause });
+    });
+}
+
+export function hideBridged(commands: CommandRunner, bridge: string, signal: AbortSignal): Promise<void> {
+  return ignoreFailure(commands.run({ program: 'sh', args: ['-c', script, 'hide', bridge, '0'] }, signal));
+}
+
+/**
+ * br_netfilter keeps a connection from an instance to a forward within the bridge, which by itself sends nothing back to the
+ * port that it came from. Ports that are not there get it when their instance is ready again.
+ */
+export async function allowHairpins(
+  commands: CommandRunner,
+  ports: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (ports.length === 0) return;
+  const text = ports.map((port) => `link set dev ${port} type bridge_slave hairpin on\n`).join('');
+  await ignoreFailure(
+    commands.run({ program: 'ip', args: ['-force', '-batch', '-'], input: { kind: 'text', text } }, signal),
+  );
+}
+
+/** That a forward leads from a listen address to a target. */
+export interface Flow {
+  readonly listen: string;
+  readonly target: string;
+}
+
+/**
+ * The kernel translates a connection as it did at first, and one of UDP never ends while its client sends. TCP may go on to
+ * a target that has left, unless the address is not served any more.
+ */
+export async function forgetFlows(
+  commands: CommandRunner,
+  before: readonly Flow[],
+  now: { readonly flows: readonly Flow[]; readonly listens: ReadonlySet<string> },
+  signal: AbortSignal,
+): Promise<void> {
+  const kept = new Set(now.flows.map(({ listen, target }) => `${listen} ${target}`));
+  const served = new Set(before.map(({ listen }) => listen));
+  const gone = before.filter(({ listen, target }) => !kept.has(`${listen} ${target}`));
+  // What came before the forward did was not translated at all.
+  const untranslated = [...new Set(now.flows.map(({ listen }) => listen))].filter((one) => !served.has(one));
+  for (const { listen, target } of [...gone, ...untranslated.map((one) => ({ listen: one, target: one }))]) {
+    const which = [
+      '--orig-dst',
+      listen,
+      '--reply-src',
+      target,
+      ...(now.listens.has(listen) ? ['-p', 'udp'] : []),
+    ];
+    // It also fails when there is nothing to delete.
+    await ignoreFailure(commands.run({ program: 'conntrack', args: ['-D', ...which] }, signal));
+  }
+}
+
+async function ignoreFailure(run: Promise<unknown>): Promise<void> {
+  await run.catch((error: unknown) => {
+    if (!isHostError(error)) throw error;
+  });
+}

@@ -1,0 +1,26 @@
+export type Family = 'ip' | 'ip6';
+export const families: readonly Family[] = ['ip', 'ip6'];
+
+/** The lines of each chain, by its name. */
+export type Chains = Readonly<Record<string, readonly string[]>>;
+
+export function familyOf(address: string): Family {
+  return address.includes(':') ? 'ip6' : 'ip';
+}
+
+export function ofFamily(family: Family, addresses: readonly string[]): readonly string[] {
+  return addresses.filter((address) => familyOf(address) === family);
+}
+
+/** A rule about a set of items, or none: nft refuses an empty set. */
+export function ruleFor(items: readonly string[], build: (set: string) => string): readonly string[] {
+  return items.length === 0 ? [] : [build(`{ ${[...new Set(items)].join(', ')} }`)];
+}
+
+export function hook(type: 'filter' | 'nat', name: string, priority: number): string {
+  return `type ${type} hook ${name} priority ${priority}; policy accept;`;
+}
+
+export function matchPorts(protocol: string, first: number, last: number): string {
+  return `${protocol} dport ${first === last ? first : `${first}-${last}`}`;
+}

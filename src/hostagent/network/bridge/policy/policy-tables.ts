@@ -1,0 +1,101 @@
+import type { NetworkSpec } from '../../driver.ts';
+import type { LocalCard, NetworkPolicies } from '../../policies.ts';
+import { digestChainPrefix, firewallTable } from '../firewall.ts';
+import { digestOf } from '../render-bridge.ts';
+import type { Chains } from './nft-words.ts';
+import { renderAclHooks } from './render-acls.ts';
+import { renderForwards } from './render-forwards.ts';
+import { renderTiers } from './render-tiers.ts';
+
+type TableFamily = 'bridge' | 'inet';
+
+/** One without chains is not wanted. */
+interface Table {
+  readonly chains: Chains;
+  readonly sets: ReadonlyMap<string, string>;
+}
+
+export type PolicyTables = Readonly<Record<TableFamily, Table>>;
+
+/** What the host has in the two tables, each as `FAMILY chain NAME` or `FAMILY set NAME`. */
+export type TableContents = ReadonlySet<string>;
+
+export const noTables: PolicyTables = {
+  bridge: { chains: {}, sets: new Map() },
+  inet: { chains: {}, sets: new Map() },
+};
+
+/** No network has an underscore in its name. */
+function policyTable(networkInterface: string): string {
+  return `${firewallTable(networkInterface)}_policy`;
+}
+
+export function renderPolicyTables(
+  network: NetworkSpec,
+  cards: readonly LocalCard[],
+  policies: NetworkPolicies,
+): PolicyTables {
+  const forwards = renderForwards(network, cards, policies.forwards);
+  if (policies.acls.groups.length === 0)
+    return { ...noTables, inet: sign({ chains: forwards, sets: new Map() }) };
+  const { chains, sets } = renderTiers(network, policies.acls);
+  const { bridge, inet } = renderAclHooks(network, cards, policies);
+  return {
+    bridge: sign({ chains: bridge, sets: new Map() }),
+    inet: sign({ chains: { ...chains, ...inet, ...forwards }, sets }),
+  };
+}
+
+function sign({ chains, sets }: Table): Table {
+  if (Object.keys(chains).length === 0) return { chains, sets };
+  return { chains: { ...chains, [digestChainPrefix + digestOf(JSON.stringify(chains))]: [] }, sets };
+}
+
+/** The arguments of nft for `parseContents`. */
+export const listContents = ['--terse', 'list chains bridge; list chains inet; list sets inet'];
+
+export function parseContents(text: string, networkInterface: string): TableContents {
+  const found = new Set<string>();
+  let family: string | undefined;
+  for (const line of text.split('\n')) {
+    const [word = '', second = '', third] = line.trim().split(' ');
+    if (word === 'table') family = third === policyTable(networkInterface) ? second : undefined;
+    else if (family !== undefined && ['chain', 'set'].includes(word))
+      found.add(`${family} ${word} ${second}`);
+  }
+  return found;
+}
+
+/**
+ * One transaction; empty where there is nothing to do. The tables are emptied, not replaced: a packet could pass the new
+ * chain of a hook just before the change and the old one just after it, and find both without rules.
+ */
+export function buildScript(networkInterface: string, tables: PolicyTables, present: TableContents): string {
+  const lines = (['inet', 'bridge'] as const).flatMap((family) => {
+    const table = `${family} ${policyTable(networkInterface)}`;
+    const { chains, sets } = tables[family];
+    const wanted = new Set([
+      ...Object.keys(chains).map((name) => `${family} chain ${name}`),
+      ...[...sets.keys()].map((name) => `${family} set ${name}`),
+    ]);
+    const stale = [...present].filter((one) => one.startsWith(family) && !wanted.has(one));
+    if (stale.length === 0 && [...wanted].every((one) => present.has(one))) return [];
+    if (wanted.size === 0) return [`delete table ${table}`];
+    return [
+      `table ${table}`,
+      `flush table ${table}`,
+      ...stale.map((one) => one.replace(/^\w+ (\w+)/, `delete $1 ${table}`)),
+      `table ${table} {`,
+      ...[...sets].flatMap(([name, body]) =>
+        present.has(`${family} set ${name}`) ? [] : `  set ${name} { ${body}; }`,
+      ),
+      ...Object.entries(chains).flatMap(([name, rules]) => [
+        `  chain ${name} {`,
+        ...rules.map((rule) => `    ${rule}`),
+        '  }',
+      ]),
+      '}',
+    ];
+  });
+  return lines.map((line) => `${line}\n`).join('');
+}

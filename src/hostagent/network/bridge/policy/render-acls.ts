@@ -1,0 +1,231 @@
+import type { CardGroup, Direction } from '../../../../api/policy/compiled-policy.ts';
+import { canonicalSubnet } from '../../../../base/subnets.ts';
+import type { NetworkSpec } from '../../driver.ts';
+import type { LocalCard, NetworkPolicies } from '../../policies.ts';
+import { families, familyOf, hook, matchPorts, ofFamily, ruleFor, type Chains } from './nft-words.ts';
+import { groupChain } from './render-tiers.ts';
+
+interface Guarded extends LocalCard {
+  readonly chain: string;
+  readonly mark: number;
+}
+
+type Bridge = Pick<NetworkSpec, 'interface' | 'ipv4' | 'ipv6'>;
+
+/** A frame between two ports has this in the highest byte of its mark until it is judged, and its group in the others. */
+const unjudged = 0x6d_00_00_00;
+const isUnjudged = `meta mark & 0xff000000 == ${unjudged}`;
+const discovery =
+  'icmpv6 type { nd-router-solicit, nd-router-advert, nd-neighbor-solicit, nd-neighbor-advert }';
+const ofTheLink = [
+  `ip6 hoplimit 255 ${discovery}`,
+  'ip6 hoplimit 1 icmpv6 type { mld-listener-query, mld-listener-report, mld2-listener-report }',
+];
+const leaseOffers = ['udp sport 67 udp dport 68', 'udp sport 547 udp dport 546'];
+const leaseRequests = ['ip daddr 255.255.255.255 udp dport 67', 'ip6 daddr ff02::1:2 udp dport 547'];
+const answers = ['ct state related', 'ct state established ct direction reply'];
+
+/**
+ * Only the bridge family knows a frame's ports, and only inet knows connections everywhere. So the one marks each frame with
+ * the group of the port that it leaves by, and br_netfilter shows it to the other: see ADR 141.
+ */
+export function renderAclHooks(
+  bridge: Bridge,
+  cards: readonly LocalCard[],
+  policies: NetworkPolicies,
+): Readonly<Record<'bridge' | 'inet', Chains>> {
+  const [receivers, senders] = [
+    listGuarded(cards, policies.acls.groups, 'ingress'),
+    listGuarded(cards, policies.acls.groups, 'egress'),
+  ];
+  return {
+    bridge: renderPorts(receivers, senders),
+    inet: { ...renderEntries(bridge, senders), ...renderReceivers(cards, receivers, policies) },
+  };
+}
+
+function listGuarded(cards: readonly LocalCard[], groups: readonly CardGroup[], direction: Direction) {
+  const marks = new Set([unjudged]);
+  const byId = new Map(cards.map((card) => [card.id, card]));
+  return groups.flatMap((group): readonly Guarded[] => {
+    if (group[direction].length === 0) return [];
+    // By its name, so that a frame that is on its way during an update is not taken for another group's.
+    let mark = unjudged + Number.parseInt(group.name.slice(0, 6), 16);
+    while (marks.has(mark)) mark = unjudged + ((mark + 1) % 0x1_00_00_00);
+    marks.add(mark);
+    const chain = groupChain(group.name, direction);
+    return group.cards.flatMap((id) => byId.get(id) ?? []).map((card) => ({ ...card, chain, mark }));
+  });
+}
+
+function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[]): Chains {
+  const ids = (some: readonly LocalCard[]) => some.map(({ id }) => `"${id}"`);
+  const hwaddrs = (some: readonly Guarded[]) => some.map(({ id, hwaddr }) => `"${id}" . ${hwaddr}`);
+  const plain = 'ether type { ip, ip6 }';
+  return {
+    prerouting: [
+      hook('filter', 'prerouting', -150),
+      ...ruleFor(ids(senders), (set) => `iifname ${set} goto sent`),
+    ],
+    // Also one that is unfiltered: it is by its MAC address that its rules are found.
+    sent: [
+      ...ruleFor(
+        hwaddrs(senders),
+        (set) => `iifname . ether saddr ${set} ether type { arp, ip, ip6 } accept`,
+      ),
+      'drop',
+    ],
+    forward: [
+      hook('filter', 'forward', -150),
+      ...ruleFor(ids(receivers), (set) => `oifname ${set} goto received`),
+      ...ruleFor(ids(senders), (set) => `iifname ${set} ${plain} meta mark set ${unjudged}`),
+    ],
+    received: [
+      'ether type arp accept',
+      'ether type != { ip, ip6 } drop',
+      ...ruleFor(
+        receivers.map(({ id, mark }) => `"${id}" : ${mark}`),
+        (map) => `meta mark set oifname map ${map}`,
+      ),
+      'ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00 accept',
+      // What is flooded in search of another card must not be rejected in that one's name.
+      ...ruleFor(hwaddrs(receivers), (set) => `oifname . ether daddr ${set} accept`),
+      'drop',
+    ],
+    output: [
+      hook('filter', 'output', -150),
+      ...ruleFor(ids(receivers), (set) => `oifname ${set} goto routed`),
+    ],
+    // The host judges what it sends by the address: so that has to be the card's.
+    routed: [...renderRouted(receivers), 'drop'],
+    // Nobody has judged it, as when br_netfilter was switched off.
+    postrouting: [hook('filter', 'postrouting', -150), `${isUnjudged} drop`],
+  };
+}
+
+function renderRouted(receivers: readonly Guarded[]): readonly string[] {
+  return [
+    ...['ether type arp', ...ofTheLink, ...leaseOffers].map((match) => `${match} accept`),
+    ...families.flatMap((family) =>
+      ruleFor(
+        receivers.flatMap((card) =>
+          ofFamily(family, singleAddresses(card)).map((one) => `"${card.id}" . ${one}`),
+        ),
+        (set) => `oifname . ${family} daddr ${set} accept`,
+      ),
+    ),
+    ...receivers.flatMap(({ id, routes }) =>
+      routes.map((route) => `oifname "${id}" ${familyOf(route)} daddr ${route} accept`),
+    ),
+  ];
+}
+
+function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonly Guarded[]): Chains {
+  const [from, to] = [`iifname "${name}"`, `oifname "${name}"`];
+  const pass = (verdict: string, ...matches: readonly string[]) =>
+    matches.map((match) => `${match} ${verdict}`);
+  const subnets = [ipv4?.address, ipv6?.address].filter((one) => one !== undefined).map(canonicalSubnet);
+  const own = 'fib daddr . iif type local';
+  return {
+    // Early, before anybody else looks at the mark.
+    forward: [
+      hook('filter', 'forward', -290),
+      `${from} ${to} goto within`,
+      // Who is outside could otherwise pass for any instance.
+      ...subnets.map((subnet) => `iifname != "${name}" ${to} ${familyOf(subnet)} saddr ${subnet} drop`),
+      ...pass('accept', ...answers),
+      `${from} jump by_sender`,
+      `${to} jump by_address`,
+    ],
+    within: ['jump judge_within', `${isUnjudged} meta mark set 0`],
+    judge_within: [
+      ...pass('return', ...answers, ...ofTheLink, ...leaseRequests, ...leaseOffers),
+      'jump by_sender',
+      'goto by_port',
+    ],
+    input: [
+      hook('filter', 'input', -10),
+      `iifname != "${name}" accept`,
+      ...pass('accept', ...answers, ...ofTheLink, ...leaseRequests),
+      ...pass('accept', `udp dport { 53, 67, 547 } ${own}`, `tcp dport 53 ${own}`),
+      'jump by_sender',
+    ],
+    output: [
+      hook('filter', 'output', -10),
+      // Here the interface is still that of the address before its translation.
+      `${to} goto from_host`,
+      'ct status dnat goto from_host',
+    ],
+    from_host: [...pass('accept', ...answers, ...ofTheLink, ...leaseOffers), 'jump by_address'],
+    by_sender: ruleFor(
+      senders.map(({ hwaddr, chain }) => `${hwaddr} : goto ${chain}`),
+      (map) => `ether saddr vmap ${map}`,
+    ),
+  };
+}
+
+/**
+ * The member that forwards a connection to another's card gives it its own address. So it judges it too, while it still
+ * knows the client, and the card's member takes its word.
+ */
+function renderReceivers(
+  cards: readonly LocalCard[],
+  receivers: readonly Guarded[],
+  { acls, forwards, memberAddresses }: NetworkPolicies,
+): Chains {
+  const local = new Set(cards.map(({ id }) => id));
+  const guarding = acls.groups.filter(({ ingress }) => ingress.length > 0);
+  const chainOf = new Map(
+    guarding.flatMap(({ name, cards: ids }) => ids.map((id) => [id, groupChain(name, 'ingress')])),
+  );
+  const targets = forwards.flatMap(({ targets: all, ports }) =>
+    all.filter(({ card }) => chainOf.has(card)).map((target) => ({ ...target, ports })),
+  );
+  const chainAt = new Map([
+    ...targets.map(({ address, card }) => [address, chainOf.get(card) ?? ''] as const),
+    ...receivers.flatMap((card) => singleAddresses(card).map((address) => [address, card.chain] as const)),
+  ]);
+  const judged = targets
+    .filter(({ card }) => local.has(card))
+    .flatMap(({ address, ports }) => {
+      const family = familyOf(address);
+      const services = ports?.map(({ protocol, first, last, targetPort }) =>
+        matchPorts(protocol, targetPort ?? first, targetPort ?? last),
+      );
+      return (services ?? ['']).flatMap((service) =>
+        ruleFor(
+          ofFamily(family, memberAddresses),
+          (set) => `${family} daddr ${address} ${service} ${family} saddr ${set} return`,
+        ),
+      );
+    });
+  return {
+    by_port: [
+      ...judged,
+      `meta mark & 0xff000000 != ${unjudged} goto by_address`,
+      `meta mark ${unjudged} goto by_address`,
+      ...ruleFor(
+        receivers.map(({ mark, chain }) => `${mark} : goto ${chain}`),
+        (map) => `meta mark vmap ${map}`,
+      ),
+      'drop',
+    ],
+    by_address: [
+      ...families.flatMap((family) =>
+        ruleFor(
+          [...chainAt]
+            .filter(([one]) => familyOf(one) === family)
+            .map(([one, chain]) => `${one} : goto ${chain}`),
+          (map) => `${family} daddr vmap ${map}`,
+        ),
+      ),
+      ...receivers.flatMap(({ routes, chain }) =>
+        routes.map((route) => `${familyOf(route)} daddr ${route} goto ${chain}`),
+      ),
+    ],
+  };
+}
+
+function singleAddresses({ addresses, otherAddresses, routes }: LocalCard): readonly string[] {
+  return [...addresses, ...otherAddresses.filter((address) => !routes.includes(address))];
+}

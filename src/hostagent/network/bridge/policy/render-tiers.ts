@@ -1,0 +1,95 @@
+import type {
+  CompiledPolicy,
+  CompiledRule,
+  Direction,
+  Service,
+} from '../../../../api/policy/compiled-policy.ts';
+import type { NetworkRef } from '../../driver.ts';
+import { digestOf } from '../render-bridge.ts';
+import { families, matchPorts, ofFamily, type Chains, type Family } from './nft-words.ts';
+
+export interface RenderedTiers {
+  readonly chains: Chains;
+  /** The body of each. It is named after what it holds, and so never changes while rules use it. */
+  readonly sets: ReadonlyMap<string, string>;
+}
+
+const verdicts = { Allow: 'return', Drop: 'drop', Reject: 'goto refuse' } as const;
+const longestLogPrefix = 125;
+
+/** The chain that returns if the cards of the group may have the packet. */
+export function groupChain(group: string, direction: Direction): string {
+  return `${direction}_${group}`;
+}
+
+export function renderTiers(
+  { name: network, interface: bridge }: NetworkRef,
+  policy: CompiledPolicy,
+): RenderedTiers {
+  const sets = new Map<string, string>();
+  const references = new Map<string, string>();
+  for (const [name, subnets] of policy.sets) {
+    for (const family of families) {
+      const own = ofFamily(family, subnets);
+      if (own.length === 0) continue;
+      const body = `type ipv${family === 'ip' ? 4 : 6}_addr; flags interval; elements = { ${own.join(', ')} }`;
+      const set = `peers_${digestOf(body)}`;
+      sets.set(set, body);
+      references.set(`${family} ${name}`, `@${set}`);
+    }
+  }
+  const chains: Record<string, readonly string[]> = {
+    refuse: [
+      // After a move it may be of a connection that is allowed, and was begun by the other side: a reset would end it.
+      'tcp flags & (syn | ack) != syn ct state new drop',
+      'ct state invalid drop',
+      // Within a bridge the kernel sends a reset straight back, without undoing a translation.
+      `ct status dnat iifname "${bridge}" oifname "${bridge}" reject`,
+      'meta l4proto tcp reject with tcp reset',
+      'reject',
+    ],
+  };
+  for (const group of policy.groups) {
+    for (const direction of ['ingress', 'egress'] as const) {
+      const jumps = group[direction].map((tier) => {
+        const lines = tier.flatMap((rule) => renderRule(network, rule, direction, references));
+        const name = `tier_${digestOf(lines.join('\n'))}`;
+        chains[name] = lines;
+        return `jump ${name}`;
+      });
+      if (jumps.length > 0) chains[groupChain(group.name, direction)] = jumps;
+    }
+  }
+  return { chains, sets };
+}
+
+function renderRule(
+  network: string,
+  { action, isLogged, origin, peers, services }: CompiledRule,
+  direction: Direction,
+  references: ReadonlyMap<string, string>,
+): readonly string[] {
+  const side = direction === 'ingress' ? 'saddr' : 'daddr';
+  const matches = families.flatMap((family) => {
+    const whos = peers?.flatMap((name) => references.get(`${family} ${name}`) ?? []);
+    const whats = services?.flatMap((service) => matchService(service, family)) ?? [''];
+    const either = whos?.map((set) => `${family} ${side} ${set}`) ?? [`meta protocol ${family}`];
+    return either.flatMap((who) => whats.map((what) => `${who} ${what}`.trim()));
+  });
+  const prefix = `muster ${network} ${action} ${origin}`
+    .replaceAll(/[^\w ./-]/g, '')
+    .slice(0, longestLogPrefix);
+  const log = `ct state new limit rate 10/second log prefix "${prefix}: "`;
+  // Without peers and services a rule is for all packets, whatever they say of their protocol.
+  return (peers === undefined && services === undefined ? [''] : matches).flatMap((match) =>
+    [...(isLogged ? [log] : []), verdicts[action]].map((deed) => `${match} ${deed}`.trim()),
+  );
+}
+
+function matchService(service: Service, family: Family): readonly string[] {
+  if ('first' in service) return [matchPorts(service.protocol, service.first, service.last)];
+  const { protocol, type, code } = service;
+  if ((protocol === 'icmp') !== (family === 'ip')) return [];
+  if (type === undefined) return [`meta l4proto ${family === 'ip' ? 'icmp' : 'ipv6-icmp'}`];
+  return [`${protocol} type ${type}${code === undefined ? '' : ` ${protocol} code ${code}`}`];
+}
