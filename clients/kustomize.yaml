@@ -53,6 +53,19 @@ nameReference:
       - { group: muster.dev, kind: InstanceSet, path: spec/template/spec/devices/eth1/nic/network }
       - { group: muster.dev, kind: InstanceSet, path: spec/template/spec/devices/eth2/nic/network }
       - { group: muster.dev, kind: InstanceSet, path: spec/template/spec/devices/eth3/nic/network }
+      - { group: muster.dev, kind: NetworkForward, path: spec/network }
+  - kind: NetworkACL
+    group: muster.dev
+    fieldSpecs:
+      - { group: muster.dev, kind: Instance, path: spec/devices/eth0/nic/acls }
+      - { group: muster.dev, kind: Profile, path: spec/devices/eth0/nic/acls }
+      - { group: muster.dev, kind: InstanceSet, path: spec/template/spec/devices/eth0/nic/acls }
+      - { group: muster.dev, kind: Network, path: spec/acls }
+  - kind: NetworkAddressSet
+    group: muster.dev
+    fieldSpecs:
+      - { group: muster.dev, kind: NetworkACL, path: spec/ingress/rules/from/addressSet }
+      - { group: muster.dev, kind: NetworkACL, path: spec/egress/rules/to/addressSet }
   - kind: StorageVolume
     group: muster.dev
     fieldSpecs:
@@ -64,6 +77,7 @@ nameReference:
     group: muster.dev
     fieldSpecs:
       - { group: muster.dev, kind: Snapshot, path: spec/of/name }
+      - { group: muster.dev, kind: NetworkForward, path: spec/targets/instance }
   - kind: Snapshot
     group: muster.dev
     fieldSpecs:

@@ -103,6 +103,8 @@ spec:
                   message: a bridge is its own gateway; remove uplink.ipv4Gateway and uplink.ipv6Gateway
                 - rule: self.type != 'ovn' || !(has(self.members) || (has(self.bridge) && has(self.bridge.mode)))
                   message: members and bridge.mode are not for the type ovn; where tunnels end is in spec.ovn of each Member
+                - rule: "!has(self.acls) || self.type in ['bridge', 'ovn']"
+                  message: acls hold only on networks of type bridge and ovn
               properties:
                 type:
                   description: >-

@@ -30,6 +30,7 @@ import { createNetworkPortController } from './network-port.ts';
 import { createNetworkZoneController } from './network-zone.ts';
 import { createNetworkController } from './network.ts';
 import { createOvnController } from './ovn/ovn.ts';
+import { createPolicyControllers } from './network-policies.ts';
 import { createPlacementGroupController } from './placement-group.ts';
 import { createProfileController } from './profile.ts';
 import { createRenameController } from './rename.ts';
@@ -133,6 +134,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createStorageVolumeController(world, tools),
     createNetworkController(world, tools),
     createOvnController(informers, deps, tools),
+    ...createPolicyControllers(world, tools),
     createInstancePortsController(world, clusterApi, tools),
     createNetworkPortController(world, tools),
     createNetworkZoneController(world, tools),

@@ -7,6 +7,9 @@ import type { InstanceSet } from '../api/generated/instance-set.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { MaintenanceReview } from '../api/generated/maintenance-review.ts';
 import type { Member } from '../api/generated/member.ts';
+import type { NetworkACL } from '../api/generated/network-acl.ts';
+import type { NetworkAddressSet } from '../api/generated/network-address-set.ts';
+import type { NetworkForward } from '../api/generated/network-forward.ts';
 import type { NetworkPort } from '../api/generated/network-port.ts';
 import type { NetworkZone } from '../api/generated/network-zone.ts';
 import type { Network } from '../api/generated/network.ts';
@@ -19,6 +22,9 @@ import {
   images,
   instances,
   members,
+  networkACLs,
+  networkAddressSets,
+  networkForwards,
   networkPorts,
   networks,
   networkZones,
@@ -56,6 +62,9 @@ export interface ControllerInformers {
   readonly networks: Informer<Network>;
   readonly networkZones: Informer<NetworkZone>;
   readonly networkPorts: Informer<NetworkPort>;
+  readonly acls: Informer<NetworkACL>;
+  readonly addressSets: Informer<NetworkAddressSet>;
+  readonly forwards: Informer<NetworkForward>;
 }
 
 export function createControllerInformers(options: InformerOptions): ControllerInformers {
@@ -77,5 +86,8 @@ export function createControllerInformers(options: InformerOptions): ControllerI
     networks: createInformer(networks, options),
     networkZones: createInformer(networkZones, options),
     networkPorts: createInformer(networkPorts, options),
+    acls: createInformer(networkACLs, options),
+    addressSets: createInformer(networkAddressSets, options),
+    forwards: createInformer(networkForwards, options),
   };
 }

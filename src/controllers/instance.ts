@@ -65,6 +65,12 @@ export function createInstanceController(world: World, tools: ControllerTools): 
             change.key === keyBeside(instance, instance.spec.image ?? ''),
         }),
         onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isBeside }),
+        onChange(informers.acls, instances, clock, {
+          when: ({ before, after }) => before === undefined || after === undefined,
+          concerns: (instance, change) =>
+            isBeside(instance, change) &&
+            [...world.references.devicesOf(instance).values()].some(({ nic }) => nic?.acls),
+        }),
         onRelief(storagePools, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
         onRelief(networks, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
         onRelief(storageVolumes, instances, clock, {
@@ -106,6 +112,7 @@ function depsFor(instance: Instance, world: World, { clock }: ControllerTools): 
     snapshots: lookup(informers.snapshots, namespace),
     pools: lookup(informers.storagePools),
     networks: lookup(informers.networks),
+    acls: lookup(informers.acls, namespace),
     volumes: lookup(informers.storageVolumes, namespace),
     members: lookup(informers.members),
     clusterGroups: lookup(informers.clusterGroups),

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import { networks as resource } from '../api/generated/resources.ts';
+import { systemNamespace } from '../api/names.ts';
 import { isJoinedBridge } from '../api/network.ts';
 import { lacksParent } from '../api/parent-network.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
@@ -12,6 +13,7 @@ import { joined, type JoinedDeps } from '../reconcilers/network/joined.ts';
 import { peering, type PeeringDeps } from '../reconcilers/network/peering.ts';
 import { claimsOf } from '../reconcilers/network/subnet-claims.ts';
 import { programmed } from '../reconcilers/ovn/programmed.ts';
+import { guarded, type GuardedDeps } from '../reconcilers/policy/completeness.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
@@ -21,7 +23,13 @@ import { partHolders } from './views/part-holders.ts';
 import { onAvailability, onChange, onUserCount, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type NetworkDeps = AllocationDeps & DepartedPartsDeps & InUseDeps & JoinedDeps & PeeringDeps & ReadyDeps;
+type NetworkDeps = AllocationDeps &
+  DepartedPartsDeps &
+  GuardedDeps &
+  InUseDeps &
+  JoinedDeps &
+  PeeringDeps &
+  ReadyDeps;
 
 export function createNetworkController(world: World, tools: ControllerTools): Controller {
   const { claims, informers, references, listOnlineMembers } = world;
@@ -32,6 +40,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
     listOnlineMembers: () => listTakingPart(network, listOnlineMembers()),
     listMembers: () => members.list(),
     getNetwork: (name) => networks.get(name),
+    hasAcl: (name) => informers.acls.get(`${systemNamespace}/${name}`) !== undefined,
     hasMember: world.hasMember,
     listNetworks: () => networks.list(),
     listForeignSubnets: () => hostAddresses(informers).map((address) => `${address}/16`),
@@ -44,7 +53,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       resource,
       informer: networks,
       metadataSteps: [protection],
-      statusSteps: [departedParts, inUse, peering, allocation, joined, programmed, ready],
+      statusSteps: [departedParts, inUse, peering, allocation, joined, programmed, guarded, ready],
       deletionSteps: [departedParts, inUse],
       depsFor,
       summarize: (_stored, _draft, unsettled) => unsettled,
@@ -53,6 +62,10 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       },
       alsoOn: [
         onAvailability(informers, networks, clock),
+        onRelief(informers.acls, networks, clock, {
+          when: isOtherSpec,
+          waits: ({ spec }) => spec.acls !== undefined,
+        }),
         onUserCount(world, resource, clock),
         onChange(profiles, networks, clock, { when: isOtherSpec }),
         onChange(networks, networks, clock, {

@@ -38,6 +38,8 @@ const order = [
   'ClusterGroup',
   'StoragePool',
   'StorageVolume',
+  'NetworkAddressSet',
+  'NetworkACL',
   'Network',
   'Profile',
   'PlacementGroup',

@@ -198,6 +198,18 @@ describe('cluster: who waits for an object', function () {
       isTrue: ({ status }) => status?.['expected'] !== undefined,
     },
     {
+      name: 'a new address set',
+      path: '/namespaces/default/networkaddresssets/office',
+      act: apply(build('NetworkAddressSet', 'office', { addresses: ['192.0.2.0/24'] })),
+      isTrue: isReady,
+    },
+    {
+      name: 'a new network ACL',
+      path: '/namespaces/default/networkacls/closed',
+      act: apply(build('NetworkACL', 'closed', { ingress: {} })),
+      isTrue: isReady,
+    },
+    {
       name: 'a new placement group',
       path: '/namespaces/default/placementgroups/apart',
       act: apply(build('PlacementGroup', 'apart', { policy: 'spread', rigor: 'strict' })),

@@ -19,7 +19,7 @@ import type { AgentInformers } from '../informers.ts';
 import { buildNetworkSpec } from './build-network-spec.ts';
 import type { NetworkDriver } from './driver.ts';
 import { planPolicies } from './plan-policies.ts';
-import type { CardOwner, PlanPolicies } from './policies.ts';
+import type { CardOwner, LocalCard, NetworkPolicies, PlanPolicies } from './policies.ts';
 
 /** Brings the ACLs and forwards of a network into force, for all its cards here: also for one that is about to be plugged. */
 export type KeepPolicies = (network: Network, signal: AbortSignal, plugged?: CardOwner) => Promise<void>;
@@ -65,12 +65,29 @@ export function createPolicyKeeper(
         },
       );
 
+  /** To one instance of each group: what no single ACL shows, such as that together they are too many. */
+  function tellProblems(cards: readonly LocalCard[], policies: NetworkPolicies | undefined) {
+    for (const {
+      cards: ids,
+      problems: [problem],
+    } of policies?.acls.groups ?? []) {
+      const card = problem === undefined ? undefined : cards.find(({ id }) => id === ids[0]);
+      const instance = card && instances.get(formatKey({ namespace: card.namespace, name: card.instance }));
+      if (instance !== undefined) events.record(instance, 'Warning', 'FailedClosed', problem ?? '');
+    }
+    return policies;
+  }
+
   return async (network, signal, plugged) => {
     const driver = drivers[network.spec.type];
     if (driver?.putPolicies === undefined) return;
     if (!caches.areFilled && !(await arePoliciesServed(signal))) return;
     try {
-      await driver.putPolicies(buildNetworkSpec(network, memberName), planFor(network), signal);
+      await driver.putPolicies(
+        buildNetworkSpec(network, memberName),
+        (cards) => tellProblems(cards, planFor(network)(cards)),
+        signal,
+      );
     } catch (error) {
       // The cards that are guarded are closed then. The others of the network go on.
       const sources = { acls: acls.list(), networkAcls: network.spec.acls ?? [] };

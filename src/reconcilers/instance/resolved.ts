@@ -24,6 +24,7 @@ export interface ResolvedDeps {
   readonly profiles: Lookup<Profile>;
   readonly pools: Lookup;
   readonly networks: Lookup<Network>;
+  readonly acls: Lookup;
   readonly volumes: Lookup;
   readonly members: Lookup;
   readonly clusterGroups: Lookup;
@@ -60,6 +61,7 @@ export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | u
     checkSchedule(instance) ??
     (expansion.kind === 'expanded' ? checkExpanded(instance, expansion.instance, deps) : undefined) ??
     (expansion.kind === 'expanded' ? checkAddresses(instance, expansion.instance, deps) : undefined) ??
+    (expansion.kind === 'expanded' ? checkAcls(instance, expansion.instance, deps) : undefined) ??
     checkTargets(instance, deps)
   );
 }
@@ -141,6 +143,26 @@ function checkAdmitted(
   const { namespace = defaultNamespace } = metadata;
   const closed = networks.find((network) => network !== undefined && !admitsNamespace(network, namespace));
   return closed && blocked('NotAllowed', sayNotAdmitted(closed, namespace));
+}
+
+function checkAcls(
+  instance: Instance,
+  { devices }: ExpandedInstance,
+  deps: ResolvedDeps,
+): Blocked | undefined {
+  for (const [name, { nic }] of devices) {
+    if (nic?.acls === undefined) continue;
+    const type = deps.networks.get(nic.network)?.spec.type;
+    if (type !== 'bridge' && type !== 'ovn')
+      return blocked(
+        'NotServed',
+        `card ${name} has acls, which hold only on a Network of type bridge or ovn`,
+      );
+    const missing = firstMissing(instance, 'network ACL', nic.acls, deps.acls);
+    if (missing !== undefined)
+      return { ...missing, message: `nothing passes card ${name}: ${missing.message}` };
+  }
+  return undefined;
 }
 
 function checkAddresses(

@@ -176,6 +176,21 @@ describe('reconcilers/instance/resolved', () => {
       want: 'SnapshotNotFound: snapshot "old.a" does not exist; there is none',
     },
     {
+      name: 'has a card that names an ACL that does not exist',
+      spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', acls: ['web'] } } } },
+      want: 'NetworkACLNotFound: nothing passes card eth0: network ACL "web" does not exist; there is none',
+    },
+    {
+      name: 'has a card that names no ACL',
+      spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', acls: [] } } } },
+    },
+    {
+      name: 'wants ACLs where nothing filters',
+      spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', acls: ['web'] } } } },
+      networks: [buildNetwork('lan', { spec: { type: 'macvlan' } })],
+      want: 'NotServed: card eth0 has acls, which hold only on a Network of type bridge or ovn',
+    },
+    {
       name: 'names a placement group that does not exist',
       spec: { placement: { placementGroup: 'web' } },
       want: 'PlacementGroupNotFound: placement group "web" does not exist; there is none',
@@ -206,6 +221,7 @@ describe('reconcilers/instance/resolved', () => {
           privileged: false,
         },
         placementGroups: lookup(),
+        acls: lookup(),
         snapshots: lookup(),
         volumes: lookup(),
       });

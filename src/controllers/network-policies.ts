@@ -1,0 +1,103 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Instance } from '../api/generated/instance.ts';
+import type { NetworkForward } from '../api/generated/network-forward.ts';
+import { networkACLs, networkAddressSets, networkForwards } from '../api/generated/resources.ts';
+import { clusterName } from '../api/names.ts';
+import { addressesOfPort, spansMembers } from '../api/network.ts';
+import { keyBeside, keyOf } from '../api/resource.ts';
+import { canonicalIp } from '../base/canonical-ip.ts';
+import { acceptance, type AcceptanceDeps } from '../reconcilers/policy/acceptance.ts';
+import { aclReady, addressSetReady } from '../reconcilers/policy/completeness.ts';
+import { takesConnections, targets, type TargetsDeps } from '../reconcilers/policy/targets.ts';
+import type { InformerChange } from '../runtime/informer.ts';
+import { isOtherSpec } from '../runtime/what-changed.ts';
+import { createController, type Controller, type ControllerTools } from './controller.ts';
+import type { ControllerInformers } from './informers.ts';
+import { isBeside, onChange } from './views/wakers.ts';
+import type { World } from './views/world.ts';
+
+const usualPort = 8_443;
+const plain = { metadataSteps: [], deletionSteps: [] };
+
+/** Those of ACLs, address sets and forwards. They only report and decide: members and OVN carry them out. */
+export function createPolicyControllers(world: World, tools: ControllerTools): readonly Controller[] {
+  const { acls, addressSets, clusters, forwards, instances, members, networkPorts, networks } =
+    world.informers;
+  const { clock } = tools;
+  return [
+    createController(
+      {
+        ...{ ...plain, resource: networkACLs, informer: acls, statusSteps: [aclReady] },
+        depsFor: (acl) => ({ getAddressSet: (name: string) => addressSets.get(keyBeside(acl, name)) }),
+        alsoOn: [onChange(addressSets, acls, clock, { when: isOtherSpec, concerns: isBeside })],
+      },
+      tools,
+    ),
+    createController(
+      {
+        ...{ ...plain, resource: networkAddressSets, informer: addressSets, statusSteps: [addressSetReady] },
+        depsFor: () => undefined,
+        alsoOn: [],
+      },
+      tools,
+    ),
+    createController<NetworkForward, AcceptanceDeps & TargetsDeps>(
+      {
+        ...{ ...plain, resource: networkForwards, informer: forwards, statusSteps: [acceptance, targets] },
+        depsFor: (forward) => depsFor(forward, world),
+        summarize: (_stored, _draft, unsettled) => unsettled,
+        alsoOn: [
+          onChange(networks, forwards, clock),
+          onChange(members, forwards, clock, { when: isOtherSpec }),
+          onChange(clusters, forwards, clock, { when: isOtherSpec }),
+          onChange(instances, forwards, clock, { when: isOtherTarget, concerns: isBeside }),
+          onChange(networkPorts, forwards, clock, { concerns: isBeside }),
+          onChange(forwards, forwards, clock, {
+            concerns: (forward, { before, after }) => hasAddressOf(after ?? before, forward),
+          }),
+        ],
+      },
+      tools,
+    ),
+  ];
+}
+
+function depsFor(forward: NetworkForward, { indexes, informers }: World): AcceptanceDeps & TargetsDeps {
+  const { network: name } = forward.spec;
+  const network = informers.networks.get(name);
+  return {
+    listNetworks: () => informers.networks.list(),
+    listWithSameAddress: (one) => informers.forwards.list().filter((other) => hasAddressOf(one, other)),
+    listClusterAddresses: () => listClusterAddresses(informers),
+    listInstances: () => indexes.instancesByNamespace.of(forward.metadata.namespace ?? ''),
+    addressesOf: (instance) =>
+      network !== undefined && spansMembers(network)
+        ? indexes.portsByInstance
+            .of(keyOf(instance))
+            .flatMap((port) => (port.spec.network === name ? addressesOfPort(port) : []))
+        : (instance.status?.addresses ?? []).flatMap((one) => (one.network === name ? one.address : [])),
+  };
+}
+
+function hasAddressOf(one: NetworkForward | undefined, other: NetworkForward): boolean {
+  return one !== undefined && canonicalIp(one.spec.listenAddress) === canonicalIp(other.spec.listenAddress);
+}
+
+function listClusterAddresses({ clusters, members }: ControllerInformers) {
+  const virtual = clusters.get(clusterName)?.spec?.virtualAddress;
+  const ofMembers = members.list().flatMap(({ spec, status }) => {
+    const port = Number(/:(\d+)$/.exec(spec.address)?.[1] ?? usualPort);
+    const own = spec.address.replace(/:\d+$/, '').replaceAll(/[[\]]/g, '');
+    return [own, ...(status?.addresses ?? [])].map((address) => ({ address, port }));
+  });
+  return [...ofMembers, ...(virtual ? [{ address: virtual.address, port: virtual.port ?? usualPort }] : [])];
+}
+
+function isOtherTarget({ before, after }: InformerChange<Instance>): boolean {
+  const [one, other] = [before, after].map((instance) =>
+    instance !== undefined && takesConnections(instance)
+      ? [instance.metadata.labels, instance.status?.member, instance.status?.addresses]
+      : undefined,
+  );
+  return !isDeepStrictEqual(one, other);
+}

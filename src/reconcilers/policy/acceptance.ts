@@ -1,0 +1,128 @@
+import { isTrue } from '../../api/conditions.ts';
+import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { admitsNamespace, sayNotAdmitted } from '../../api/network.ts';
+import {
+  acceptedCondition,
+  isGranted,
+  listForwardedPorts,
+  type ForwardedPorts,
+} from '../../api/policy/forwards.ts';
+import { keyOf } from '../../api/resource.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { containsSubnet, hostOfCidr } from '../../base/subnets.ts';
+import type { Draft } from '../draft.ts';
+import { blocked, settled, type Outcome, type Step } from '../step.ts';
+
+export interface AcceptanceDeps {
+  readonly listNetworks: () => readonly Network[];
+  /** Of all namespaces, the forward itself among them. */
+  readonly listWithSameAddress: (forward: NetworkForward) => readonly NetworkForward[];
+  /** Of members and the virtual one, each with the port of the API. */
+  readonly listClusterAddresses: () => readonly { readonly address: string; readonly port: number }[];
+}
+
+/** Gives a forward its listen address. Who has one keeps it; of two that want it at once the older gets it. */
+export const acceptance: Step<Draft<NetworkForward>, AcceptanceDeps> = {
+  condition: acceptedCondition,
+  run(draft, deps) {
+    const refusal = findRefusal(draft, deps) ?? findRival(draft, deps);
+    if (refusal !== undefined) draft.status.targets = undefined;
+    return refusal ?? settled;
+  },
+};
+
+function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outcome | undefined {
+  const { namespace = defaultNamespace } = forward.metadata;
+  const { healthCheck, listenAddress, network: name } = forward.spec;
+  const network = deps.listNetworks().find(({ metadata }) => metadata.name === name);
+  if (network === undefined) return refuse('NetworkNotFound', `network "${name}" does not exist`);
+  const { type } = network.spec;
+  if (type !== 'bridge' && type !== 'ovn')
+    return refuse('NotServed', `a network of type ${type} has no forwards`);
+  if (type !== 'ovn' && healthCheck !== undefined)
+    return refuse(
+      'NotServed',
+      'only networks of type ovn check health; on a bridge, give the instances spec.readiness',
+    );
+  if (!admitsNamespace(network, namespace)) return refuse('NotAllowed', sayNotAdmitted(network, namespace));
+  if (!isGranted(forward, network)) {
+    const remedy = 'who may change the Network can, in listenAddresses of its spec.grants';
+    return refuse('NotAllowed', `network ${name} does not allow it the address ${listenAddress}; ${remedy}`);
+  }
+  const ports = listForwardedPorts(forward) ?? [];
+  if (ports.some((one, index) => ports.slice(index + 1).some((other) => overlap(one, other))))
+    return refuse('PortTwice', 'two of its ports overlap');
+  const holder = findHolder(forward, network, deps);
+  return holder === undefined ? undefined : refuse('AddressTaken', `${listenAddress} ${holder}`);
+}
+
+function findHolder(forward: NetworkForward, own: Network, deps: AcceptanceDeps): string | undefined {
+  const { listenAddress } = forward.spec;
+  const hasIt = (subnet: string | undefined): boolean =>
+    subnet !== undefined && containsSubnet(subnet, listenAddress);
+  // The addresses of an OVN network's forwards are usually of its uplink, as are those of the routers there.
+  const other = deps.listNetworks().find(({ metadata, status = {} }) => {
+    const isUplink = metadata.name === own.spec.ovn?.uplink;
+    const subnets = isUplink ? [] : [status.ipv4Address, status.ipv6Address];
+    const gateways = [
+      status.ipv4Address,
+      status.ipv6Address,
+      status.ovn?.ipv4Address,
+      status.ovn?.ipv6Address,
+    ];
+    return [...subnets, ...gateways.map((one) => one && hostOfCidr(one))].some(hasIt);
+  });
+  if (other !== undefined)
+    return `belongs to network ${other.metadata.name}; choose one outside of its subnet`;
+  const router = deps
+    .listNetworks()
+    .find(({ spec }) => spec.grants?.some(({ routes }) => routes?.some(hasIt)));
+  if (router !== undefined)
+    return `is in a subnet that network ${router.metadata.name} grants for routes; choose another`;
+  const api = deps.listClusterAddresses().find(({ address }) => hasIt(address))?.port;
+  if (api === undefined) return undefined;
+  const isMeant = own.spec.grants?.some(({ listenAddresses }) =>
+    listenAddresses?.some((one) => containsSubnet(listenAddress, one)),
+  );
+  const sparesApi = listForwardedPorts(forward)?.every(
+    (one) => !overlap(one, { protocol: 'tcp', first: api, last: api }),
+  );
+  return isMeant === true && sparesApi === true
+    ? undefined
+    : `is the cluster's own: it has to be granted by itself, and the forward to name ports other than ${api}`;
+}
+
+function findRival(forward: NetworkForward, deps: AcceptanceDeps): Outcome | undefined {
+  const rival = deps
+    .listWithSameAddress(forward)
+    .find((other) => comesFirst(other, forward) && !canShare(other, forward) && !findRefusal(other, deps));
+  if (rival === undefined) return undefined;
+  const isOwn = rival.metadata.namespace === forward.metadata.namespace;
+  const whose = isOwn
+    ? `forward ${rival.metadata.name}; on one network they can share it by ports`
+    : 'another namespace';
+  return refuse('AddressTaken', `${forward.spec.listenAddress} is taken by ${whose}`);
+}
+
+function comesFirst(one: NetworkForward, other: NetworkForward): boolean {
+  const rank = (forward: NetworkForward): string =>
+    `${isTrue(forward.status, acceptedCondition) ? 0 : 1} ${forward.metadata.creationTimestamp ?? ''} ${keyOf(forward)}`;
+  return keyOf(one) !== keyOf(other) && compareText(rank(one), rank(other)) < 0;
+}
+
+function canShare(one: NetworkForward, other: NetworkForward): boolean {
+  if (one.metadata.namespace !== other.metadata.namespace || one.spec.network !== other.spec.network)
+    return false;
+  const [these, those] = [one, other].map(listForwardedPorts);
+  return these?.every((port) => those?.every((another) => !overlap(port, another))) ?? false;
+}
+
+function overlap(one: ForwardedPorts, other: ForwardedPorts): boolean {
+  return one.protocol === other.protocol && one.first <= other.last && other.first <= one.last;
+}
+
+function refuse(reason: string, message: string): Outcome {
+  return blocked(reason, message, true);
+}

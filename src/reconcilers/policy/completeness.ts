@@ -1,0 +1,84 @@
+import type { NetworkACL } from '../../api/generated/network-acl.ts';
+import type { NetworkAddressSet } from '../../api/generated/network-address-set.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { systemNamespace } from '../../api/names.ts';
+import { countMatches, mostMatches } from '../../api/policy/compile-policy.ts';
+import { listRules } from '../../api/policy/compile-tier.ts';
+import { findBadEntry } from '../../api/policy/peer-sets.ts';
+import type { Draft } from '../draft.ts';
+import { enumerate } from '../in-use.ts';
+import { blocked, settled, type Step } from '../step.ts';
+
+export interface AclDeps {
+  /** In the namespace of the ACL. */
+  readonly getAddressSet: (name: string) => NetworkAddressSet | undefined;
+}
+
+export interface GuardedDeps {
+  /** In the namespace of the cluster itself. */
+  readonly hasAcl: (name: string) => boolean;
+}
+
+const directions = ['ingress', 'egress'] as const;
+
+/** Members fail closed by themselves. This tells people why. */
+export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
+  condition: 'Ready',
+  run(draft, { getAddressSet }) {
+    const large = directions.find((direction) => countMatches([draft], direction) > mostMatches);
+    if (large !== undefined) {
+      const message = `its ${large} has more than ${mostMatches} pairs of peers and ports, so nothing passes; address sets take fewer`;
+      return blocked('TooManyRules', message, true);
+    }
+    const rules = directions.flatMap((direction) => listRules(draft, direction));
+    const named = new Set(
+      rules.flatMap(({ peers = [] }) => peers.flatMap(({ addressSet }) => addressSet ?? [])),
+    );
+    const missing = [...named].filter((name) => {
+      const set = getAddressSet(name);
+      return set === undefined || findBadEntry(set) !== undefined;
+    });
+    if (missing.length > 0) {
+      const meaning = 'it holds nobody for rules that allow, and everybody for those that forbid';
+      return blocked(
+        'AddressSetNotFound',
+        `address set ${enumerate(missing)} is missing or not ready: ${meaning}`,
+        true,
+      );
+    }
+    const told = directions.flatMap((direction) => {
+      const part = draft.spec[direction];
+      return part
+        ? `${direction}: ${part.rules?.length ?? 0} rules, then ${part.defaultAction ?? 'Reject'}`
+        : [];
+    });
+    return {
+      kind: 'settled',
+      message: told.join('; ') || 'it says nothing: it has neither ingress nor egress',
+    };
+  },
+};
+
+export const addressSetReady: Step<Draft<NetworkAddressSet>, unknown> = {
+  condition: 'Ready',
+  run(draft) {
+    const bad = findBadEntry(draft);
+    return bad === undefined
+      ? { kind: 'settled', message: `${draft.spec.addresses?.length ?? 0} entries` }
+      : blocked(
+          'InvalidAddress',
+          `"${bad}" is neither an address nor a subnet, so the set counts as missing`,
+          true,
+        );
+  },
+};
+
+/** Keeps a network from being Ready. */
+export const guarded: Step<Draft<Network>, GuardedDeps> = {
+  run({ spec: { acls = [] } }, { hasAcl }) {
+    const missing = acls.filter((name) => !hasAcl(name));
+    if (missing.length === 0) return settled;
+    const message = `NetworkACL ${enumerate(missing)} does not exist in namespace ${systemNamespace}; until it does, nothing passes`;
+    return blocked('NetworkACLNotFound', message, true);
+  },
+};

@@ -1,0 +1,52 @@
+import { isTrue } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { findTargetAddress } from '../../api/policy/forwards.ts';
+import { readyCondition } from '../../api/report-condition.ts';
+import { compareText } from '../../base/compare-text.ts';
+import type { Draft } from '../draft.ts';
+import { enumerate } from '../in-use.ts';
+import { blocked, type Step } from '../step.ts';
+
+export interface TargetsDeps {
+  /** Of the forward's namespace. */
+  readonly listInstances: () => readonly Instance[];
+  /** On the forward's network. Where it is the instance that tells them, members do not rely on these. */
+  readonly addressesOf: (instance: Instance) => readonly string[];
+}
+
+const mostTargets = 100;
+
+/** Says which instances a forward leads to now. */
+export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
+  condition: readyCondition,
+  run(draft, { addressesOf, listInstances }) {
+    const found = listInstances().flatMap((one) => {
+      const { name: instance, namespace = defaultNamespace, labels = {} } = one.metadata;
+      const address = findTargetAddress(draft, { instance, namespace, labels, addresses: addressesOf(one) });
+      const member = one.status?.member;
+      return address !== undefined && member !== undefined && takesConnections(one)
+        ? { instance, address, member }
+        : [];
+    });
+    draft.status.targets = found
+      .toSorted((a, b) => compareText(a.instance, b.instance))
+      .slice(0, mostTargets);
+    if (found.length > 0)
+      return {
+        kind: 'settled',
+        message: `leads to ${enumerate(draft.status.targets.map(({ instance }) => instance))}`,
+      };
+    const family = draft.spec.listenAddress.includes(':') ? 'IPv6' : 'IPv4';
+    const message = `none of its targets is an instance of this namespace that is ready and has an ${family} address on network ${draft.spec.network}`;
+    return blocked('NoTargets', message);
+  },
+};
+
+/** Also while its spec changes or it moves: it serves until its member says otherwise. */
+export function takesConnections({ metadata, status }: Instance): boolean {
+  return (
+    metadata.deletionTimestamp === undefined && status?.state === 'Running' && isTrue(status, readyCondition)
+  );
+}
