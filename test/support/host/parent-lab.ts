@@ -45,7 +45,7 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
   const { instances, storage, places } = host;
   const pool = { name: 'lab', uid: 'lab', source: join(places.pools, 'lab') };
   await storage.dir.apply(pool, { action: 'createPool' }, signal);
-  const nics = createNicDriver(host.networks, 'm1');
+  const nics = createNicDriver(host.networks, 'm1', () => Promise.resolve());
   const driverOf = ({ spec }: Network) => host.networks[spec.type] ?? assert.fail();
   const pidOf = async (name: string) => (await instances.observe(`default_${name}`, signal))?.pid ?? 0;
   async function attach(card: ResolvedNic) {
