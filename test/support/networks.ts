@@ -5,6 +5,7 @@ import type { Instance, InstanceDeviceNic } from '../../src/api/generated/instan
 import type { Network } from '../../src/api/generated/network.ts';
 import { instances, networks } from '../../src/api/generated/resources.ts';
 import { musterApiVersion } from '../../src/api/meta.ts';
+import { hostOfCidr } from '../../src/base/subnets.ts';
 import type { TestCluster } from './cluster.ts';
 import { eventually } from './eventually.ts';
 import { addressOf, buildImage, buildList, readContainers } from './instances.ts';
@@ -25,6 +26,8 @@ export interface GuestWish {
   readonly namespace?: string;
   readonly member: string;
   readonly nic: InstanceDeviceNic;
+  /** With the subnet's size. It is set inside, where the network gives none. */
+  readonly ownAddress?: string | undefined;
 }
 
 export async function applyNetwork(
@@ -65,7 +68,7 @@ export async function launchGuests<const Wishes extends readonly GuestWish[]>(
 
 export function findGuest(
   cluster: TestCluster,
-  { name, namespace = 'default', member }: Omit<GuestWish, 'nic'>,
+  { name, namespace = 'default', member, ownAddress }: Omit<GuestWish, 'nic'>,
 ): Promise<Guest> {
   return eventually(`${name} on ${member}`, 90_000, async () => {
     const instance = await cluster.get(instances, name, { namespace });
@@ -78,8 +81,13 @@ export function findGuest(
     const pid = init?.split('@')[0] ?? assert.fail(`${name} does not run`);
     const enter = (words: readonly string[]) =>
       tryCommand('nsenter', ['-t', pid, '-n', ...words], { timeoutMs: 30_000 });
+    if (ownAddress !== undefined) await enter(['ip', 'addr', 'replace', ownAddress, 'dev', 'eth0']);
     return {
-      ...{ name, namespace, address: addressOf(instance) },
+      ...{
+        name,
+        namespace,
+        address: ownAddress === undefined ? addressOf(instance) : hostOfCidr(ownAddress),
+      },
       run: (line) => enter(['-m', '-p', '-r', '-w', '/bin/sh', '-c', `PATH=/bin:/sbin:/usr/bin; ${line}`]),
       runOurs: (...command) => enter(command),
     };

@@ -1,0 +1,165 @@
+// `npm run bench:network`: each kind of network beside the kernel's plain links, into docs/benchmarks/network.md. --quick only prints.
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { availableParallelism, loadavg } from 'node:os';
+import path from 'node:path';
+
+import { readFlags } from '../scripts/read-flags.ts';
+import { isTrue } from '../src/api/conditions.ts';
+import type { Network } from '../src/api/generated/network.ts';
+import { instances } from '../src/api/generated/resources.ts';
+import { musterApiVersion as apiVersion } from '../src/api/meta.ts';
+import { systemNamespace } from '../src/api/names.ts';
+import { startTestCluster } from '../test/support/cluster.ts';
+import { eventually } from '../test/support/eventually.ts';
+import { applyImage, buildList } from '../test/support/instances.ts';
+import { applyNetwork, buildGuest, launchGuests } from '../test/support/networks.ts';
+import { time } from './instances/system.ts';
+import { medianOf } from './kit/latencies.ts';
+import { formatFigure, formatMarkdownTable } from './kit/markdown-table.ts';
+import { measurePath, type End, type PathSample } from './network/measure-path.ts';
+import { buildPlainPaths } from './network/plain-paths.ts';
+
+interface Kind {
+  readonly title: string;
+  readonly network: string;
+  readonly spec: Network['spec'];
+  /** Where the network gives no addresses: the first three octets of those that the cards take. */
+  readonly own?: string;
+}
+
+const { quick } = readFlags({ quick: { type: 'boolean', default: false } });
+const [rounds, seconds] = quick ? [1, 1] : [3, 2];
+const [owners, cardsEach] = [4, 25];
+const vxlan = { type: 'bridge', bridge: { mode: 'vxlan' } } as const;
+const kinds: readonly Kind[] = [
+  { title: 'bridge', network: 'plain', spec: { type: 'bridge' } },
+  { title: 'bridge, vxlan', network: 'fabric', spec: vxlan },
+  { title: 'bridge, vxlan, an ACL', network: 'guarded', spec: { ...vxlan, acls: ['some'] } },
+  { title: 'macvlan', network: 'direct', spec: { type: 'macvlan', parent: 'eth0' }, own: '198.18.1' },
+  { title: 'ovn', network: 'virtual', spec: { type: 'ovn' } },
+];
+
+const cluster = await startTestCluster({ name: 'bnet', subnet: 163, members: 2 });
+await using _ = { [Symbol.asyncDispose]: () => cluster.remove() };
+await applyImage(cluster);
+const rules = [{ action: 'Allow' }];
+await cluster.apply({
+  apiVersion,
+  kind: 'NetworkACL',
+  metadata: { name: 'some', namespace: systemNamespace },
+  spec: { ingress: { rules }, egress: { rules } },
+});
+const plain = await buildPlainPaths(cluster);
+const paths = new Map<string, readonly [End, End]>([
+  ['within: plain veth', plain.veth],
+  ['within: plain bridge', plain.bridge],
+  ['between: the members’ own wire', plain.wire],
+]);
+
+for (const { title, network, spec, own } of kinds) {
+  console.log(`setting up ${title}`);
+  await applyNetwork(cluster, network, spec);
+  const guests = await launchGuests(
+    cluster,
+    ['n1', 'n1', 'n2'].map((member, index) => ({
+      name: `${network}-${index}`,
+      member,
+      nic: { network },
+      ownAddress: own && `${own}.${index + 1}/24`,
+    })),
+  );
+  const [first, near, far] = guests;
+  assert(first !== undefined && near !== undefined && far !== undefined);
+  paths.set(`within: ${title}`, [first, near]);
+  if (network !== 'plain') paths.set(`between: ${title}`, [first, far]);
+}
+
+// In turns, so that whatever else the machine does hits all alike.
+const samples = new Map<string, PathSample[]>();
+for (let round = 1; round <= rounds; round += 1) {
+  console.log(`round ${round} of ${rounds}`);
+  for (const [title, [from, to]] of paths)
+    samples.set(title, [...(samples.get(title) ?? []), await measurePath(from, to, seconds)]);
+}
+
+function formatPaths(where: string, peer: string): string {
+  const median = (title: string, field: keyof PathSample) =>
+    medianOf((samples.get(title) ?? []).map((one) => one[field]));
+  const rows = [...paths.keys()]
+    .filter((title) => title.startsWith(where))
+    .map((title) => {
+      const megabits = median(title, 'megabits');
+      const figures = [
+        megabits,
+        (100 * megabits) / median(where + peer, 'megabits'),
+        median(title, 'roundTripUs'),
+      ];
+      return [title.slice(where.length), ...figures.map(formatFigure)];
+    });
+  return formatMarkdownTable(['', 'Mbit/s', `% of ${peer}`, 'round trip, µs'], rows);
+}
+
+/** From the request until containers with so many cards are ready. */
+async function timeLaunch(network: string, count: number): Promise<number> {
+  const cards = Array.from(
+    { length: count },
+    (_none, index) => [`eth${index}`, { type: 'nic', nic: { network } }] as const,
+  );
+  const many = Array.from({ length: owners }, (_none, index) => {
+    const guest = buildGuest({ name: `many-${index}`, member: 'n1', nic: { network } });
+    return {
+      ...guest,
+      spec: { ...guest.spec, devices: { ...guest.spec.devices, ...Object.fromEntries(cards) } },
+    };
+  });
+  const ms = await time(async () => {
+    await cluster.apply(buildList(many));
+    await eventually('all cards', 300_000, async () => {
+      assert.deepEqual(
+        (await cluster.list(instances))
+          .filter(({ status }) => !isTrue(status, 'Ready'))
+          .map(({ status }) => status?.conditions),
+        [],
+      );
+    });
+  });
+  await cluster.kubectl(['delete', 'instances', ...many.map(({ metadata }) => metadata.name)], {
+    timeoutMs: 300_000,
+  });
+  return ms;
+}
+
+const plugged = [
+  ['plain veth, by one `ip -batch`', '', '', formatFigure((await time(() => plain.plugMany(100))) / 100)],
+];
+for (const { title, network } of kinds) {
+  console.log(`100 cards: ${title}`);
+  const [few, all] = [await timeLaunch(network, 1), await timeLaunch(network, cardsEach)];
+  plugged.push([title, ...[few, all, (all - few) / (owners * (cardsEach - 1))].map(formatFigure)]);
+}
+
+const report = `# Networks, beside plain links
+
+Written by \`npm run bench:network\`. Two members in network namespaces of one machine, so a processor is the limit of every path, and no wire.
+One TCP stream for ${seconds} s and a hundred pings between two containers; the median of ${rounds} rounds, taken in turns. Each port is bound to its addresses.
+OVN runs on the userspace datapath where the kernel lacks Open vSwitch, which says nothing about its speed with one that has it.
+
+## Within a member
+
+${formatPaths('within: ', 'plain bridge')}
+
+## Between members
+
+${formatPaths('between: ', 'the members’ own wire')}
+
+## Setting up 100 cards
+
+Milliseconds until ${owners} containers on one member are ready, with one card each and with ${cardsEach}; one sample.
+
+${formatMarkdownTable(['', `${owners} cards`, '100 cards', 'for each card'], plugged)}
+
+On ${availableParallelism()} processors; the machine's load average at the end was ${(loadavg()[0] ?? 0).toFixed(1)}.
+`;
+console.log(`\n${report}`);
+if (!quick) await writeFile(path.join(import.meta.dirname, '../docs/benchmarks/network.md'), report);
