@@ -20,7 +20,12 @@ describe('docs', () => {
     });
   }
 
-  for (const page of ['docs/instance-tests.md', 'docs/maintenance.md', 'docs/storage-cases.md']) {
+  for (const page of [
+    'docs/instance-tests.md',
+    'docs/maintenance.md',
+    'docs/network-cases.md',
+    'docs/storage-cases.md',
+  ]) {
     it(`${page} quotes tests that are there`, () => {
       const quoted = [...read(page).matchAll(/\[([^\]]+)\]\(\.\.\/(test\/[^)]+)\)/g)];
       const missing = quoted.filter(([, words = '', file = '']) => !read(file).includes(words));
