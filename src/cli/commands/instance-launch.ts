@@ -19,6 +19,7 @@ import {
   requireNamespace,
   type Named,
 } from '../instances/require-existing.ts';
+import { requireRootPool } from '../instances/require-root-pool.ts';
 import { parseRemoteWord, requireRemoteImage } from '../images/fetch-image.ts';
 import { judgeProgress } from '../instances/progress.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
@@ -41,6 +42,7 @@ export async function launchInstance(
   const spec = buildLaunchSpec(image, { ...wishes, vm }, (device) => devices.get(device));
   const all = new Map([...devices, ...Object.entries(spec.devices ?? {})]);
   await requireExisting(connection, namespace, namedByDevices([...all.values()]));
+  await requireRootPool(connection, all.values().find(({ disk }) => disk?.path === '/')?.disk?.pool);
   const name = image === undefined ? word : (given ?? makeName(image));
   const { apiVersion, kind } = instances;
   const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };

@@ -4,6 +4,7 @@ import { clusterGroups, members, profiles, storagePools } from '../../api/genera
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { readTarget } from './launch-spec.ts';
 import { listIfAllowed, requireExisting } from './require-existing.ts';
+import { requireRootPool } from './require-root-pool.ts';
 
 export interface PlaceFlags {
   readonly target?: string | undefined;
@@ -24,6 +25,7 @@ export async function choosePlace(
     ['storage pool', storagePools, given(storage)],
   ]);
   if (storage === undefined) return { placement };
+  await requireRootPool(connection, storage);
   const known = await listIfAllowed(connection, profiles, connection.namespace);
   const expansion = expandInstance(instance, (name) => known?.find(({ metadata }) => metadata.name === name));
   const devices = expansion.kind === 'expanded' ? [...expansion.instance.devices] : [];

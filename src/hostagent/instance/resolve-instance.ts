@@ -17,6 +17,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../api/quantity.ts';
+import { sayNoRootPool } from '../../api/say-no-root-pool.ts';
 import type { DeviceSpec, DeviceTrouble, ResolvedDevice } from '../device/driver.ts';
 import { resolveDisk } from '../device/disk.ts';
 import { resolveCephfsVolume } from '../device/cephfs-volume.ts';
@@ -108,12 +109,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   if (pool === undefined || !isCreatedOn(pool, world.memberName)) {
     return blocked('PoolNotReady', sayNotReady(`pool ${root.pool}`, pool, world.memberName));
   }
-  if (pool.spec.driver === 'cephfs')
-    return blocked(
-      'NotServed',
-      `pool ${root.pool} is on CephFS and holds no root disks; take a pool with the driver ceph`,
-    );
-  const unserved = sayUnserved(expanded);
+  const unserved = sayNoRootPool(pool) ?? sayUnserved(expanded);
   if (unserved !== undefined) return blocked('NotServed', unserved);
   const denied = findDenied(expanded, world.hostAccess);
   if (denied.length > 0) return blocked('NotAllowed', sayDenied(denied, instance.metadata));

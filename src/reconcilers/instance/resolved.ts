@@ -12,6 +12,8 @@ import { admitsNamespace, sayNotAdmitted } from '../../api/network.ts';
 import { isClosedTo } from '../../api/pending-deletion.ts';
 import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
 import type { Profile } from '../../api/generated/profile.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import { sayNoRootPool } from '../../api/say-no-root-pool.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
@@ -22,9 +24,9 @@ import { sayUnserved } from '../../api/machines.ts';
 export interface ResolvedDeps {
   readonly images: Lookup<Image>;
   readonly profiles: Lookup<Profile>;
-  readonly pools: Lookup;
   readonly networks: Lookup<Network>;
   readonly acls: Lookup;
+  readonly pools: Lookup<StoragePool>;
   readonly volumes: Lookup;
   readonly members: Lookup;
   readonly clusterGroups: Lookup;
@@ -128,6 +130,8 @@ function checkExpanded(
   }
   if (root.pool === undefined)
     return blocked('NoRootDisk', 'the disk with the path "/" names no storage pool');
+  const unfit = sayNoRootPool(pools.get(root.pool));
+  if (unfit !== undefined) return blocked('NotServed', unfit);
   return (
     firstMissing(instance, 'storage pool', poolsOf(devices), pools) ??
     firstMissing(instance, 'network', networksOf(devices), networks) ??

@@ -3,6 +3,7 @@ import type { Image } from '../../../../src/api/generated/image.ts';
 import type { Instance, InstanceDevice, InstanceSpec } from '../../../../src/api/generated/instance.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Profile } from '../../../../src/api/generated/profile.ts';
+import type { StoragePool } from '../../../../src/api/generated/storage-pool.ts';
 import type { KubernetesObject } from '../../../../src/api/meta.ts';
 import { resolved, type Lookup } from '../../../../src/reconcilers/instance/resolved.ts';
 import {
@@ -36,8 +37,8 @@ interface Case {
   readonly status?: Instance['status'];
   readonly image?: Image;
   readonly profiles?: readonly Profile[];
-  readonly pools?: readonly KubernetesObject[];
   readonly networks?: readonly Network[];
+  readonly pools?: readonly StoragePool[];
   readonly members?: readonly KubernetesObject[];
   /** Undefined when everything is there. */
   readonly want?: string;
@@ -123,6 +124,11 @@ describe('reconcilers/instance/resolved', () => {
       name: 'names a pool that does not exist',
       pools: [],
       want: 'StoragePoolNotFound: storage pool "local" does not exist; there is none',
+    },
+    {
+      name: 'places no root disk on CephFS',
+      pools: [buildPool('local', { spec: { driver: 'cephfs' } })],
+      want: 'NotServed: pool local is on CephFS and holds no root disks; take a pool with the driver ceph',
     },
     {
       name: 'does not use a pool that is being deleted',

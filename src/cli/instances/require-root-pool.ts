@@ -1,0 +1,15 @@
+import { storagePools } from '../../api/generated/resources.ts';
+import { sayNoRootPool } from '../../api/say-no-root-pool.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { UsageError } from '../usage-error.ts';
+import { listIfAllowed } from './require-existing.ts';
+
+/** The driver of a pool never changes, so nothing is written that could only wait. */
+export async function requireRootPool(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  name: string | undefined,
+): Promise<void> {
+  const known = await listIfAllowed(connection, storagePools, '');
+  const refusal = sayNoRootPool(known?.find(({ metadata }) => metadata.name === name));
+  if (refusal !== undefined) throw new UsageError(refusal);
+}
