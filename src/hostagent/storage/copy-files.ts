@@ -1,6 +1,7 @@
 import type { CommandRunner } from '../exec/command.ts';
 import type { IdMap } from '../id-map.ts';
 import { showAs, showWithoutLinks, withIds } from './disk-program.ts';
+import type { PoolFiles } from './pool-files.ts';
 
 /** A volume or a snapshot, with the user that files of root inside are stored with. */
 export interface StoredTree {
@@ -9,6 +10,11 @@ export interface StoredTree {
 }
 
 export const copyMs = 60 * 60_000;
+
+/** Before a copy gets its name: a power failure would leave that to files that are empty. */
+export async function flushFiles(files: PoolFiles, folder: string, signal: AbortSignal): Promise<void> {
+  await files.run('sync', ['-f', '--', folder], signal, copyMs);
+}
 
 // Files come and go while an instance runs: those that went meanwhile are no part of the copy.
 const copyScript = `

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { IdMap } from '../id-map.ts';
 import type { Tell } from '../jobs.ts';
+import { flushFiles } from './copy-files.ts';
 import type { PoolRef, VolumeImage, VolumeOrigin } from './driver.ts';
 import { volumesOf } from './pool-files.ts';
 import { findEntry, lookInto, nameImage, nameSnapshot, withDraft } from './tree-entries.ts';
@@ -65,6 +66,8 @@ async function unpack(
   await deps.trees.make(folder, signal);
   const target = { folder, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids) };
   await unpackImage(deps, image, target, tell, signal);
+  // A system can be unpacked again, and each launch would wait for all that others have written.
+  if (image.isData === true) await flushFiles(deps.files, folder, signal);
 }
 
 interface KeptImage {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
-import { copyFiles, copyMs } from '../copy-files.ts';
+import { copyFiles, copyMs, flushFiles } from '../copy-files.ts';
 import type { StorageDriver } from '../driver.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
@@ -44,6 +44,7 @@ function createFolders({
       const root = Number(await files.run('stat', ['--format=%u', '--', from], signal));
       const trees = { from: { folder: from, root }, to: { folder, root: own.base } };
       await copyFiles(commands, { ...trees, ids: workerOf(own, idMap) }, signal);
+      await flushFiles(files, folder, signal);
     },
     async limit(folder, sizeBytes, signal) {
       // To the kernel 0 is no limit.
