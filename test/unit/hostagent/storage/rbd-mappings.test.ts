@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable, readdir, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createCephTools } from '../../../../src/hostagent/storage/ceph/ceph-tools.ts';
+import { RbdMappings } from '../../../../src/hostagent/storage/ceph/rbd-mappings.ts';
+import { createPoolFiles } from '../../../../src/hostagent/storage/pool-files.ts';
+import { draftPrefix } from '../../../../src/hostagent/storage/tree-entries.ts';
+import { neverAborted } from '../../../support/build-objects.ts';
+
+describe('hostagent/storage/ceph/rbd-mappings', () => {
+  it('lets a record that cannot be read cost its own disk only', async () => {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'muster-mappings-'));
+    const mappings = new RbdMappings(folder.path);
+    // No client is started, so each counts as ended.
+    const files = createPoolFiles({ run: () => Promise.resolve('/dev/loop999\n') });
+    const settings = { ceph: { client: 'Userspace' } } as const;
+    const tools = createCephTools(
+      files,
+      { name: 'disks', uid: 'p1', source: 'disks', settings },
+      neverAborted,
+    );
+    // Drafts need no lock.
+    const spoilt = { name: `${draftPrefix}spoilt`, id: 'spoilt' };
+    const other = { name: `${draftPrefix}other`, id: 'other' };
+    await mappings.map(tools, spoilt, false);
+    for (const name of await readdir(folder.path)) await writeFile(join(folder.path, name), '{');
+    await mappings.map(tools, other, false);
+
+    assert.deepEqual(await mappings.markSevered(tools, [spoilt, other]), [
+      spoilt,
+      { ...other, isSevered: true },
+    ]);
+    await assert.rejects(mappings.map(tools, spoilt, false), /reading .*\.json/);
+  });
+});

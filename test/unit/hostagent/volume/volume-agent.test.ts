@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { findCondition } from '../../../../src/api/conditions.ts';
+import type { StorageVolume } from '../../../../src/api/generated/storage-volume.ts';
+import { createVolumeAgent, type VolumeAgentDeps } from '../../../../src/hostagent/volume/volume-agent.ts';
+import type { VolumeRecord } from '../../../../src/hostagent/volume/volume-record.ts';
+import { buildCondition, buildVolume, neverAborted } from '../../../support/build-objects.ts';
+
+/** A member that has the volume `data` in its pool. */
+function buildMember(reason: string, status: StorageVolume['status'], known?: VolumeRecord) {
+  const conditions = [buildCondition('Ready', { status: 'False', reason })];
+  const volume = buildVolume('data', { ...status, conditions });
+  const host = { record: known, isBusy: false, resizes: 0 };
+  const deps = {
+    volumes: { get: () => structuredClone(volume) },
+    clock: { now: () => 0 },
+    events: { record: () => undefined },
+    records: { get: () => host.record, put: (_id: string, record: VolumeRecord) => (host.record = record) },
+    disks: {
+      find: () => Promise.resolve('/pool/data'),
+      isShared: () => true,
+      isBusy: () => host.isBusy,
+      limit: () => (host.resizes += 1),
+    },
+    clusterApi: {
+      mergePatch: (_resource: unknown, _name: unknown, patch: StorageVolume) =>
+        Object.assign(volume.status, patch.status),
+    },
+  } as unknown as VolumeAgentDeps; // all that these passes use
+  /** Answers why it is ready then, or not. */
+  const pass = async (): Promise<string | undefined> => {
+    await createVolumeAgent(deps)('default/data', neverAborted);
+    return findCondition(volume.status, 'Ready')?.reason;
+  };
+  return { host, pass, volume };
+}
+
+describe('hostagent/volume/volume-agent', () => {
+  const made = { pool: 'local', isMade: true };
+
+  it('does not call a volume ready while a restore that was taken back goes on', async () => {
+    const { host, pass } = buildMember('Restoring', {}, made);
+    host.isBusy = true;
+    assert.equal(await pass(), 'Restoring');
+    host.isBusy = false;
+    assert.equal(await pass(), 'Made');
+  });
+
+  for (const [when, record] of [
+    ['as it takes it up', undefined],
+    ['after a restart in between', { ...made, epoch: 2 }],
+  ] as const) {
+    it(`resizes no shared volume that may still be handed on, ${when}`, async () => {
+      const { host, pass, volume } = buildMember('Moving', { epoch: 2, formerMembers: ['b'] }, record);
+      volume.spec.size = '1GiB';
+      assert.deepEqual([await pass(), host.resizes], ['Arrived', 0]);
+      assert.deepEqual([await pass(), host.resizes], ['Made', 1]);
+    });
+  }
+});
