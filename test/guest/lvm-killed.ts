@@ -1,8 +1,6 @@
-import assert from 'node:assert/strict';
-import type { PoolSettings } from '../../src/hostagent/storage/driver.ts';
 import { useGuestHost } from '../support/guest/guest-host.ts';
+import { describeKilledWorlds } from '../support/guest/killed-world.ts';
 import { describeKilledGrowth } from '../support/killed-growth-contract.ts';
-import type { KilledWorld } from '../support/killed-member.ts';
 import { describeKilledSteps } from '../support/killed-steps-contract.ts';
 
 const guest = useGuestHost();
@@ -14,30 +12,12 @@ activation { reserved_memory = 0 reserved_stack = 0 mlock_filter = ["/"] monitor
 backup { backup = 0 }`;
 before(() => guest.run(`modprobe -a loop dm-mod; echo '${frugal}' >/etc/lvm/lvmlocal.conf`));
 
-// Mounting, formatting and unpacking are cut off without emulation, by test/long/killed-storage-steps.test.ts.
-const changes = /setsid|losetup|truncate|e2image/;
-
-const open =
-  (name: string, settings: PoolSettings = {}) =>
-  (): KilledWorld => {
-    const { commands, places } = guest.host;
-    return {
-      commands,
-      openDriver: async (cut) => (await guest.reopen(cut)).storage.lvm ?? assert.fail(),
-      pool: {
-        name,
-        uid: name,
-        source: `${places.pools}/${name}.img`,
-        settings: { volumeSize: '48MiB', ...settings },
-      },
-      isStep: (line) => changes.test(line),
-      image: guest.smallImage,
-      takeStock: () =>
-        guest.run(
-          `lvs -o lv_tags,lv_size,lv_attr -O lv_tags; losetup -O BACK-FILE; find ${places.pools} -maxdepth 3 | sort`,
-        ),
-    };
-  };
+const open = describeKilledWorlds(guest, {
+  driver: 'lvm',
+  changes: /setsid|losetup|truncate|e2image/,
+  takeStock: (listFolders) =>
+    guest.run(`lvs -o lv_tags,lv_size,lv_attr -O lv_tags; losetup -O BACK-FILE; ${listFolders}`),
+});
 
 describeKilledSteps('thin lvm', open('thin'));
 describeKilledGrowth('thin lvm', open('grown'));
