@@ -51,13 +51,16 @@ export async function askJson<Answer>(tool: Tool, args: readonly string[]): Prom
   return JSON.parse(await tool([...args, '--format=json'])) as Answer; // Ceph keeps these forms from release to release
 }
 
+// Another thread of the tool writes these, also into the middle of its complaint.
+const logLine = /\d{4}-\d\d-\d\dT[\d:.+-]+ [0-9a-f]+ +-?\d+ .*\n/g;
+
 /** Undefined where the tool has failed in these words. Its exit code would not tell a missing image from a missing keyring. */
 export async function unlessSaid<T>(complaint: RegExp, answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;
   } catch (error) {
-    if (isHostError(error, 'CommandFailed') && complaint.test(error.failed?.stderrTail ?? ''))
-      return undefined;
+    const said = isHostError(error, 'CommandFailed') ? (error.failed?.stderrTail ?? '') : '';
+    if (complaint.test(said.replaceAll(logLine, ''))) return undefined;
     throw error;
   }
 }

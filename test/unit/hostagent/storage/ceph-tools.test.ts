@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { HostError } from '../../../../src/hostagent/exec/host-error.ts';
+import { unlessSaid } from '../../../../src/hostagent/storage/ceph/ceph-tools.ts';
+
+const logged =
+  '2026-01-01T18:22:34.438+0000 7f99577fe6c0 -1 librbd::image::OpenRequest: failed to find snapshot base\n';
+const fail = (stderrTail: string): Promise<string> =>
+  Promise.reject(new HostError('CommandFailed', 'running rbd', { failed: { command: 'rbd', stderrTail } }));
+
+describe('hostagent/storage/ceph/ceph-tools', () => {
+  const absence = /clone error: \(2\)/;
+
+  it('knows a complaint that lines of the log have torn apart', async () => {
+    const said = `rbd: clone error: ${logged}${logged}(2) No such file or directory\n`;
+    assert.equal(await unlessSaid(absence, fail(said)), undefined);
+  });
+
+  it('passes on any other', async () => {
+    const said = `rbd: clone error: ${logged}(13) Permission denied\n`;
+    await assert.rejects(unlessSaid(absence, fail(said)), /running rbd/);
+  });
+});
