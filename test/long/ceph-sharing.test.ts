@@ -109,6 +109,26 @@ describe('long: sharing a Ceph', () => {
       assert.equal(await read('m1'), 'again');
     });
 
+    it('is restored after a killed tool has left a snapshot of RBD without its map of objects', async () => {
+      const half = { volume: name, snapshot: 'half' };
+      await on().apply({ action: 'createSnapshot', ...half });
+      const rados = (line: string) => run('rados', `--pool both --namespace muster-${on().pool.uid} ${line}`);
+      const listMaps = async () => (await rados('ls')).match(/^rbd_object_map\..+\..+/gm) ?? ([] as string[]);
+      const before = await listMaps();
+      const driver = await on().openDriver({
+        async run(command, until) {
+          const answer = await open().commands.run(command, until);
+          if (!command.args.join(' ').includes('snap create')) return answer;
+          await rados(`rm ${(await listMaps()).find((map) => !before.includes(map)) ?? assert.fail()}`);
+          throw new Error('killed');
+        },
+      });
+      const restore = { action: 'restoreSnapshot', ...half } as const;
+      await assert.rejects(driver.apply(on().pool, restore, AbortSignal.timeout(60_000)), /killed/);
+      await on().apply(restore, { action: 'deleteSnapshot', ...half }, attach);
+      assert.equal(await read('m1'), 'again');
+    });
+
     it('grows and shrinks', async () => {
       for (const sizeBytes of [256 * mib, 48 * mib]) {
         await on().apply({ action: 'limitVolume', name, sizeBytes });

@@ -41,21 +41,33 @@ export async function cloneImage(tools: CephTools, from: Disk, image: string): P
 async function cloneAtRest(tools: CephTools, from: string, image: string): Promise<void> {
   const base = `${from}@base`;
   if ((await unlessSaid(/clone error: \(2\)/, clone(tools, base, image))) !== undefined) return;
-  await unlessSaid(/File exists/, tools.rbd(['snap', 'create', '--no-progress', base]));
+  // One whose making was cut off has no map of its objects, and nothing can be cloned from it. So it gets the name last.
+  const moment = await takeMoment(tools, from, image);
+  const naming = tools.rbd(['snap', 'rename', locate(tools, moment), locate(tools, base)]);
+  if ((await unlessSaid(/File exists/, naming)) === undefined) await snap(tools, 'rm', moment);
   await clone(tools, base, image);
 }
 
 async function cloneInUse(tools: CephTools, from: string, image: string): Promise<void> {
-  const moment = `${from}@${image}`;
-  const snap = (verb: string): Promise<string> => tools.rbd(['snap', verb, '--no-progress', moment]);
-  if ((await unlessSaid(/File exists/, snap('create'))) === undefined) {
-    // Of a try that was cut off, and so of another moment.
-    await snap('rm');
-    await snap('create');
-  }
+  const moment = await takeMoment(tools, from, image);
   await clone(tools, moment, image);
   // Ceph keeps it out of sight for as long as the clone needs it.
-  await snap('rm');
+  await snap(tools, 'rm', moment);
+}
+
+/** Answers an RBD snapshot that is named after the clone that it is for, and so is nobody else's. */
+async function takeMoment(tools: CephTools, from: string, image: string): Promise<string> {
+  const moment = `${from}@${image}`;
+  if ((await unlessSaid(/File exists/, snap(tools, 'create', moment))) === undefined) {
+    // Of a try that was cut off, and so of another moment.
+    await snap(tools, 'rm', moment);
+    await snap(tools, 'create', moment);
+  }
+  return moment;
+}
+
+function snap({ rbd }: CephTools, verb: 'create' | 'rm', snapshot: string): Promise<string> {
+  return rbd(['snap', verb, '--no-progress', snapshot]);
 }
 
 function clone(tools: CephTools, snapshot: string, image: string): Promise<string> {
