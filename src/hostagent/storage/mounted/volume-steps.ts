@@ -13,6 +13,9 @@ import { limitVolume, makeRoom, readShape } from './sizes.ts';
 type VolumeStep = Exclude<StorageStep, PoolStep>;
 
 export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void> {
+  // It keeps its size, and a look into the pool is dear. Each restore and each copy comes by here.
+  if (step.action === 'limitVolume' && step.sizeBytes === undefined && work.fileSystems.room.kind === 'sizes')
+    return Promise.resolve();
   const subject = subjectOfStep(step);
   const take = step.action === 'detachVolume' ? inTurnAsFound : inTurn;
   return take(work, subject, (turn) => apply(turn, subject, step));
