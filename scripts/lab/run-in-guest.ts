@@ -126,6 +126,8 @@ function describeMachine(socket: string, { tap, memoryGib = 2 }: GuestRun): read
       `memory-backend-memfd,id=all,size=${memoryGib}G,share=on`,
     ],
     ...['-m', `${memoryGib}G`, '-nodefaults', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
+    // While the guest works, its clock counts instructions, each as a nanosecond: no deadline in it depends on this machine's load.
+    ...['-icount', 'shift=0'],
     ...['-kernel', 'vmlinuz', '-initrd', 'initrd', '-append', kernelFlags],
     ...['-chardev', `socket,id=files,path=${socket}`, '-device', 'vhost-user-fs-pci,chardev=files,tag=host'],
     ...['scratch', 'first', 'second'].flatMap((file) => drive(file, 'if=virtio')),
