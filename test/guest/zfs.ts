@@ -7,7 +7,7 @@ import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check
 import { aboutSnapshot, readOffer, type VolumeSource } from '../../src/hostagent/transfer/volume-transfer.ts';
 import { describeBlockDriver } from '../support/block-driver-contract.ts';
 import { describeDelegation } from '../support/guest/describe-delegation.ts';
-import { blankDisks, useGuestHost, wornDisk } from '../support/guest/guest-host.ts';
+import { blankDisks, uidOf, useGuestHost, wornDisk } from '../support/guest/guest-host.ts';
 import { installZfs, zfsOf } from '../support/guest/zfs-host.ts';
 import { eventually } from '../support/host/test-host.ts';
 import { describeMachineDisk } from '../support/machine-disk-contract.ts';
@@ -33,7 +33,7 @@ const remove = (name: string): StorageStep => ({ action: 'deleteVolume', name })
 function open(name: string, own: Partial<PoolRef> = {}, driver = zfsOf(guest.host)) {
   const pool = {
     name,
-    uid: `uid-${name}`,
+    uid: uidOf(name),
     source: driver.defaultSource(guest.host.places.pools, name),
     ...own,
   };

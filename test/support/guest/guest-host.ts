@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { chmodSync, mkdtempSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { load } from 'js-yaml';
@@ -14,6 +15,10 @@ import type { VolumeImage } from '../../../src/hostagent/storage/driver.ts';
 export const blankDisks = ['/dev/vdb', '/dev/vdc'] as const;
 /** As blank and as large, and its SMART says that it fails. */
 export const wornDisk = '/dev/nvme0n1';
+
+/** As long as a real one, and the same each time. */
+export const uidOf = (name: string): string =>
+  hash('md5', name).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 
 export interface GuestHost {
   readonly host: Host;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PoolSettings } from '../../../src/hostagent/storage/driver.ts';
 import type { KilledWorld } from '../killed-member.ts';
-import type { GuestHost } from './guest-host.ts';
+import { uidOf, type GuestHost } from './guest-host.ts';
 
 interface Backend {
   readonly driver: 'lvm' | 'zfs';
@@ -22,7 +22,7 @@ export function describeKilledWorlds(guest: GuestHost, { driver, changes, takeSt
           (await guest.reopen(cut)).storage[driver] ?? assert.fail(`there is no driver ${driver}`),
         pool: {
           name,
-          uid: name,
+          uid: uidOf(name),
           source: `${places.pools}/${name}.img`,
           settings: { volumeSize: '48MiB', ...settings },
         },

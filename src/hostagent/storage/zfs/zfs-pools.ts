@@ -71,7 +71,7 @@ async function createBelow(work: ZfsWork): Promise<void> {
 
 async function createZpool(work: ZfsWork, sizeBytes: number | undefined): Promise<void> {
   const { files, pool, signal } = work;
-  const { name, source, uid } = pool;
+  const { name, source } = pool;
   if (lieOn(source) === 'folder')
     throw new HostError(
       'NotSupported',
@@ -83,7 +83,7 @@ async function createZpool(work: ZfsWork, sizeBytes: number | undefined): Promis
       throw occupied(pool, 'there is a file already');
   } else await requireBlank(files, pool, signal);
   const properties = [
-    ...[`comment=${uid}`, 'autotrim=on', 'cachefile=none'].flatMap((one) => ['-o', one]),
+    ...[`comment=${commentOf(pool)}`, 'autotrim=on', 'cachefile=none'].flatMap((one) => ['-o', one]),
     ...[...describeTop(pool), 'compression=on'].flatMap((one) => ['-O', one]),
   ];
   await ask(work, 'zpool', ['create', ...properties, zpoolOf(pool), source], changeMs);
@@ -109,7 +109,7 @@ export async function openPool(work: ZfsWork): Promise<void> {
     if (hasSaid(error, /no pools available/)) return '';
     throw error;
   });
-  const id = findImportable(offered, pool.uid);
+  const id = findImportable(offered, commentOf(pool));
   if (id !== undefined)
     await ask(work, 'zpool', [...search, '-N', '-o', 'cachefile=none', id, zpoolOf(pool)], changeMs);
 }
@@ -163,6 +163,11 @@ async function isThere(work: ZfsWork): Promise<boolean> {
 
 function isInFile(pool: PoolRef): boolean {
   return !isTakenOver(pool) && lieOn(pool.source) === 'file';
+}
+
+/** By which a zpool is known before it is imported. ZFS takes 32 characters. */
+function commentOf({ uid }: PoolRef): string {
+  return uid.replaceAll('-', '');
 }
 
 function claimOf({ source, uid }: PoolRef): string {
