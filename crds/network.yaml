@@ -93,6 +93,8 @@ spec:
                   message: parent, vlan and mtu are not for the types bridge and ovn; a bridge has bridge.mtu and members[].externalInterfaces
                 - rule: self.type == 'bridge' || !has(self.members) || !self.members.exists(m, has(m.externalInterfaces))
                   message: externalInterfaces are for the type bridge
+                - rule: self.type != 'ovn' || !has(self.bgp)
+                  message: an OVN network is announced to the peers of its uplink; set bgp there
                 - rule: self.type != 'routed' || !has(self.vlan)
                   message: a routed network has no vlan; name the member's own VLAN interface as its parent
                 - rule: self.type == 'ovn' || !has(self.ovn)
@@ -449,6 +451,74 @@ spec:
                         x-kubernetes-validations:
                           - rule: isIP(self)
                             message: has to be an IPv4 or IPv6 address
+                bgp:
+                  description: >-
+                    Each member tells routers what is reached through it: subnets without NAT, addresses of its instances,
+                    and listen addresses of forwards. What routers tell is ignored. An OVN network is announced by its uplink.
+                  type: object
+                  required: [asn, peers]
+                  properties:
+                    asn:
+                      description: 'The AS number of the members; the same in all networks. LXD: core.bgp_asn.'
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      maximum: 4294967294
+                    routes:
+                      description: >-
+                        Routes of cards that lie within these subnets are announced too. Default none. LXD:
+                        ipv4.routes.external and ipv6.routes.external of a card.
+                      type: array
+                      maxItems: 100
+                      x-kubernetes-list-type: set
+                      items:
+                        description: An IPv4 or IPv6 subnet.
+                        type: string
+                        maxLength: 43
+                        format: cidr
+                    peers:
+                      description: 'The routers. LXD: bgp.peers.'
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [address]
+                      items:
+                        description: One router, which the members connect to.
+                        type: object
+                        required: [address, asn]
+                        properties:
+                          address:
+                            description: Its IPv4 or IPv6 address.
+                            type: string
+                            maxLength: 39
+                            format: ip
+                            pattern: ^[0-9A-Fa-f:.]+$
+                          asn:
+                            description: Its AS number.
+                            type: integer
+                            format: int64
+                            minimum: 1
+                            maximum: 4294967294
+                          passwordKey:
+                            description: The key of its password in the Secret bgp-passwords of the namespace muster-system.
+                            type: string
+                            maxLength: 253
+                            pattern: ^[A-Za-z0-9._-]+$
+                          holdSeconds:
+                            description: After how many seconds of silence either side gives up the other. Default 90.
+                            type: integer
+                            format: int32
+                            minimum: 3
+                            maximum: 65535
+                          members:
+                            description: The members that talk to it, such as those of one rack. Default all.
+                            type: array
+                            maxItems: 1000
+                            x-kubernetes-list-type: set
+                            items:
+                              description: The name of a Member.
+                              type: string
+                              maxLength: 253
                 unfilteredInstances:
                   description: >-
                     Instances that may send with any MAC and IP address on this network and act as its router or DHCP
@@ -506,6 +576,20 @@ spec:
                         x-kubernetes-validations:
                           - rule: isIP(self)
                             message: has to be an IPv4 or IPv6 address
+                      bgp:
+                        description: >-
+                          Where routers are to send what this member announces. Default: its end of the session, for
+                          prefixes of that family; those of the other family are then left out.
+                        type: object
+                        properties:
+                          ipv4NextHop:
+                            description: 'For IPv4 prefixes. LXD: bgp.ipv4.nexthop.'
+                            type: string
+                            format: ipv4
+                          ipv6NextHop:
+                            description: 'For IPv6 prefixes. LXD: bgp.ipv6.nexthop.'
+                            type: string
+                            format: ipv6
                       externalInterfaces:
                         description: >-
                           Interfaces of the member that become ports of the bridge. They must have no address. LXD:
@@ -622,6 +706,27 @@ spec:
                       message:
                         description: What went wrong or is being waited for, in one sentence.
                         type: string
+                      firewall:
+                        description: What a firewall of the host drops of this network's traffic, and what would help.
+                        type: string
+                      bgpPeers:
+                        description: The sessions of this member with the routers of spec.bgp.
+                        type: array
+                        items:
+                          description: One session.
+                          type: object
+                          required: [address, state]
+                          properties:
+                            address:
+                              description: That of the router.
+                              type: string
+                            state:
+                              description: 'Connecting: the router has not accepted it yet. Failed: it is not tried; see message.'
+                              type: string
+                              enum: [Established, Connecting, Failed]
+                            message:
+                              description: Why it has failed.
+                              type: string
                 conditions:
                   description: >-
                     Allocated is True once the subnet is chosen; Peered when all peers answer; Ready when every member that is online has Created its part;

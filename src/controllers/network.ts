@@ -8,7 +8,8 @@ import { lacksParent } from '../api/parent-network.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { allocation, type AllocationDeps } from '../reconcilers/network/allocation.ts';
-import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
+import { readiness } from '../reconcilers/network/readiness.ts';
+import type { ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { joined, type JoinedDeps } from '../reconcilers/network/joined.ts';
 import { peering, type PeeringDeps } from '../reconcilers/network/peering.ts';
 import { claimsOf } from '../reconcilers/network/subnet-claims.ts';
@@ -53,7 +54,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       resource,
       informer: networks,
       metadataSteps: [protection],
-      statusSteps: [departedParts, inUse, peering, allocation, joined, programmed, guarded, ready],
+      statusSteps: [departedParts, inUse, peering, allocation, joined, programmed, guarded, readiness],
       deletionSteps: [departedParts, inUse],
       depsFor,
       summarize: (_stored, _draft, unsettled) => unsettled,

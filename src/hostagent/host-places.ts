@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 /** Directories of the agent, and a socket, below the member's data directory. */
 export interface HostPlaces {
+  readonly bgp: string;
   readonly images: string;
   readonly imports: string;
   readonly instances: string;
@@ -21,6 +22,7 @@ export interface HostPlaces {
 function describePlaces(dataDir: string): HostPlaces {
   const place = (name: string): string => join(dataDir, name);
   return {
+    bgp: place('bgp'),
     images: place('images'),
     imports: place('import'),
     instances: place('instances'),

@@ -36,6 +36,8 @@ import { findAccelerator, findMachineLack } from './instance/qemu/find-accelerat
 import type { Accelerator } from './instance/qemu/qemu-args.ts';
 import { createQemuDriver } from './instance/qemu/qemu-driver.ts';
 import { ZoneServer } from './zone/zone-server.ts';
+import { BgpSpeaker } from './bgp/bgp-speaker.ts';
+import { createObstacleFinder, type FindObstacles } from './network/foreign/foreign-firewalls.ts';
 
 /** `real` drives this host. `sim` keeps up appearances: for tests of scale, never a default. */
 export type DriverFamily = 'real' | 'sim';
@@ -61,6 +63,9 @@ export interface Host {
   readonly imageStore: ImageStore;
   readonly virtualAddress: VirtualAddressDriver;
   readonly zones: ZoneServer;
+  readonly bgp: BgpSpeaker;
+  /** Absent where networks are simulated. */
+  readonly findObstacles?: FindObstacles;
   readonly places: HostPlaces;
   /** Absent where volumes have no owners. */
   readonly ids?: Pick<IdBook, 'release'>;
@@ -88,6 +93,8 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     ids,
     guard: createProcessGuard({ commands, clock, directory: places.instances }),
     virtualAddress: createKeepalivedDriver({ commands, clock, directory: places.virtualAddress }),
+    bgp: new BgpSpeaker(commands, clock, places),
+    findObstacles: createObstacleFinder(commands, clock),
     zones: new ZoneServer(commands, clock, places.zones),
     storage: {
       btrfs: guardStorageDriver(createBtrfsDriver({ ...trees, directory: places.pools }), clock),

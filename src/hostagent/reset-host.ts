@@ -41,6 +41,7 @@ export async function resetHost(options: ResetOptions, signal: AbortSignal): Pro
     logger.info({ pool: name }, 'removed a pool from this host');
   }
   await host.virtualAddress.remove(signal);
+  await host.bgp.remove(signal);
   await host.zones.removeAll(signal);
   for (const digest of await host.imageStore.list()) await host.imageStore.remove(digest);
 }

@@ -66,6 +66,7 @@ export interface NetworkSpec {
   acls?: string[] | undefined;
   ovn?: NetworkOvn | undefined;
   uplink?: NetworkUplink | undefined;
+  bgp?: NetworkBgp | undefined;
   /**
    * Instances that may send with any MAC and IP address on this network and act as its router or DHCP server, such as gateways, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all. Every other one sends only with the addresses that are its own: its MAC address, the IP address that it was lent or that is reserved for it, and the IPv6 address that follows from its MAC address. Default none. LXD: security.mac_filtering, security.ipv4_filtering, security.ipv6_filtering, which are always on here.
    *
@@ -269,6 +270,54 @@ export interface NetworkUplink {
   nameservers?: string[] | undefined;
 }
 /**
+ * Each member tells routers what is reached through it: subnets without NAT, addresses of its instances, and listen addresses of forwards. What routers tell is ignored. An OVN network is announced by its uplink.
+ */
+export interface NetworkBgp {
+  /**
+   * The AS number of the members; the same in all networks. LXD: core.bgp_asn.
+   */
+  asn: number;
+  /**
+   * Routes of cards that lie within these subnets are announced too. Default none. LXD: ipv4.routes.external and ipv6.routes.external of a card.
+   *
+   * @maxItems 100
+   */
+  routes?: string[] | undefined;
+  /**
+   * The routers. LXD: bgp.peers.
+   *
+   * @maxItems 64
+   */
+  peers: NetworkBgpPeer[];
+}
+/**
+ * One router, which the members connect to.
+ */
+export interface NetworkBgpPeer {
+  /**
+   * Its IPv4 or IPv6 address.
+   */
+  address: string;
+  /**
+   * Its AS number.
+   */
+  asn: number;
+  /**
+   * The key of its password in the Secret bgp-passwords of the namespace muster-system.
+   */
+  passwordKey?: string | undefined;
+  /**
+   * After how many seconds of silence either side gives up the other. Default 90.
+   */
+  holdSeconds?: number | undefined;
+  /**
+   * The members that talk to it, such as those of one rack. Default all.
+   *
+   * @maxItems 1000
+   */
+  members?: string[] | undefined;
+}
+/**
  * One member's part.
  */
 export interface NetworkMember {
@@ -284,12 +333,26 @@ export interface NetworkMember {
    * The address of the member at which its tunnels end. Default: the one by which other members reach it. LXD: tunnel.NAME.local.
    */
   tunnelAddress?: string | undefined;
+  bgp?: NetworkMemberBgp | undefined;
   /**
    * Interfaces of the member that become ports of the bridge. They must have no address. LXD: bridge.external_interfaces.
    *
    * @maxItems 32
    */
   externalInterfaces?: string[] | undefined;
+}
+/**
+ * Where routers are to send what this member announces. Default: its end of the session, for prefixes of that family; those of the other family are then left out.
+ */
+export interface NetworkMemberBgp {
+  /**
+   * For IPv4 prefixes. LXD: bgp.ipv4.nexthop.
+   */
+  ipv4NextHop?: string | undefined;
+  /**
+   * For IPv6 prefixes. LXD: bgp.ipv6.nexthop.
+   */
+  ipv6NextHop?: string | undefined;
 }
 /**
  * What the members and the controllers report.
@@ -393,6 +456,31 @@ export interface NetworkStatusMember {
   observedGeneration?: number | undefined;
   /**
    * What went wrong or is being waited for, in one sentence.
+   */
+  message?: string | undefined;
+  /**
+   * What a firewall of the host drops of this network's traffic, and what would help.
+   */
+  firewall?: string | undefined;
+  /**
+   * The sessions of this member with the routers of spec.bgp.
+   */
+  bgpPeers?: NetworkStatusMemberBgpPeer[] | undefined;
+}
+/**
+ * One session.
+ */
+export interface NetworkStatusMemberBgpPeer {
+  /**
+   * That of the router.
+   */
+  address: string;
+  /**
+   * Connecting: the router has not accepted it yet. Failed: it is not tried; see message.
+   */
+  state: 'Established' | 'Connecting' | 'Failed';
+  /**
+   * Why it has failed.
    */
   message?: string | undefined;
 }

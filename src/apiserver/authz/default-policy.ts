@@ -1,4 +1,5 @@
 import { controllersGroup, mastersGroup, membersGroup } from '../../api/names.ts';
+import { bgpPasswordsSecret } from '../../api/bgp.ts';
 import { ovnClientSecret } from '../../api/ovn.ts';
 import { zoneKeysSecret } from '../../api/zone-records.ts';
 import { anonymousUser, authenticatedGroup } from '../authn/user.ts';
@@ -132,7 +133,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
         verbs: ['get'],
         apiGroups: [''],
         resources: ['secrets'],
-        resourceNames: [zoneKeysSecret, ovnClientSecret],
+        resourceNames: [zoneKeysSecret, ovnClientSecret, bgpPasswordsSecret],
       },
       { verbs: ['create', 'get', 'patch', 'update'], apiGroups: [''], resources: ['events'] },
     ),

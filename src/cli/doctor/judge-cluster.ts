@@ -3,15 +3,18 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import type { Network } from '../../api/generated/network.ts';
 import { isUnheard } from '../../api/is-unheard.ts';
 import type { Condition, KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
+import { judgeNetworks } from './judge-networks.ts';
 
 export interface ClusterReading {
   readonly cluster: Cluster | undefined;
   readonly members: readonly Member[];
   readonly instances: readonly Instance[];
+  readonly networks?: readonly Network[];
   /** Pools, networks and images. */
   readonly others: readonly Conditioned[];
   /** The member's clock minus this host's, by name, as far as members could be asked. */
@@ -34,6 +37,7 @@ export function judgeCluster(reading: ClusterReading): readonly Finding[] {
     ...reading.members.map((member) => judgeMember(member, reading)),
     ...reading.members.flatMap(judgeAddresses),
     ...reading.members.flatMap(judgeStrays),
+    ...judgeNetworks(reading.networks ?? []),
     ...judgeDrift(reading),
   ];
 }

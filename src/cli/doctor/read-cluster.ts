@@ -33,6 +33,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     cluster: foundClusters.items.find(({ metadata }) => metadata.name === clusterName),
     members: foundMembers.items,
     instances: foundInstances.items,
+    networks: nets.items,
     others: [...pools.items, ...nets.items, ...foundImages.items],
     clockSkewMs: new Map(
       clocks.flatMap(({ name, skewMs }) => (skewMs === undefined ? [] : [[name, skewMs]])),

@@ -16,7 +16,13 @@ import type { StrayList } from './stray-list.ts';
 /** What DHCP and DNS of a network have to know of the instances on this host, strays that run included. */
 export function listNetworkHosts(
   network: Network,
-  { instances, ports, profiles }: Pick<InstanceInformers, 'instances' | 'ports' | 'profiles'>,
+  {
+    instances,
+    ports,
+    profiles,
+  }: Pick<InstanceInformers, 'ports' | 'profiles'> & {
+    readonly instances: Pick<InstanceInformers['instances'], 'list'>;
+  },
   strays: Pick<StrayList, 'listRunning'>,
 ): readonly NetworkHost[] {
   return [...instances.list(), ...strays.listRunning()].flatMap((instance) => {

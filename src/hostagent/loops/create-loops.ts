@@ -16,6 +16,7 @@ import { createSnapshotAgent } from '../snapshot/snapshot-agent.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
 import { createVirtualAddressAgent } from '../virtual-address/virtual-address-agent.ts';
+import { createBgpLoop } from './bgp-loop.ts';
 import { createDirectoryLoop } from './directory-loop.ts';
 import { createImageLoop } from './image-loop.ts';
 import { addInstance, addUnknown, createInstanceLoop } from './instance-loop.ts';
@@ -102,7 +103,9 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     driver: host.virtualAddress,
   });
 
-  const ofNetworks = createNetworkLoop(deps, informers, strays);
+  const bgp = createBgpLoop(deps, informers, (name) => ofNetworks.queue.add(name));
+  const ofNetworks = createNetworkLoop(deps, informers, strays, bgp.agent);
+
   const { instanceKeys, networkKeys, memberKeys, volumeKeys } = followRelations(informers, deps);
   return {
     instances: { ...ofInstances, keys: mergeKeys(ofInstances.keys, instanceKeys) },
@@ -122,6 +125,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     networks: { ...ofNetworks, keys: mergeKeys(networkKeys, followPolicies(informers, deps)) },
     ovn: createOvnLoop(deps, informers, ofNetworks),
     directories: createDirectoryLoop(deps, informers),
+    bgp,
     zones: createZoneLoop(deps, informers),
     virtualAddress: {
       queue: queueOf(deps, 'virtual address', 1, reconcileVirtualAddress),

@@ -6,9 +6,15 @@ import { createNetworkAgent, type NetworkRecord } from '../network/network-agent
 import { createPolicyKeeper } from '../network/policy-keeper.ts';
 import { createRecordStore } from '../record-store.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { BgpAgent } from '../bgp/bgp-agent.ts';
 import { queueOf } from './loop.ts';
 
-export function createNetworkLoop(deps: HostAgentDeps, informers: AgentInformers, strays: StrayList) {
+export function createNetworkLoop(
+  deps: HostAgentDeps,
+  informers: AgentInformers,
+  strays: StrayList,
+  bgp: Pick<BgpAgent, 'sessionsOf'>,
+) {
   const { host } = deps;
   const records = createRecordStore<NetworkRecord>(join(host.places.records, 'networks'));
   const reconcile = createNetworkAgent({
@@ -17,6 +23,11 @@ export function createNetworkLoop(deps: HostAgentDeps, informers: AgentInformers
     networks: informers.networks,
     listHosts: (network) => listNetworkHosts(network, informers, strays),
     keepPolicies: createPolicyKeeper(deps, informers, host.networks),
+    async remarkOn(stored, spec, signal) {
+      const firewall = stored.spec.type === 'bridge' ? await host.findObstacles?.(spec, signal) : undefined;
+      const bgpPeers = bgp.sessionsOf(spec.name);
+      return { ...(firewall === undefined ? {} : { firewall }), ...(bgpPeers && { bgpPeers }) };
+    },
     hasPortsOn: (bridge, signal) => hasPortsOn(host.instances, bridge, signal),
   });
   return { queue: queueOf(deps, 'networks', 1, reconcile), records };

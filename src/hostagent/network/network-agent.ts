@@ -41,6 +41,12 @@ export interface NetworkAgentDeps extends AgentTools {
   /** Interfaces of the instances on this host that are attached to the network. */
   readonly listHosts: (network: Network) => readonly NetworkHost[];
   readonly keepPolicies: KeepPolicies;
+  /** What a part that is made tells besides. */
+  readonly remarkOn?: (
+    stored: Network,
+    spec: NetworkSpec,
+    signal: AbortSignal,
+  ) => Promise<Pick<NetworkStatusMember, 'bgpPeers' | 'firewall'>>;
   /** Whether an instance runs here with a port on this bridge, known to the API or not. */
   readonly hasPortsOn: (bridge: string, signal: AbortSignal) => Promise<boolean>;
 }
@@ -77,7 +83,7 @@ export async function tearDownNetwork(
 }
 
 async function createNetwork(
-  { drivers, keepPolicies, listHosts, logger, memberName, records }: NetworkAgentDeps,
+  { drivers, keepPolicies, listHosts, logger, memberName, records, remarkOn }: NetworkAgentDeps,
   stored: Network,
   record: NetworkRecord | undefined,
   signal: AbortSignal,
@@ -116,7 +122,7 @@ async function createNetwork(
     });
   }
   await keepPolicies(stored, signal);
-  return { name: memberName, state: 'Created' };
+  return { name: memberName, state: 'Created', ...(await remarkOn?.(stored, spec, signal)) };
 }
 
 /** Looks again after acting: a network of the same name that is gone goes first, and what did not take shows. */

@@ -11,6 +11,7 @@ import { makePlaces } from '../host-places.ts';
 import { createSimVirtualAddress } from '../virtual-address/sim-virtual-address.ts';
 import { ZoneServer } from '../zone/zone-server.ts';
 import { openSimStore } from './sim-state.ts';
+import { BgpSpeaker } from '../bgp/bgp-speaker.ts';
 
 /** A host without instances, networks or disks of its own, for tests of scale: many fit on one machine. */
 export async function createSimHost({ commands, clock, dataDir, parseYaml }: HostDeps): Promise<Host> {
@@ -24,6 +25,7 @@ export async function createSimHost({ commands, clock, dataDir, parseYaml }: Hos
     places,
     imageStore,
     virtualAddress: createSimVirtualAddress(),
+    bgp: new BgpSpeaker(commands, clock, places),
     zones: new ZoneServer(commands, clock, places.zones),
     storage: {
       btrfs: createSimStorageDriver('btrfs', store, clock),

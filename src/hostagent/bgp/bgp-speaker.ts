@@ -1,0 +1,168 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import { isRecord } from '../../base/is-record.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import { HostError, isHostError } from '../exec/host-error.ts';
+import { identifyProcess, isAlive, sendSignal, type ProcessIdentity } from '../exec/process-identity.ts';
+import { readText } from '../exec/read-text.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import type { HostPlaces } from '../host-places.ts';
+import { isThere } from '../is-there.ts';
+import type { SpeakerSpec } from './plan-speaker.ts';
+import { renderSpeaker, type Setting } from './render-speaker.ts';
+import { Vty } from './vty.ts';
+
+interface BgpSpeakerDeps {
+  readonly commands: CommandRunner;
+  readonly clock: Clock;
+  /** Is given to the user that bgpd runs as. */
+  readonly directory: string;
+  /** Outside of that. */
+  readonly recordPath: string;
+}
+
+/** What a process has been told. It is written down before, as unsure, so that a change that was cut off is finished. */
+interface Told {
+  readonly process: ProcessIdentity;
+  readonly asn: number;
+  readonly settings: readonly (Omit<Setting, 'put'> & { readonly isSure: boolean })[];
+}
+
+const bgpdProgram = '/usr/lib/frr/bgpd';
+const answerMs = 30_000;
+const stopMs = 5_000;
+const stopCheckMs = 20;
+
+/**
+ * One bgpd of the member's own, which lives on when musterd ends. It has no zebra and listens nowhere: it changes no route of the
+ * host, and is not in the way of an FRR that the host runs.
+ */
+export class BgpSpeaker {
+  readonly #deps: BgpSpeakerDeps;
+
+  constructor(commands: CommandRunner, clock: Clock, { bgp, records }: Pick<HostPlaces, 'bgp' | 'records'>) {
+    this.#deps = { commands, clock, directory: bgp, recordPath: join(records, 'bgp.json') };
+  }
+
+  /** Answers the addresses of the peers with which it has a session. */
+  async keep(spec: SpeakerSpec, parent: AbortSignal): Promise<ReadonlySet<string>> {
+    using deadline = createDeadline(this.#deps.clock, answerMs, 'talking to bgpd', parent);
+    try {
+      const told = await this.#open(spec.asn, deadline.signal);
+      using vty = new Vty(join(this.#deps.directory, 'bgpd.vty'), deadline.signal);
+      await vty.ask('enable');
+      await this.#tell(vty, told, renderSpeaker(spec));
+      return parseEstablished(await vty.ask('show bgp summary json'));
+    } catch (error) {
+      // One that hangs or has lost its socket would go on saying what is no longer so.
+      if (!parent.aborted && !isHostError(error, 'CommandFailed', 'NotSupported')) await this.remove(parent);
+      throw error;
+    }
+  }
+
+  async remove(signal: AbortSignal): Promise<void> {
+    const { clock, directory, recordPath } = this.#deps;
+    const running = await this.#find();
+    const untilMs = clock.monotonicMs() + stopMs;
+    if (running !== undefined) sendSignal(running.pid, 'SIGTERM');
+    while (running !== undefined && (await isAlive(running))) {
+      if (clock.monotonicMs() > untilMs + stopMs)
+        throw new HostError('Busy', `stopping bgpd (process ${running.pid}): it does not end`);
+      if (clock.monotonicMs() > untilMs) sendSignal(running.pid, 'SIGKILL');
+      await clock.sleep(stopCheckMs, signal);
+    }
+    await rm(directory, { recursive: true, force: true });
+    await rm(recordPath, { force: true });
+  }
+
+  async #open(asn: number, signal: AbortSignal): Promise<Told> {
+    const { commands, directory, recordPath } = this.#deps;
+    const told = parseTold(await readText(recordPath));
+    if (told?.asn === asn && isDeepStrictEqual(told.process, await this.#find())) return told;
+    await this.remove(signal);
+    if (!(await isThere(bgpdProgram)))
+      throw new HostError('NotSupported', 'speaking BGP: it takes the package frr');
+    await commands.run(
+      { program: 'install', args: ['-d', '-o', 'frr', '-g', 'frr', '-m', '700', directory] },
+      signal,
+    );
+    const args = [
+      ...[
+        `--pid_file=${join(directory, 'bgpd.pid')}`,
+        `--vty_socket=${directory}`,
+        '--config_file=/dev/null',
+      ],
+      ...[
+        '--daemon',
+        '--no_zebra',
+        '--no_kernel',
+        '--bgp_port=0',
+        '--vty_port=0',
+        '--limit-fds=4096',
+        '--log=syslog',
+      ],
+    ];
+    await commands.run({ program: bgpdProgram, args }, signal);
+    const process = await this.#find();
+    if (process === undefined)
+      throw new HostError('CommandFailed', 'starting bgpd: it has ended; see the system log');
+    return { process, asn, settings: [] };
+  }
+
+  async #find(): Promise<ProcessIdentity | undefined> {
+    const path = join(this.#deps.directory, 'bgpd.pid');
+    const pid = Number(await readText(path));
+    if (!Number.isSafeInteger(pid) || pid <= 1) return undefined;
+    const [, option] = (await readText(`/proc/${pid}/cmdline`)).split('\0');
+    return option === `--pid_file=${path}` ? identifyProcess(pid) : undefined;
+  }
+
+  async #tell(vty: Vty, told: Told, wanted: readonly Setting[]): Promise<void> {
+    const digests = new Set(wanted.map(({ digest }) => digest));
+    const kept = told.settings.filter(({ digest, isSure }) => isSure && digests.has(digest));
+    const sure = new Set(kept.map(({ digest }) => digest));
+    const stale = told.settings.filter(({ digest }) => !digests.has(digest));
+    const missing = wanted.filter(({ digest }) => !sure.has(digest));
+    if (stale.length + missing.length === 0) return;
+    const note = (settings: Told['settings']): Promise<void> =>
+      writeFileAtomic(this.#deps.recordPath, JSON.stringify({ ...told, settings }), 0o600);
+    const mark = (all: readonly Omit<Setting, 'put'>[], isSure: boolean) =>
+      all.map(({ digest, take }) => ({ digest, take, isSure }));
+    await note([...kept, ...mark([...stale, ...missing], false)]);
+    // It may be gone already.
+    for (const { take } of stale.toReversed()) await configure(vty, take, (line) => vty.try(line));
+    for (const { put } of missing) await configure(vty, put, (line) => vty.ask(line));
+    await note(mark(wanted, true));
+  }
+}
+
+async function configure(
+  vty: Vty,
+  lines: readonly string[],
+  say: (line: string) => Promise<unknown>,
+): Promise<void> {
+  await vty.ask('configure terminal');
+  for (const line of lines) await say(line);
+  await vty.ask('end');
+}
+
+function parseTold(text: string): Told | undefined {
+  try {
+    return JSON.parse(text) as Told; // written above
+  } catch {
+    return undefined; // then nobody knows what a running one says, and it is started anew
+  }
+}
+
+function parseEstablished(text: string): ReadonlySet<string> {
+  const summary: unknown = JSON.parse(text);
+  const peers = Object.values(isRecord(summary) ? summary : {}).flatMap((family) =>
+    isRecord(family) && isRecord(family['peers']) ? Object.entries(family['peers']) : [],
+  );
+  return new Set(
+    peers.filter(([, peer]) => isRecord(peer) && peer['state'] === 'Established').map(([address]) => address),
+  );
+}

@@ -1,0 +1,98 @@
+import { isTrue } from '../../api/conditions.ts';
+import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { spansMembers } from '../../api/network.ts';
+import { acceptedCondition } from '../../api/policy/forwards.ts';
+import { canonicalSubnet, containsSubnet } from '../../base/subnets.ts';
+import { buildNetworkSpec } from '../network/build-network-spec.ts';
+import type { NetworkHost } from '../network/driver.ts';
+
+export interface Announcement {
+  readonly prefix: string;
+  /** By default the member's end of the session. */
+  readonly nextHop?: string | undefined;
+}
+
+export interface BgpWorld {
+  readonly memberName: string;
+  readonly isEvacuated: boolean;
+  readonly networks: readonly Network[];
+  readonly forwards: readonly NetworkForward[];
+  /** Of the instances that run on this member. */
+  readonly listCards: (network: Network) => readonly NetworkHost[];
+}
+
+/**
+ * What this member tells the peers of a network: its own, and that of the OVN networks whose uplink it is. An evacuated member draws
+ * no traffic that another could take; what leads to an instance goes when that does.
+ */
+export function listAnnouncements(network: Network, world: BgpWorld): readonly Announcement[] {
+  const { ipv4NextHop, ipv6NextHop } =
+    network.spec.members?.find(({ name }) => name === world.memberName)?.bgp ?? {};
+  const own = [...(world.isEvacuated ? [] : listShared(network, world)), ...listLocal(network, world)];
+  const behind = world.networks.filter(({ status }) => status?.ovn?.uplink === network.metadata.name);
+  return [
+    ...via(own, ipv4NextHop, ipv6NextHop),
+    ...(world.isEvacuated ? [] : behind).flatMap((one) => {
+      const { ipv4Address, ipv6Address } = one.status?.ovn ?? {};
+      const [ipv4, ipv6] = [ipv4Address, ipv6Address].map((address) => address?.replace(/\/.*/, ''));
+      return via(listShared(one, world), ipv4, ipv6).filter(({ nextHop }) => nextHop !== undefined);
+    }),
+  ];
+}
+
+function via(
+  all: readonly string[],
+  ipv4: string | undefined,
+  ipv6: string | undefined,
+): readonly Announcement[] {
+  return all.map((one) => {
+    const isIpv6 = one.includes(':');
+    const prefix = canonicalSubnet(one.includes('/') ? one : `${one}/${isIpv6 ? 128 : 32}`);
+    return { prefix, nextHop: isIpv6 ? ipv6 : ipv4 };
+  });
+}
+
+function listShared(network: Network, world: BgpWorld): readonly string[] {
+  const subnets = listSubnets(network, world).flatMap(({ address, hasNat, natAddress }) =>
+    hasNat ? (natAddress ?? []) : address,
+  );
+  const forwards = spansMembers(network) ? listForwards(network, world) : [];
+  return [...subnets, ...forwards.map(({ spec }) => spec.listenAddress)];
+}
+
+function listLocal(network: Network, world: BgpWorld): readonly string[] {
+  const { bgp, type } = network.spec;
+  const cards = world
+    .listCards(network)
+    .filter(({ card, isBarred }) => card?.refusal === undefined && !isBarred);
+  const open = spansMembers(network) ? listSubnets(network, world).filter(({ hasNat }) => !hasNat) : [];
+  const forwards = spansMembers(network) ? [] : listForwards(network, world);
+  return [
+    ...cards
+      .flatMap(({ ipv4Address, ipv6Address }) =>
+        [ipv4Address, ipv6Address].filter((one) => one !== undefined),
+      )
+      .filter((one) => type === 'routed' || open.some(({ address }) => containsSubnet(address, one))),
+    ...cards
+      .flatMap(({ routes = [] }) => routes)
+      .filter((route) => bgp?.routes?.some((subnet) => containsSubnet(subnet, route))),
+    ...forwards
+      .filter(({ status }) => status?.targets?.some(({ member }) => member === world.memberName))
+      .map(({ spec }) => spec.listenAddress),
+  ];
+}
+
+function listSubnets(network: Network, { memberName }: BgpWorld) {
+  const { ipv4, ipv6 } = buildNetworkSpec(network, memberName);
+  return [ipv4, ipv6]
+    .filter((subnet) => subnet !== undefined)
+    .filter(({ isUnrouted }) => isUnrouted !== true);
+}
+
+/** Tenants write them: an address counts once the controller has accepted it. */
+function listForwards({ metadata }: Network, { forwards }: BgpWorld): readonly NetworkForward[] {
+  return forwards.filter(
+    ({ spec, status }) => spec.network === metadata.name && isTrue(status, acceptedCondition),
+  );
+}

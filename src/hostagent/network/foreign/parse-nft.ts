@@ -1,0 +1,118 @@
+import { isRecord } from '../../../base/is-record.ts';
+import { elsewhere, matchesName, type Chain, type Packet, type Table, type Verdict } from './ruleset.ts';
+
+type Json = Readonly<Record<string, unknown>>;
+
+export interface TableName {
+  readonly family: string;
+  readonly name: string;
+}
+
+const families: ReadonlyMap<string, Table['families']> = new Map([
+  ['inet', ['ipv4', 'ipv6']],
+  ['ip', ['ipv4']],
+  ['ip6', ['ipv6']],
+]);
+
+/** Reads `nft -j list chains`: tables that are not ours, and are asked about what instances send. */
+export function parseForeignTables(text: string): readonly TableName[] {
+  const names = listObjects(text, 'chain')
+    .filter(({ hook, type }) => (hook === 'input' || hook === 'forward') && type === 'filter')
+    .map(({ family, table }) => ({ family: String(family), name: String(table) }))
+    .filter(({ family, name }) => families.has(family) && !/^muster\b/.test(name));
+  return [...new Map(names.map((one) => [`${one.family} ${one.name}`, one])).values()];
+}
+
+/** Reads `nft -j list table`. */
+export function parseNftTable({ family, name }: TableName, text: string): Table {
+  const chains = new Map<string, Chain>(
+    listObjects(text, 'chain').map(({ name: chain, hook, policy }) => [
+      String(chain),
+      { hook: typeof hook === 'string' ? hook : undefined, dropsRest: policy === 'drop', rules: [] },
+    ]),
+  );
+  for (const { chain, expr } of listObjects(text, 'rule'))
+    chains.get(String(chain))?.rules.push((packet) => judge(listOf(expr).filter(isRecord), packet));
+  const isOfIptables =
+    name === 'filter' && family !== 'inet' && (chains.has('FORWARD') || chains.has('INPUT'));
+  return {
+    command: `nft list table ${family} ${name}`,
+    iptables: isOfIptables ? `${family}tables` : undefined,
+    families: families.get(family) ?? [],
+    chains,
+  };
+}
+
+function judge(statements: readonly Json[], packet: Packet): Verdict | undefined {
+  for (const statement of statements) {
+    const { match, vmap, xt } = statement;
+    if (isRecord(vmap)) {
+      const value = valueOf(vmap['key'], packet);
+      const entry = itemsOf(vmap['data'])
+        .map(listOf)
+        .find(([key]) => value !== undefined && isAmong(value, key));
+      return verdictOf(entry?.[1]);
+    }
+    if (isRecord(match) && !matches(match, packet)) return undefined;
+    if ('limit' in statement || (isRecord(xt) && xt['type'] === 'match' && xt['name'] !== 'comment'))
+      return undefined;
+    const verdict = verdictOf(statement);
+    if (verdict !== undefined) return verdict;
+  }
+  return undefined;
+}
+
+function matches({ op, left, right }: Json, packet: Packet): boolean {
+  const value = valueOf(left, packet);
+  // What a named set holds is not read.
+  if (value === undefined || (typeof right === 'string' && right.startsWith('@'))) return false;
+  return op === '!=' ? !isAmong(value, right) : (op === '==' || op === 'in') && isAmong(value, right);
+}
+
+function valueOf(expression: unknown, { from, port }: Packet): number | string | undefined {
+  if (!isRecord(expression)) return undefined;
+  const { meta, ct, payload } = expression;
+  const key = isRecord(meta) ? meta['key'] : undefined;
+  if (key === 'iifname' || key === 'iif') return from;
+  if (key === 'oifname' || key === 'oif') return elsewhere;
+  if (key === 'l4proto') return port === undefined ? undefined : 'udp';
+  if (isRecord(ct)) return ct['key'] === 'state' ? 'new' : undefined;
+  const isPort =
+    isRecord(payload) && payload['field'] === 'dport' && ['th', 'udp'].includes(String(payload['protocol']));
+  return isPort ? port : undefined;
+}
+
+function isAmong(value: number | string, wanted: unknown): boolean {
+  if (typeof wanted === 'string') return matchesName(wanted, String(value));
+  if (isRecord(wanted) && 'range' in wanted) {
+    const [first, last] = listOf(wanted['range']);
+    return Number(first) <= Number(value) && Number(value) <= Number(last);
+  }
+  return wanted === value || itemsOf(wanted).some((one) => isAmong(value, one));
+}
+
+function verdictOf(statement: unknown): Verdict | undefined {
+  if (!isRecord(statement)) return undefined;
+  const { xt, jump, goto } = statement;
+  if ('accept' in statement) return 'accept';
+  if ('return' in statement) return 'return';
+  if ('drop' in statement || 'reject' in statement || (isRecord(xt) && xt['name'] === 'REJECT'))
+    return 'drop';
+  const onward = jump ?? goto;
+  return isRecord(onward) ? { chain: String(onward['target']), isGoto: jump === undefined } : undefined;
+}
+
+function itemsOf(set: unknown): readonly unknown[] {
+  return listOf(isRecord(set) ? set['set'] : set);
+}
+
+function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+function listObjects(text: string, kind: 'chain' | 'rule'): readonly Json[] {
+  const all: unknown = text.trim() === '' ? {} : JSON.parse(text);
+  return listOf(isRecord(all) && all['nftables'])
+    .map((one) => isRecord(one) && one[kind])
+    .filter(isRecord);
+}

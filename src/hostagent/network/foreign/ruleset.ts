@@ -1,0 +1,56 @@
+/** What an instance sends, as far as a firewall is asked about it. */
+export interface Packet {
+  readonly hook: 'forward' | 'input';
+  readonly from: string;
+  /** Of UDP. */
+  readonly port?: number;
+}
+
+export type Verdict = 'accept' | 'drop' | 'return' | { readonly chain: string; readonly isGoto: boolean };
+
+/** Undefined where it does not match, where that cannot be told, and where it decides nothing. */
+export type Rule = (packet: Packet) => Verdict | undefined;
+
+export interface Chain {
+  readonly hook?: string | undefined;
+  readonly dropsRest: boolean;
+  readonly rules: Rule[];
+}
+
+/** One table of somebody else's. */
+export interface Table {
+  /** As people find it: `nft list table ip filter`. */
+  readonly command: string;
+  /** The program that changes it, where that is not nft. */
+  readonly iptables?: string | undefined;
+  readonly families: readonly ('ipv4' | 'ipv6')[];
+  readonly chains: ReadonlyMap<string, Chain>;
+}
+
+/** Stands for the way out, whatever that is called on this host. */
+export const elsewhere = ' ';
+
+/** The base chain that drops it. What one accepts another may drop still, which is why our own rules do not help. */
+export function findDropping({ chains }: Table, packet: Packet): string | undefined {
+  // Each chain once: a packet is the same at each visit, and jumps can branch without end.
+  const known = new Map<string, 'accept' | 'drop' | undefined>();
+  function walk(name: string): 'accept' | 'drop' | undefined {
+    if (known.has(name)) return known.get(name);
+    known.set(name, undefined);
+    for (const rule of chains.get(name)?.rules ?? []) {
+      const verdict = rule(packet);
+      if (verdict === 'return') break;
+      const end = typeof verdict === 'object' ? walk(verdict.chain) : verdict;
+      known.set(name, end);
+      if (end !== undefined || (typeof verdict === 'object' && verdict.isGoto)) break;
+    }
+    return known.get(name);
+  }
+  const drops = ([name, { hook, dropsRest }]: readonly [string, Chain]): boolean =>
+    hook === packet.hook && (walk(name) ?? (dropsRest ? 'drop' : 'accept')) === 'drop';
+  return [...chains].find(drops)?.[0];
+}
+
+export function matchesName(pattern: string, name: string): boolean {
+  return /[*+]$/.test(pattern) ? name.startsWith(pattern.slice(0, -1)) : pattern === name;
+}

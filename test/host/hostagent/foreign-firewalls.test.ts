@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { systemClock } from '../../../src/base/clock.ts';
+import { silentLogger } from '../../../src/base/logger.ts';
+import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
+import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
+import { buildNetworkSpec } from '../../../src/hostagent/network/build-network-spec.ts';
+import { createObstacleFinder } from '../../../src/hostagent/network/foreign/foreign-firewalls.ts';
+import { neverAborted as signal } from '../../support/build-objects.ts';
+import { buildNetwork } from '../../support/host/parent-lab.ts';
+import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
+
+const network = buildNetworkSpec(
+  { ...buildNetwork('lan0', { type: 'bridge' }), status: { ipv4Address: '10.5.0.1/24' } },
+  'm1',
+);
+
+const docker = (iptables: string): string => `${iptables} -P FORWARD DROP; ${iptables} -N DOCKER-USER
+  ${iptables} -A DOCKER-USER -j RETURN; ${iptables} -A FORWARD -j DOCKER-USER
+  ${iptables} -A FORWARD -o docker0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
+  ${iptables} -A FORWARD -i docker0 ! -o docker0 -j ACCEPT`;
+const nft = (text: string): string => `nft -f - <<'END'\n${text}\nEND`;
+const zones = (dispatch: string): string =>
+  nft(`table inet firewalld {
+    chain trusted { accept; }
+    chain public { tcp dport 22 accept; }
+    chain zones { ${dispatch} goto public; }
+    chain filter_INPUT { type filter hook input priority 10; ct state { established, related } accept; jump zones; reject; }
+    chain filter_FORWARD { type filter hook forward priority 10; ct status dnat accept; jump zones; reject; }
+  }`);
+
+/** Rules in the form that each of these programs gives them. */
+const cases: readonly (readonly [name: string, script: string, said?: RegExp])[] = [
+  ['no rules', 'true'],
+  ['Docker', docker('iptables-nft'), /^Docker drops the routed traffic .* iptables -I DOCKER-USER -i lan0/],
+  [
+    'Docker on iptables-legacy',
+    docker('iptables-legacy'),
+    /^Docker drops .* iptables-legacy -I DOCKER-USER -o lan0/,
+  ],
+  [
+    'a last rule that rejects',
+    'iptables-nft -A INPUT -p udp --dport 67 -j ACCEPT; iptables-nft -A INPUT -j REJECT',
+    /drops DNS of/,
+  ],
+  [
+    'iptables-legacy with a comment',
+    'iptables-legacy -P INPUT DROP; iptables-legacy -A INPUT -i lan+ -p udp --dport 50:60 -m comment --comment "a -j DROP" -j ACCEPT',
+    /iptables-legacy -S\) drops DHCP of/,
+  ],
+  [
+    'ufw',
+    `iptables-nft -P INPUT DROP; iptables-nft -P FORWARD DROP; iptables-nft -N ufw-before-input
+    iptables-nft -A INPUT -j ufw-before-input; iptables-nft -A ufw-before-input -i lo -j ACCEPT`,
+    /^ufw drops DHCP, DNS, the routed traffic .* ufw allow in on lan0; ufw route allow in on lan0/,
+  ],
+  ['firewalld', zones(''), /^firewalld drops .*--zone=trusted --change-interface=lan0/],
+  ['firewalld that trusts the bridge', zones('iifname "lan0" goto trusted;')],
+  [
+    'firewalld that trusts it by a map',
+    zones('iifname vmap { "eth0" : goto public, "lan0" : goto trusted };'),
+  ],
+  [
+    'a table of the host’s own',
+    nft(`table inet wall {
+      chain in { type filter hook input priority 0; policy drop; udp dport { 53, 67 } accept; }
+      chain through { type filter hook forward priority 0; policy drop; iifname "other0" accept; }
+    }`),
+    /drops the routed traffic .* nft insert rule inet wall through iifname lan0 accept/,
+  ],
+  ['a family that the network lacks', 'ip6tables-nft -P FORWARD DROP'],
+  [
+    'rules that drop only some',
+    'iptables-nft -A FORWARD -s 192.0.2.1 -j DROP; iptables-legacy -A INPUT -p tcp -j DROP',
+  ],
+];
+
+describe('host: firewalls of others', function () {
+  this.timeout(30_000);
+  let broker: ReturnType<typeof createCommandBroker>;
+  let host: TestHost;
+  const look = () => createObstacleFinder(host.inside(broker), systemClock)(network, signal);
+
+  before(async () => {
+    broker = createCommandBroker(silentLogger);
+    host = await createTestHost('walls');
+  });
+
+  afterEach(() => {
+    const legacy = ['-F', '-X', '-P INPUT ACCEPT', '-P FORWARD ACCEPT'].map(
+      (words) => `iptables-legacy ${words}`,
+    );
+    host.run('sh', '-ec', ['nft flush ruleset', ...legacy].join(';'));
+  });
+
+  after(() => {
+    broker.close();
+    host.dispose();
+  });
+
+  for (const [name, script, wanted] of cases) {
+    it(`${name}: ${wanted === undefined ? 'says nothing' : 'says what is dropped, and what helps'}`, async () => {
+      host.run('sh', '-ec', script);
+      const said = (await look()) ?? '';
+      assert.match(said, wanted ?? /^$/);
+      const remedy = /at each boot run: (.*)/.exec(said)?.[1];
+      if (remedy === undefined) return;
+      host.run('sh', '-ec', remedy.replaceAll('iptables ', 'iptables-nft '));
+      assert.equal(await look(), undefined);
+    });
+  }
+
+  it('reads the rules once for many looks', async () => {
+    let count = 0;
+    const counting: CommandRunner = {
+      run(...args) {
+        count += 1;
+        return host.inside(broker).run(...args);
+      },
+    };
+    const find = createObstacleFinder(counting, systemClock);
+    await find(network, signal);
+    const first = count;
+    await find(network, signal);
+    assert.equal(count, first);
+  });
+});

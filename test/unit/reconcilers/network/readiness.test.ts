@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import type { NetworkStatusMember } from '../../../../src/api/generated/network.ts';
+import { judgeNetworks } from '../../../../src/cli/doctor/judge-networks.ts';
+import { readiness } from '../../../../src/reconcilers/network/readiness.ts';
+import { neverAborted } from '../../../support/build-objects.ts';
+import { buildNetwork } from '../../../support/host/parent-lab.ts';
+
+const walled = (name: string): NetworkStatusMember => ({
+  name,
+  state: 'Created',
+  firewall: 'ufw drops DNS; run: x',
+});
+const lanWith = (members?: NetworkStatusMember[]) => ({
+  ...buildNetwork('lan', { type: 'bridge' }),
+  status: { members },
+});
+
+describe('reconcilers/network/readiness', () => {
+  const cases: readonly (readonly [NetworkStatusMember[] | undefined, RegExp])[] = [
+    [undefined, /blocked.*waiting for m1/],
+    [[walled('m2')], /blocked.*waiting for m1/],
+    [[{ name: 'm1', state: 'Created' }], /settled.*created on 1 member/],
+    [[walled('m1')], /settled.*a firewall on m1 is in its way/],
+  ];
+  for (const [members, wanted] of cases) {
+    it(`${JSON.stringify(members)}: ${String(wanted)}`, async () => {
+      const outcome = await readiness.run(
+        lanWith(members),
+        { listOnlineMembers: () => ['m1'] },
+        neverAborted,
+      );
+      assert.match(JSON.stringify(outcome), wanted);
+    });
+  }
+
+  it('is explained by the doctor, once for members that say the same, as are sessions of BGP that are down', () => {
+    const bgpPeers = [
+      { address: '192.0.2.1', state: 'Established' as const },
+      { address: '192.0.2.2', state: 'Failed' as const, message: 'it takes frr' },
+    ];
+    const findings = judgeNetworks([lanWith([walled('m1'), { ...walled('m2'), bgpPeers }]), lanWith()]);
+    assert.deepEqual(
+      findings.map(({ message, help }) => [message, help]),
+      [
+        ['on m1, m2 a firewall is in its way', 'ufw drops DNS; run: x'],
+        ['on m2 there is no BGP session with 192.0.2.2', 'it takes frr'],
+      ],
+    );
+  });
+});
