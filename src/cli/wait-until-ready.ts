@@ -12,11 +12,21 @@ interface HasConditions extends KubernetesObject {
 const lookEveryMs = 300;
 
 /** Looks until the object is ready and `isDone`; throws why not, where nothing but a person can help. */
-export async function waitUntilReady<T extends HasConditions>(
+export function waitUntilReady<T extends HasConditions>(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  resource: Resource<T>,
+  object: T,
+  isDone: (seen: T) => boolean = () => true,
+): Promise<T> {
+  return waitUntil(connection, resource, object, (seen) => isTrue(seen.status, 'Ready') && isDone(seen));
+}
+
+/** The same for what need not be ready. */
+export async function waitUntil<T extends HasConditions>(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
   { metadata: { name, namespace, uid } }: T,
-  isDone: (seen: T) => boolean = () => true,
+  isDone: (seen: T) => boolean,
 ): Promise<T> {
   const what = `${resource.kind} ${name}`;
   using line = openProgressLine();
@@ -24,7 +34,7 @@ export async function waitUntilReady<T extends HasConditions>(
     const named = { name, ...(namespace === undefined ? {} : { namespace }) };
     const seen = await clusterApi.get(resource, named, signal);
     if (seen === undefined || seen.metadata.uid !== uid) throw new Error(`${what} was deleted meanwhile`);
-    if (isTrue(seen.status, 'Ready') && isDone(seen)) return seen;
+    if (isDone(seen)) return seen;
     if (isStalled(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
     if (findCondition(seen.status, 'Ready')?.status === 'False')
       line.show(`${what}: ${explainUnready(seen)}`);

@@ -1,5 +1,6 @@
 import { compareText } from '../../base/compare-text.ts';
 import type { NetworkACL } from '../generated/network-acl.ts';
+import type { Network } from '../generated/network.ts';
 import { selects } from '../label-selector.ts';
 import { systemNamespace } from '../names.ts';
 import { keyOf } from '../resource.ts';
@@ -44,6 +45,11 @@ export function compilePolicy(sources: PolicySources, guarded = sources.cards): 
     .toSorted((one, other) => compareText(one.name, other.name));
   const problems = [...ofNetwork.missing.map(sayMissing), ...sorted.flatMap((group) => group.problems)];
   return { groups: sorted, sets: peers.sets, problems: [...new Set(problems)] };
+}
+
+/** Whether ACLs and forwards hold on it: on other types the member does not see, or does not route, what cards send. */
+export function hasPolicies({ spec }: Network): boolean {
+  return spec.type === 'bridge' || spec.type === 'ovn';
 }
 
 /** Whether `compilePolicy` could have anything for it; cheap. */

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
 import { doesInCluster, formatOption, namespaceOption, outputOption } from './flags.ts';
+import { addPolicyCommands } from './network-policy-commands.ts';
 
 const examples = `
   muster network create fabric bridge.mode=vxlan ipv6.address=auto
@@ -64,4 +65,5 @@ export function addNetworkCommands(program: Command): void {
     .command('delete <network>')
     .description('delete a network that nothing uses')
     .action(doesInCluster(async () => (await load()).deleteNetwork));
+  addPolicyCommands(network);
 }

@@ -9,6 +9,7 @@ import {
   listForwardedPorts,
   type ForwardedPorts,
 } from '../../api/policy/forwards.ts';
+import { hasPolicies } from '../../api/policy/compile-policy.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { containsSubnet, hostOfCidr } from '../../base/subnets.ts';
@@ -39,8 +40,7 @@ function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outcome | u
   const network = deps.listNetworks().find(({ metadata }) => metadata.name === name);
   if (network === undefined) return refuse('NetworkNotFound', `network "${name}" does not exist`);
   const { type } = network.spec;
-  if (type !== 'bridge' && type !== 'ovn')
-    return refuse('NotServed', `a network of type ${type} has no forwards`);
+  if (!hasPolicies(network)) return refuse('NotServed', `a network of type ${type} has no forwards`);
   if (type !== 'ovn' && healthCheck !== undefined)
     return refuse(
       'NotServed',

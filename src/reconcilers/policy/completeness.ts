@@ -48,8 +48,9 @@ export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
     }
     const told = directions.flatMap((direction) => {
       const part = draft.spec[direction];
+      const count = part?.rules?.length ?? 0;
       return part
-        ? `${direction}: ${part.rules?.length ?? 0} rules, then ${part.defaultAction ?? 'Reject'}`
+        ? `${direction}: ${count} ${count === 1 ? 'rule' : 'rules'}, then ${part.defaultAction ?? 'Reject'}`
         : [];
     });
     return {

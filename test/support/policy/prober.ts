@@ -56,7 +56,7 @@ export async function startProber(name: string, enter: readonly string[], waitMs
     attempt: ask,
     hasHeard: async (token) => (await ask({ token })).isHeard,
     async stop() {
-      child.stdin.end();
+      if (!child.stdin.writableEnded) child.stdin.end();
       await ended;
     },
   };

@@ -15,7 +15,7 @@ describe('reconcilers/policy/completeness', () => {
     [
       { ingress: { defaultAction: 'Drop' }, egress: to('good') },
       /^settled/,
-      'ingress: 0 rules, then Drop; egress: 1 rules, then Reject',
+      'ingress: 0 rules, then Drop; egress: 1 rule, then Reject',
     ],
     [{ egress: to('nope') }, /AddressSetNotFound.*nope/],
     [{ egress: to('bad') }, /AddressSetNotFound.*bad/],

@@ -1,0 +1,161 @@
+import { containsSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { networkSettings } from '../defaults.ts';
+import type { Network } from '../generated/network.ts';
+import { arePeers, hasTunnels, spansMembers } from '../network.ts';
+import { hasPolicies } from '../policy/compile-policy.ts';
+import type { TraceCard } from './trace-world.ts';
+
+export interface TraceStep {
+  /** An instance, a member, a network or a forward. */
+  readonly place: string;
+  readonly what: string;
+  /** The packet gets no further. */
+  readonly end?: 'arrived' | 'dropped' | 'rejected' | 'unreachable';
+}
+
+export interface Way {
+  readonly steps: readonly TraceStep[];
+  /** As the ACLs of the card at its end see it. */
+  readonly source: string;
+}
+
+interface Journey {
+  /** Absent: outside. */
+  readonly from: TraceCard | undefined;
+  readonly to: TraceCard | undefined;
+  readonly source: string;
+  readonly isForwarded: boolean;
+}
+
+/** What lies between two cards, apart from their ACLs. */
+export function findWay(journey: Journey): Way {
+  const { from, to, source } = journey;
+  if (from === undefined) return { source, steps: to === undefined ? [] : enter(to, journey) };
+  if (to === undefined) return leave(from, source);
+  if (from.network === to.network) return { source, steps: cross(from, to) };
+  if (arePeers(from.network, to.network)) {
+    const what = `routes it to its peer ${nameOf(to)}, without translation`;
+    return { source, steps: [{ place: routerOf(from), what }, ...cross({ ...from, isIsolated: false }, to)] };
+  }
+  const border = journey.isForwarded ? undefined : findBorder(from, to);
+  if (border !== undefined) return { source, steps: [border] };
+  if (from.network.spec.type === 'bridge' && to.network.spec.type === 'bridge')
+    return changeBridges(from, to, journey);
+  const out = leave(from, source);
+  return { source: out.source, steps: [...out.steps, ...enter(to, journey)] };
+}
+
+/** Between two networks that are not peers. */
+function findBorder(from: TraceCard, to: TraceCard): TraceStep | undefined {
+  const both = [from, to];
+  const closed = both.find(({ network }) => network.spec.namespaces !== undefined);
+  const isUplink =
+    from.network.spec.ovn?.uplink === nameOf(to) || to.network.spec.ovn?.uplink === nameOf(from);
+  if (closed === undefined || isUplink || !both.every(({ network }) => hasPolicies(network)))
+    return undefined;
+  const guard = both.find(({ network }) => network.spec.type === 'ovn') ?? from;
+  const what = `routes nothing between ${nameOf(from)} and ${nameOf(to)}: ${nameOf(closed)} is private, and they are not peers`;
+  return { place: routerOf(guard), what, end: refusalOf(guard) };
+}
+
+function refusalOf({ network }: TraceCard): 'dropped' | 'rejected' {
+  return network.spec.type === 'ovn' ? 'dropped' : 'rejected';
+}
+
+/** Within the network of the second. */
+function cross(from: TraceCard, to: TraceCard): readonly TraceStep[] {
+  const { network, member } = to;
+  const { type, members = [] } = network.spec;
+  const place = `network ${nameOf(to)}`;
+  if (!hasPolicies(network)) return [{ place, what: `leaves it to the members' own network (${type})` }];
+  if (from.member === member) {
+    return from.isIsolated && to.isIsolated && from.id !== to.id
+      ? [{ place, what: 'passes nothing between two cards that are isolated', end: 'dropped' }]
+      : [{ place, what: `${type === 'ovn' ? 'switches' : 'bridges'} it within ${member}` }];
+  }
+  const between = `from ${from.member} to ${member}`;
+  if (type === 'ovn') return [{ place, what: `takes it through a tunnel of OVN ${between}` }];
+  if (hasTunnels(network)) {
+    const kind = network.spec.bridge?.mode === 'gre' ? 'GRE' : 'VXLAN';
+    return [{ place, what: `takes it through its ${kind} tunnel ${between}` }];
+  }
+  const isWired = (name: string): boolean =>
+    members.some((one) => one.name === name && one.externalInterfaces?.length);
+  if (isWired(from.member) && isWired(member))
+    return [{ place, what: `takes it by its external interfaces ${between}` }];
+  const what = `has no way ${between}: each has a bridge of its own; bridge.mode=vxlan joins them`;
+  return [{ place, what, end: 'unreachable' }];
+}
+
+function leave(from: TraceCard, source: string): Way {
+  const { network, member } = from;
+  const { type, ovn } = network.spec;
+  const place = routerOf(from);
+  if (!hasPolicies(network)) return { source, steps: cross(from, from) };
+  const { hasNat, natAddress, routing } = familySettings(network, source);
+  if (!routing) return { source, steps: [unrouted(from)] };
+  if (type === 'bridge') {
+    const translation = hasNat ? `from ${natAddress ?? 'its own address'} (NAT)` : 'without translation';
+    return {
+      source: hasNat ? (natAddress ?? source) : source,
+      steps: [{ place: member, what: `routes it out ${translation}` }],
+    };
+  }
+  const { gateways: [gateway = 'no member'] = [], ipv4Address, ipv6Address } = network.status?.ovn ?? {};
+  const own = source.includes(':') ? ipv6Address : ipv4Address;
+  if (ovn?.uplink === undefined || own === undefined)
+    return {
+      source,
+      steps: [{ place, what: 'has no uplink for this family of addresses', end: 'unreachable' }],
+    };
+  const seen = hasNat ? (natAddress ?? hostOfCidr(own)) : source;
+  const what = `sends it into uplink ${ovn.uplink} on ${gateway}, ${hasNat ? `from ${seen} (NAT)` : 'without translation'}`;
+  return { source: seen, steps: [{ place, what }] };
+}
+
+function enter(to: TraceCard, { source, isForwarded }: Journey): readonly TraceStep[] {
+  const { type, ovn } = to.network.spec;
+  if (!hasPolicies(to.network)) return cross(to, to);
+  const place = routerOf(to);
+  if (isForwarded) return [{ place, what: `routes it into ${nameOf(to)}` }];
+  if (!familySettings(to.network, source).routing) return [unrouted(to)];
+  if (type === 'ovn' && ovn?.uplink === undefined)
+    return [{ place, what: 'has no uplink', end: 'unreachable' }];
+  return [{ place, what: `routes it into ${nameOf(to)}, if the network outside has a route there` }];
+}
+
+function changeBridges(from: TraceCard, to: TraceCard, { source, isForwarded }: Journey): Way {
+  const place = from.member;
+  const off = [from, to].find(({ network }) => !familySettings(network, source).routing);
+  if (!isForwarded && off !== undefined) return { source, steps: [{ ...unrouted(off), place }] };
+  const { hasNat, natAddress } = familySettings(from.network, source);
+  const routed = { place, what: `routes it from ${nameOf(from)} to ${nameOf(to)}${hasNat ? ' (NAT)' : ''}` };
+  // The member that translates it has judged it before; another sees only what it has made of it.
+  const node = to.network.status?.nodes?.find(({ name }) => name === from.member);
+  const translated = natAddress ?? (source.includes(':') ? node?.ipv6Address : node?.ipv4Address);
+  const isHidden = hasNat && !isForwarded && from.member !== to.member && spansMembers(to.network);
+  const onward = cross({ ...from, isIsolated: false }, to);
+  return { source: isHidden ? (translated ?? source) : source, steps: [routed, ...onward] };
+}
+
+function familySettings(network: Network, address: string) {
+  const { ipv4, ipv6 } = networkSettings(network);
+  const { nat, natAddress, routing } = address.includes(':') ? ipv6 : ipv4;
+  return { hasNat: nat ?? containsSubnet('fc00::/7', address), natAddress, routing };
+}
+
+function unrouted(card: TraceCard): TraceStep {
+  return {
+    place: routerOf(card),
+    what: `routes nothing of this family for ${nameOf(card)}: its routing is off`,
+    end: refusalOf(card),
+  };
+}
+
+function routerOf(card: TraceCard): string {
+  return card.network.spec.type === 'ovn' ? `router ${nameOf(card)}` : card.member;
+}
+
+function nameOf({ network }: TraceCard): string {
+  return network.metadata.name;
+}

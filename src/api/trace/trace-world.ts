@@ -1,0 +1,66 @@
+import { linkLocalAddress } from '../../base/eui64.ts';
+import { deviceId, nicHwaddr } from '../device-names.ts';
+import { expandPresent } from '../expand-instance.ts';
+import type { Instance } from '../generated/instance.ts';
+import type { NetworkForward } from '../generated/network-forward.ts';
+import type { NetworkPort } from '../generated/network-port.ts';
+import type { Network } from '../generated/network.ts';
+import type { Profile } from '../generated/profile.ts';
+import { defaultNamespace } from '../names.ts';
+import { cardOfPort } from '../policy/card-of-port.ts';
+import type { PolicySources } from '../policy/compile-policy.ts';
+import type { PolicyCard } from '../policy/compiled-policy.ts';
+import { keyBeside, keyOf } from '../resource.ts';
+
+/** All that the way of a packet depends on. */
+export interface TraceWorld extends Omit<PolicySources, 'cards' | 'networkAcls'> {
+  readonly networks: readonly Network[];
+  readonly cards: readonly TraceCard[];
+  readonly forwards: readonly NetworkForward[];
+}
+
+export interface TraceCard extends PolicyCard {
+  readonly device: string;
+  readonly network: Network;
+  readonly member: string;
+  readonly isRunning: boolean;
+  readonly isIsolated: boolean;
+}
+
+interface CardSources {
+  readonly instances: readonly Instance[];
+  readonly profiles: readonly Profile[];
+  readonly networks: readonly Network[];
+  readonly ports: readonly NetworkPort[];
+}
+
+/** Of the instances that are placed. Where the cluster gives out no addresses, they are those that the instance shows. */
+export function listTraceCards({ instances, networks, ports, profiles }: CardSources): readonly TraceCard[] {
+  const [profileOf, networkOf, portOf] = [byKey(profiles), byKey(networks), byKey(ports)];
+  return instances.flatMap((instance) => {
+    const { name, namespace = defaultNamespace, uid = '', labels = {} } = instance.metadata;
+    const { addresses: shown = [], member, state } = instance.status ?? {};
+    const { devices } = expandPresent(instance, (profile) => profileOf.get(keyBeside(instance, profile)));
+    return [...devices].flatMap(([device, { nic }]) => {
+      const network = nic && networkOf.get(nic.network);
+      if (nic === undefined || network === undefined || member === undefined) return [];
+      const id = deviceId(uid, device);
+      const port = portOf.get(keyBeside(instance, id));
+      const { acls = [], hwaddr = nicHwaddr(uid, device), ipv4Routes = [], ipv6Routes = [] } = nic;
+      const own = shown.filter((one) => one.network === nic.network).map(({ address }) => address);
+      const card: PolicyCard = {
+        ...{ id, namespace, instance: name, labels, acls },
+        addresses: [...new Set([nic.ipv4Address, nic.ipv6Address, ...own])].filter(
+          (one) => one !== undefined,
+        ),
+        otherAddresses: [linkLocalAddress(hwaddr), ...ipv4Routes, ...ipv6Routes],
+      };
+      const stands = { isRunning: state === 'Running', isIsolated: nic.isolated === true };
+      return { ...(port === undefined ? card : cardOfPort(port)), device, network, member, ...stands };
+    });
+  });
+}
+
+function byKey<T extends Network | NetworkPort | Profile>(objects: readonly T[]): ReadonlyMap<string, T> {
+  return new Map(objects.map((object) => [keyOf(object), object]));
+}

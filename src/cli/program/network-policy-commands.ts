@@ -1,0 +1,88 @@
+import type { Command } from 'commander';
+import { doesInCluster, formatOption, listOption, namespaceOption, outputOption } from './flags.ts';
+
+const load = () => import('../commands/network-policies.ts');
+
+const ruleHelp = `
+Keys: action (allow, drop, reject), source for ingress or destination for egress, protocol (tcp, udp, icmp4, icmp6),
+destination_port, icmp_type, icmp_code, state=logged, description. Sources and destinations are lists of addresses,
+subnets, $SET, LABEL=VALUE, * for the namespace and @internal for the network.
+  muster network acl rule add db ingress action=allow source=app=web destination_port=5432`;
+
+/** `lxc network acl`, `lxc network forward` and their like. */
+export function addPolicyCommands(network: Command): void {
+  addAclCommands(addKind(network, 'acl', 'who may connect to instances, and to whom they may'));
+  const set = addKind(network, 'address-set', 'lists of addresses for the rules of ACLs');
+  addVerb(set, 'create <name> [addresses...]', 'make a set').action(
+    doesInCluster(async () => (await load()).createAddressSet),
+  );
+  addVerb(set, 'add <name> <addresses...>', 'add addresses or subnets').action(
+    doesInCluster(async () => (await load()).addAddresses),
+  );
+  addVerb(set, 'remove <name> <addresses...>', 'take entries out').action(
+    doesInCluster(async () => (await load()).removeAddresses),
+  );
+  const forward = addKind(
+    network,
+    'forward',
+    'addresses that lead to one instance, or are spread over several',
+  );
+  addVerb(
+    forward,
+    'create <name> <network> <listen-address> <targets...>',
+    'make one; a target is an instance, an address or LABEL=VALUE',
+  )
+    .addOption(listOption('-p, --port <port>', 'only this, as 443, 443:8443, 8000-8010 or 53/udp'))
+    .action(doesInCluster(async () => (await load()).createForward));
+  addVerb(
+    network,
+    'trace <from> <to> [port]',
+    'say which way a packet would go between instances or addresses, and what would stop it',
+  )
+    .option('-6, --ipv6', 'between the IPv6 addresses of instances')
+    .addHelpText(
+      'after',
+      '\n  muster network trace web db 5432\n  muster network trace shop/web 192.0.2.53 53/udp',
+    )
+    .action(doesInCluster(async () => (await import('../commands/network-trace.ts')).traceNetwork));
+}
+
+function addAclCommands(acl: Command): void {
+  addVerb(acl, 'create <name>', 'make an ACL')
+    .option(
+      '-l, --selector <labels>',
+      'the instances that it guards: LABEL=VALUE, or * for all of the namespace',
+    )
+    .option(
+      '--ingress <action>',
+      'for connections to them that no rule matches; with a rule, by default reject',
+    )
+    .option('--egress <action>', 'the same for connections from them')
+    .action(doesInCluster(async () => (await load()).createAcl));
+  const rule = acl.command('rule').description('change the rules of an ACL; the first that matches decides');
+  addVerb(rule, 'add <acl> <direction> <settings...>', 'add a rule for ingress or egress: KEY=VALUE')
+    .option('--position <number>', 'where, counted from 1; by default last')
+    .addHelpText('after', ruleHelp)
+    .action(doesInCluster(async () => (await load()).addRule));
+  addVerb(rule, 'remove <acl> <direction> <position>', 'remove a rule, counted from 1').action(
+    doesInCluster(async () => (await load()).removeRule),
+  );
+}
+
+function addKind(network: Command, word: 'acl' | 'address-set' | 'forward', description: string): Command {
+  const kind = network.command(word).description(description);
+  const does = (verb: 'delete' | 'list' | 'show') =>
+    doesInCluster(async () => (await load()).kinds[word][verb]);
+  addVerb(kind, 'list', 'list those of the namespace')
+    .alias('ls')
+    .addOption(outputOption())
+    .addOption(formatOption())
+    .action(does('list'));
+  addVerb(kind, 'show <name>', 'print one as YAML').action(does('show'));
+  addVerb(kind, 'delete <name>', 'delete one').action(does('delete'));
+  return kind;
+}
+
+function addVerb(parent: Command, usage: string, description: string): Command {
+  return parent.command(usage).description(description).addOption(namespaceOption());
+}
