@@ -224,7 +224,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
         `nft 'table bridge count { chain seen { type filter hook postrouting priority 900; ${wishes.map(([, address]) => `ip daddr ${address} icmp type echo-request counter;`).join(' ')} }; }'`,
       );
       const pings = wishes.map(([, address]) =>
-        shell(host, `ping -i0.01 -w120 ${address} >/dev/null 2>&1 & echo $!`),
+        shell(host, `ping -i0.01 -c20000 ${address} >/dev/null 2>&1 & echo $!`),
       );
       try {
         const guests = wishes.map(([name, ipv4Address, acls]) =>
@@ -281,6 +281,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       await cluster().kill(member);
       await check();
       await cluster().lab.start(member);
+      await eventually('its API', 60_000, () => cluster().get(networks, 'shared'));
       await applyNetwork(cluster(), 'shared', { ...shared, acls: [], description: 'back' });
       await check();
     });

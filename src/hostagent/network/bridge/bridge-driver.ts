@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import { linkLocalAddress } from '../../../base/eui64.ts';
 import { readOnce } from '../../../base/read-once.ts';
+import { Turns } from '../../../base/turns.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import type {
   NetworkDriver,
@@ -46,6 +47,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const farRoutes = new FarRoutes(commands);
   const books = new Map<string, () => Promise<AddressBook>>();
   const services = new Map<string, DnsmasqProcess>();
+  const turns = new Turns();
   const keptPolicies = new Map<string, BridgePolicies>();
   const toolsOf = ({ name }: Pick<NetworkRef, 'name'>): BridgeTools => {
     const directory = join(deps.directory, name);
@@ -73,7 +75,11 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     type: 'bridge',
     render: (spec) => renderBridge(spec, toolsOf(spec).directory),
     observe: (network, signal) => observe(toolsOf(network), network, signal),
-    apply: (network, step, signal) => apply(toolsOf(network), network, step, signal),
+    apply(network, step, signal) {
+      const act = (): Promise<void> => apply(toolsOf(network), network, step, signal);
+      // An instance that starts and the network's own pass would write the files of one card at the same time.
+      return step.action === 'putHost' ? turns.take(step.host.id, signal, act) : act();
+    },
     readState: (network, signal) => readBridgeState(toolsOf(network), network, signal),
     async putPolicies(network, plan, signal) {
       const { openBook, policies } = toolsOf(network);

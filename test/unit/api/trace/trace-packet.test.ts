@@ -128,6 +128,13 @@ describe('api/trace/trace-packet', () => {
       db,
       /does not run \[unreachable]$/,
     ],
+    [
+      'stops at the router of a private OVN network',
+      { lan: { ...ovn, namespaces: ['shop'] }, far: ovn },
+      'rival',
+      db,
+      /router far: .*lan is private.*\[dropped]$/,
+    ],
     ['stops at an address of nobody', {}, 'web', '10.77.0.99', /no card with the address.*\[unreachable]$/],
     ['ends at the gateway', {}, 'web', '10.77.0.1', /as its gateway.*\[arrived]$/],
     [
