@@ -1,3 +1,4 @@
+import { namespaces, type Namespace } from '../api/builtin.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
 import type { ClusterGroup } from '../api/generated/cluster-group.ts';
 import type { DisruptionBudget } from '../api/generated/disruption-budget.ts';
@@ -65,6 +66,7 @@ export interface ControllerInformers {
   readonly acls: Informer<NetworkACL>;
   readonly addressSets: Informer<NetworkAddressSet>;
   readonly forwards: Informer<NetworkForward>;
+  readonly namespaces: Informer<Namespace>;
 }
 
 export function createControllerInformers(options: InformerOptions): ControllerInformers {
@@ -89,5 +91,6 @@ export function createControllerInformers(options: InformerOptions): ControllerI
     acls: createInformer(networkACLs, options),
     addressSets: createInformer(networkAddressSets, options),
     forwards: createInformer(networkForwards, options),
+    namespaces: createInformer(namespaces, options),
   };
 }

@@ -77,6 +77,10 @@ export function createOvnController(
         spec,
         status,
       ]),
+      on(informers.acls, ['networks'], ({ spec }) => spec),
+      on(informers.addressSets, ['networks'], ({ spec }) => spec),
+      on(informers.forwards, ['networks'], ({ spec, status }) => [spec, status]),
+      on(informers.namespaces, ['networks'], ({ metadata }) => metadata.labels),
       on(informers.instances, ['networks'], liveTargetOf),
     ),
   );

@@ -1,11 +1,19 @@
+import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { cardOfPort } from '../../api/policy/card-of-port.ts';
+import { compilePolicy } from '../../api/policy/compile-policy.ts';
+import { acceptedCondition, compileForwards } from '../../api/policy/forwards.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { OvnWorld } from '../../reconcilers/ovn/render-cluster.ts';
 import type { ControllerInformers } from '../informers.ts';
 
 export function readOvnWorld(informers: ControllerInformers, clusterId: string): OvnWorld {
+  const acls = informers.acls.list();
+  const forwards = informers.forwards.list().filter(({ status }) => isTrue(status, acceptedCondition));
+  const forwardsOn = Map.groupBy(forwards, ({ spec }) => spec.network);
   return {
     clusterId,
+    listenAddresses: new Set(forwards.map(({ spec }) => spec.listenAddress)),
     networks: informers.networks.list(),
     members: informers.members.list(),
     ports: informers.networkPorts.list(),
@@ -13,7 +21,18 @@ export function readOvnWorld(informers: ControllerInformers, clusterId: string):
       const instance = informers.instances.get(formatKey({ namespace, name: spec.instance }));
       return instance && liveTargetOf(instance);
     },
-    compileRules: () => ({ policy: { groups: [], sets: new Map(), problems: [] }, forwards: [] }),
+    compileRules(network, ports) {
+      const cards = ports.map(cardOfPort);
+      const policy = compilePolicy({
+        ...{ acls, cards, networkAcls: network.spec.acls ?? [] },
+        getAddressSet: (namespace, name) => informers.addressSets.get(formatKey({ namespace, name })),
+        getNamespaceLabels: (name) => informers.namespaces.get(name)?.metadata.labels,
+      });
+      return {
+        policy,
+        forwards: compileForwards(network, forwardsOn.get(network.metadata.name) ?? [], cards),
+      };
+    },
   };
 }
 

@@ -17,6 +17,8 @@ export interface OvnWorld {
   readonly networks: readonly Network[];
   readonly members: readonly Member[];
   readonly ports: readonly NetworkPort[];
+  /** That forwards have, and so no router gets. */
+  readonly listenAddresses: ReadonlySet<string>;
   /** The member to which the port's machine moves while it runs. */
   readonly findLiveTarget: (port: NetworkPort) => string | undefined;
   readonly compileRules: (
@@ -36,7 +38,7 @@ export interface RenderedCluster {
 /** All that the northbound database is to hold of this cluster. */
 export function renderCluster(world: OvnWorld): RenderedCluster {
   const { networks, members } = world;
-  const ways = planWays(networks, members);
+  const ways = planWays(networks, members, world.listenAddresses);
   const portsOn = Map.groupBy(
     world.ports.toSorted((a, b) => compareText(a.metadata.name, b.metadata.name)),
     ({ spec }) => spec.network,

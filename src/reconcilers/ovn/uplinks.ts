@@ -34,11 +34,12 @@ export function routerHwaddr(network: Network): string {
 export function planWays(
   networks: readonly Network[],
   members: readonly Member[],
+  reserved: Iterable<string> = [],
 ): ReadonlyMap<string, WayVerdict> {
   const byName = new Map(networks.map((network) => [network.metadata.name, network]));
   const rankOf = ({ metadata, spec, status }: Network): string =>
     `${status?.ovn?.uplink === spec.ovn?.uplink && status?.ovn?.ipv4Address !== undefined ? 0 : 1} ${metadata.creationTimestamp ?? ''} ${metadata.name}`;
-  const taken = new Set<string>();
+  const taken = new Set(reserved);
   const ways = new Map<string, WayVerdict>();
   for (const network of networks.filter(isOvn).toSorted((a, b) => compareText(rankOf(a), rankOf(b)))) {
     const name = network.spec.ovn?.uplink;
@@ -88,10 +89,10 @@ function planWay(
   if (ipv4Gateway !== undefined && ovnRanges.length > 0 && networkSettings(network).ipv4.address !== 'none') {
     const ranges = lendableRanges({ address: ipv4Gateway, dhcpRanges: ovnRanges });
     const isFree = (address: string): boolean =>
-      isInRanges(ranges, address) && address !== hostOfCidr(ipv4Gateway) && !taken.has(`${name} ${address}`);
+      isInRanges(ranges, address) && address !== hostOfCidr(ipv4Gateway) && !taken.has(address);
     const own = present(network.status?.ovn?.ipv4Address).find(isFree) ?? walkRangesDown(ranges).find(isFree);
     if (own === undefined) return `has no free address of ${ipv4Gateway} in spec.uplink.ovnRanges`;
-    taken.add(`${name} ${own}`);
+    taken.add(own);
     legs.unshift({ own: ipv4Gateway.replace(/^[^/]*/, own), next: ipv4Gateway });
   }
   if (legs.length === 0)

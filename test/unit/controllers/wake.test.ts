@@ -36,6 +36,7 @@ function createInformers() {
     members: new InformerCache<Member>(),
     fenceDevices: new InformerCache<never>(),
     acls: new InformerCache<never>(),
+    namespaces: new InformerCache<never>(),
     addressSets: new InformerCache<never>(),
     forwards: new InformerCache<never>(),
     networkPorts: new InformerCache<never>(),

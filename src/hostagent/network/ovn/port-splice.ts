@@ -2,8 +2,24 @@ import { buildIngress, buildTable, silenceLines, type Table } from '../../ovn/ho
 import { limitLines, portTable } from '../bridge/port-rules.ts';
 import type { NetworkHost } from '../driver.ts';
 
-// OVN's port security lets these through, and so do its ACLs.
-const gatewayLines = ['udp dport { 68, 546 } drop', 'icmpv6 type { nd-router-advert, nd-redirect } drop'];
+const families = ['ip', 'ip6'];
+
+/**
+ * What OVN lets through whatever its port security and its ACLs say: the words of a router or a DHCP server, and in some
+ * releases anything that comes from the port of DNS. That gets in only from where the instance has just sent a question.
+ */
+const guardLines = {
+  sets: families.map(
+    (ip) =>
+      `set asked_${ip} { typeof ${ip} daddr . udp sport; flags dynamic, timeout; timeout 30s; size 65535; }`,
+  ),
+  sent: [
+    'udp dport { 68, 546 } drop',
+    'icmpv6 type { nd-router-advert, nd-redirect } drop',
+    ...families.map((ip) => `udp dport 53 update @asked_${ip} { ${ip} daddr . udp sport }`),
+  ],
+  received: families.map((ip) => `udp sport 53 ${ip} saddr . udp dport != @asked_${ip} drop`),
+};
 
 /** The switch's own interface for a card. It stays while the card's comes and goes. */
 export function switchEndOf(id: string): string {
@@ -17,14 +33,11 @@ export function switchEndOf(id: string): string {
 export function buildSplice({ id, egressRate, ingressRate, isBarred, isUnfiltered }: NetworkHost): Table {
   const end = switchEndOf(id);
   const closed = isBarred === true ? ['drop'] : [];
+  const guard = isUnfiltered ? { sets: [], sent: [], received: [] } : guardLines;
   return buildTable(`netdev ${portTable(id)}`, [
-    buildIngress('input', id, [
-      ...closed,
-      ...limitLines(egressRate),
-      ...(isUnfiltered ? [] : gatewayLines),
-      `fwd to "${end}"`,
-    ]),
-    buildIngress('output', end, [...closed, ...limitLines(ingressRate), `fwd to "${id}"`]),
+    ...guard.sets,
+    buildIngress('input', id, [...closed, ...limitLines(egressRate), ...guard.sent, `fwd to "${end}"`]),
+    buildIngress('output', end, [...closed, ...guard.received, ...limitLines(ingressRate), `fwd to "${id}"`]),
   ]);
 }
 

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { planTransaction, type FoundRow } from '../../../../src/reconcilers/ovn/plan-transaction.ts';
+import { pairs, row } from '../../../../src/reconcilers/ovn/rows.ts';
+
+describe('reconcilers/ovn/plan-transaction', () => {
+  const port = row('Logical_Switch_Port', 'p', {
+    addresses: ['b', 'a', 'a'],
+    options: pairs({ x: 1, y: 'z', no: undefined }),
+  });
+  const wanted = [row('Logical_Switch', 's', { name: 'one', ports: [port] })];
+  const options = [
+    'map',
+    [
+      ['y', 'z'],
+      ['x', '1'],
+    ],
+  ];
+  const foundPort: FoundRow = {
+    table: 'Logical_Switch_Port',
+    uuid: 'P',
+    key: 'p',
+    columns: { addresses: ['set', ['a', 'b']], options, up: true },
+  };
+  const foundSwitch = (ports: unknown): FoundRow => ({
+    table: 'Logical_Switch',
+    uuid: 'S',
+    key: 's',
+    columns: { name: 'one', ports },
+  });
+  const where = (uuid: string) => [['_uuid', '==', ['uuid', uuid]]];
+
+  it('does nothing where the database only spells it differently', () => {
+    assert.deepEqual(planTransaction([...wanted, port], [foundSwitch(['uuid', 'P']), foundPort], {}), []);
+  });
+
+  it('inserts with the marks, and refers to what it inserts', () => {
+    const [update, insert] = planTransaction(wanted, [foundSwitch(['set', []])], { owner: 'me' });
+    assert.deepEqual(update, {
+      op: 'update',
+      table: 'Logical_Switch',
+      where: where('S'),
+      row: { ports: ['set', [['named-uuid', insert?.['uuid-name']]]] },
+    });
+    assert.match(
+      JSON.stringify(insert),
+      /"external_ids":\["map",\[\["owner","me"\],\["muster-key","p"\]\]\]/,
+    );
+  });
+
+  it('deletes the second of two with one key, and what refers to it lets go', () => {
+    const found = [foundSwitch(['uuid', 'Q']), { ...foundPort, uuid: 'Q' }, foundPort];
+    assert.deepEqual(planTransaction(wanted, found, {}), [
+      { op: 'delete', table: 'Logical_Switch_Port', where: where('Q') },
+      { op: 'update', table: 'Logical_Switch', where: where('S'), row: { ports: ['set', [['uuid', 'P']]] } },
+    ]);
+  });
+
+  it('deletes all of an owner that is gone', () => {
+    assert.deepEqual(planTransaction([], [foundPort], {}), [
+      { op: 'delete', table: 'Logical_Switch_Port', where: where('P') },
+    ]);
+  });
+});
