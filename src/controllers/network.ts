@@ -46,7 +46,10 @@ export function createNetworkController(world: World, tools: ControllerTools): C
     listNetworks: () => networks.list(),
     listForeignSubnets: () => hostAddresses(informers).map((address) => `${address}/16`),
     listHostAddresses: () => hostAddresses(informers),
-    listUsers: () => references.listUsers(resource, network.metadata),
+    listUsers: () => [
+      ...references.listUsers(resource, network.metadata),
+      ...listRouted(network, networks.list()),
+    ],
     listHolders: () => partHolders(network.status?.members, listOnlineMembers()),
   });
   return createController<Network, NetworkDeps>(
@@ -84,6 +87,13 @@ export function createNetworkController(world: World, tools: ControllerTools): C
 function listTakingPart(network: Network, members: readonly string[]): readonly string[] {
   const taking = members.filter((member) => !lacksParent(network, member));
   return taking.length > 0 ? taking : members;
+}
+
+/** Those whose uplink it is. */
+function listRouted({ metadata }: Network, all: readonly Network[]): readonly string[] {
+  return all
+    .filter(({ spec }) => spec.ovn?.uplink === metadata.name)
+    .map((other) => `network ${other.metadata.name}`);
 }
 
 /** Others may have waited for the subnet, or have got the same one at the same time. */

@@ -220,6 +220,11 @@ describe('long: ACLs and forwards on OVN', function () {
     });
 
     it('balances, and leaves out a target that fails its health check', async () => {
+      // The checks and their answers pass whatever the ACLs say.
+      const ingress = {
+        rules: [{ action: 'Allow' as const, from: [{ ipBlock: { cidr: `${outside.ipv4}/32` } }] }],
+      };
+      await apply({ acls: [buildAcl('shop/db', { ...app('db'), ingress, egress: {} })] });
       const healthCheck = { intervalSeconds: 1, timeoutSeconds: 2, successCount: 1, failureCount: 2 };
       await forward('spread', {
         listenAddress: listen4,

@@ -244,6 +244,7 @@ describe('long: networks of type ovn on three members', function () {
     });
 
     it('takes as gateways those that have the role and a link', async () => {
+      assert.match(JSON.stringify((await cluster().get(networks, 'world')).status), /used by network fabric/);
       const untilGateways = (want: readonly string[]) =>
         eventually(`gateways ${want.join()}`, 30_000, async () =>
           assert.deepEqual((await wayOf('fabric'))?.gateways?.toSorted(), want),

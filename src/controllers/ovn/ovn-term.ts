@@ -11,7 +11,7 @@ export interface OvnTerm extends ControllerTools {
   readonly readAuthority: (signal: AbortSignal) => Promise<OvnAuthority>;
   /** When each seat was last seen as part of the databases, or first seen at all. */
   readonly connectedAtMs: Map<string, number>;
-  /** When the northbound database last answered. */
+  /** When the northbound database last answered, or the term began. */
   answeredAtMs: number;
   /** Whether it may hold rows of ours. */
   hasRows: boolean;

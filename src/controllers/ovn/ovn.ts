@@ -34,7 +34,7 @@ export function createOvnController(
   const term: OvnTerm = {
     ...{ ...tools, clusterApi, clusterId, informers },
     readAuthority: createAuthorityReader(clusterApi, ovnSigner, clock),
-    ...{ connectedAtMs: new Map(), answeredAtMs: -Infinity, hasRows: true },
+    ...{ connectedAtMs: new Map(), answeredAtMs: clock.monotonicMs(), hasRows: true },
   };
   const isInUse = (): boolean => informers.clusters.get(clusterName)?.status?.ovn !== undefined;
   const queue = createWorkQueue({

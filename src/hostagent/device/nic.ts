@@ -36,6 +36,11 @@ export function resolveNic(
       reason: 'NotServed',
       message: `isolated holds within one member, and network ${nic.network} spans them; take a NetworkACL`,
     };
+  if (network.spec.type === 'ovn' && (nic.priority ?? 0) > 0)
+    return {
+      reason: 'NotServed',
+      message: `network ${nic.network} is of type ovn, which has no priority; remove it`,
+    };
   const { denied } = judgeNicWishes(instance.metadata, nic, network);
   if (denied.length > 0 && !isOnParent) {
     const message = `network ${nic.network} does not allow it ${denied.join(', ')}; who may change the Network can, in its spec.grants`;

@@ -7,7 +7,7 @@ import {
   type Service,
 } from '../../api/policy/compiled-policy.ts';
 import { hostOfCidr } from '../../base/subnets.ts';
-import { gatewaysOf, nameserversOf, type LogicalNetwork } from './logical-network.ts';
+import { gatewaysOf, nameserversOf, proberOf, type LogicalNetwork } from './logical-network.ts';
 import { families, familyOf, hashOf, matchAny, pairs, present, row, type Row } from './rows.ts';
 
 const actions = { Allow: 'allow-related', Drop: 'drop', Reject: 'reject' } as const;
@@ -97,6 +97,7 @@ function matchServices(logical: LogicalNetwork): string {
   const parts = present(
     dhcp && `udp.dst == {67, 547} && ${dhcp}`,
     dns && `(udp.dst == 53 || tcp.dst == 53) && ${dns}`,
+    matchAny('dst', gatewaysOf(logical.network).map(proberOf)),
     'nd || nd_rs || mldv1 || mldv2',
   );
   return anyOf(parts);

@@ -1,7 +1,6 @@
 import { logicalName, logicalPortName } from '../../api/ovn.ts';
 import type { CompiledForward, ForwardedPorts } from '../../api/policy/forwards.ts';
-import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
-import { gatewaysOf, type LogicalNetwork } from './logical-network.ts';
+import { gatewaysOf, proberOf, type LogicalNetwork } from './logical-network.ts';
 import { familyOf, pairs, row, type Row } from './rows.ts';
 
 /** OVN knows no ranges: each port is an entry with all targets. */
@@ -55,8 +54,7 @@ function renderBalancer(
   const { key, listenAddress, targets } = forward;
   const subnet = gatewaysOf(network).find((one) => familyOf(one) === familyOf(listenAddress));
   const check = protocol === 'all' || subnet === undefined ? undefined : forward.healthCheck;
-  // OVN answers for the source of its probes, so that cannot be the router's; the subnet's first address is nobody's.
-  const prober = subnet === undefined ? '' : bracket(hostOfCidr(canonicalSubnet(subnet)));
+  const prober = subnet === undefined ? '' : bracket(proberOf(subnet));
   const options =
     check &&
     pairs({

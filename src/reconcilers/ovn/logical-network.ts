@@ -46,3 +46,8 @@ export function subnetsOf({ network, ports }: Segment): readonly string[] {
 export function nameserversOf({ network, way }: LogicalNetwork): readonly string[] {
   return way?.nameservers ?? gatewaysOf(network).map(hostOfCidr);
 }
+
+/** The source of health checks. OVN answers for it, so it cannot be the router's; the first of a subnet is nobody's. */
+export function proberOf(gateway: string): string {
+  return hostOfCidr(canonicalSubnet(gateway));
+}

@@ -19,13 +19,13 @@ describe('reconcilers/ovn/programmed', () => {
       'lets a member say what it lacks',
       'ovn',
       { ...failed, members: [{ name: 'a', state: 'Errored' }] },
-      /^settled/,
+      /MemberErrored/,
     ],
   ] satisfies [string, 'bridge' | 'ovn', NetworkStatus, RegExp][]) {
     it(name, async () => {
       const network = buildNetwork('net', { spec: { type }, status });
       network.metadata.generation = 2;
-      assert.match(await runStep(programmed, network, {}), want);
+      assert.match(await runStep(programmed, network, { listOnlineMembers: () => ['a'] }), want);
     });
   }
 });
