@@ -10,6 +10,7 @@ import { keyOf } from '../../api/resource.ts';
 import type { NetworkPolicies } from './policies.ts';
 
 export interface PolicyWorld extends Omit<PolicySources, 'cards' | 'networkAcls'> {
+  readonly memberName: string;
   /** Of all networks, as the ports. */
   readonly forwards: readonly NetworkForward[];
   readonly ports: readonly NetworkPort[];
@@ -25,9 +26,8 @@ export function planPolicies(
   const served = world.forwards.filter((forward) => isServed(forward, network));
   if (served.length === 0 && !local.some((card) => isGuarded(card, sources))) return undefined;
   const localIds = new Set(local.map(({ id }) => id));
-  const far = world.ports
-    .filter(({ metadata, spec }) => spec.network === network.metadata.name && !localIds.has(metadata.name))
-    .map(cardOfPort);
+  const ports = world.ports.filter(({ spec }) => spec.network === network.metadata.name);
+  const far = ports.filter(({ metadata }) => !localIds.has(metadata.name)).map(cardOfPort);
   const cards = [...local, ...far];
   // On a bridge of its own a member reaches no target of another: the way there is by the world outside.
   const elsewhere = new Set(served.filter(({ status }) => status?.targets?.length).map(keyOf));
@@ -40,5 +40,8 @@ export function planPolicies(
   const memberAddresses = (network.status?.nodes ?? [])
     .flatMap(({ ipv4Address, ipv6Address }) => [ipv4Address, ipv6Address])
     .filter((address) => address !== undefined);
-  return { acls, forwards, memberAddresses };
+  const farCards = new Set(
+    ports.flatMap(({ metadata, spec }) => (spec.member === world.memberName ? [] : metadata.name)),
+  );
+  return { acls, forwards, farCards, memberAddresses };
 }

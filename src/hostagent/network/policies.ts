@@ -14,6 +14,8 @@ export interface NetworkPolicies {
   /** For the cards on this member, and for the targets of the forwards wherever they are. */
   readonly acls: CompiledPolicy;
   readonly forwards: readonly CompiledForward[];
+  /** Those whose ports are of other members, also if they still have their place here after a move. */
+  readonly farCards: ReadonlySet<string>;
   /** The addresses that the members have in a network that spans them. */
   readonly memberAddresses: readonly string[];
 }

@@ -59,7 +59,7 @@ export function createPolicyKeeper(
           return instance === undefined ? card : { ...card, labels: instance.metadata.labels ?? {} };
         }),
         {
-          ...{ acls: acls.list(), forwards: forwards.list(), ports: ports.list() },
+          ...{ memberName, acls: acls.list(), forwards: forwards.list(), ports: ports.list() },
           getAddressSet: (namespace, name) => addressSets.get(formatKey({ namespace, name })),
           getNamespaceLabels: (name) => namespaces.get(name)?.metadata.labels,
         },

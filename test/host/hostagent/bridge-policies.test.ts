@@ -1,18 +1,9 @@
 import assert from 'node:assert/strict';
-import type { NetworkForward } from '../../../src/api/generated/network-forward.ts';
-import { buildCondition } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { Party } from '../../support/policy/acl-cases.ts';
 import { describeAclCases } from '../../support/policy/acl-contract.ts';
-import { BridgeStage } from '../../support/policy/bridge-stage.ts';
-import {
-  buildAcl,
-  buildAddressSet,
-  buildForward,
-  cast,
-  outside,
-  type Player,
-} from '../../support/policy/cast.ts';
+import { BridgeStage, served } from '../../support/policy/bridge-stage.ts';
+import { buildAcl, buildAddressSet, cast, outside } from '../../support/policy/cast.ts';
 import { probeBetween } from '../../support/policy/prober.ts';
 
 const none = { acls: [] };
@@ -23,22 +14,6 @@ const onlyWeb = {
   ],
 };
 const [listen4, listen6] = ['203.0.113.10', '2001:db8:113::10'];
-
-/** As the controller leaves one whose targets among these instances are ready. */
-function served(
-  listenAddress: string,
-  ready: readonly Player[],
-  spec: Partial<NetworkForward['spec']> = {},
-): NetworkForward {
-  const forward = buildForward(`shop/to-${ready.join('-')}`, {
-    network: 'stage',
-    listenAddress,
-    targets: [{ instanceSelector: {} }],
-    ...spec,
-  });
-  const targets = ready.map((instance) => ({ instance, address: '', member: '' }));
-  return { ...forward, status: { targets, conditions: [buildCondition('Accepted')] } };
-}
 
 for (const [title, memberCount] of [
   ['a standard bridge', 1],
@@ -68,6 +43,7 @@ for (const [title, memberCount] of [
     before(async () => {
       stage = new BridgeStage(memberCount);
       await stage.open();
+      await stage.startProbers();
     });
     after(() => stage.close());
 
@@ -97,7 +73,7 @@ for (const [title, memberCount] of [
       ): Promise<number> {
         stage.run(
           'db',
-          `nft 'table inet count; delete table inet count; table inet count { chain seen { type filter hook prerouting priority 0; udp dport 9 counter; }; }'`,
+          `nft 'table inet count; delete table inet count; table inet count { chain seen { type filter hook prerouting priority 0; udp dport 7999 counter; }; }'`,
         );
         const pid = stage.run(
           place,
@@ -107,12 +83,12 @@ s = socket.socket(socket.AF_INET6 if ":" in "${address}" else socket.AF_INET, so
 s.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
 s.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"" if "${place}" == "outside" else b"eth0")
 end = time.time() + 30
-s.sendto(b"", ("${address}", 9))
+s.sendto(b"", ("${address}", 7999))
 import os
 child = os.fork()
 if child: print(child); os._exit(0)
 os.close(1); os.close(2)
-while time.time() < end: s.sendto(b"", ("${address}", 9)); time.sleep(0.0002)'`,
+while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)'`,
         );
         try {
           await work();

@@ -14,12 +14,21 @@ import { createBridgeDriver } from '../../../src/hostagent/network/bridge/bridge
 import { buildNetworkSpec } from '../../../src/hostagent/network/build-network-spec.ts';
 import type { NetworkDriver } from '../../../src/hostagent/network/driver.ts';
 import { planPolicies } from '../../../src/hostagent/network/plan-policies.ts';
-import { buildNetwork, neverAborted as signal } from '../build-objects.ts';
+import { buildCondition, buildNetwork, neverAborted as signal } from '../build-objects.ts';
 import type { Party } from './acl-cases.ts';
-import { cast, castNetwork, castSources, outside, players, type Player, type PolicyObjects } from './cast.ts';
+import {
+  buildForward,
+  cast,
+  castNetwork,
+  castSources,
+  outside,
+  players,
+  type Player,
+  type PolicyObjects,
+} from './cast.ts';
 import { startProber, type Prober } from './prober.ts';
 
-export const listenSubnets = ['203.0.113.0/24', '2001:db8:113::/64'];
+const listenSubnets = ['203.0.113.0/24', '2001:db8:113::/64'];
 type Place = Party | `n${number}`;
 
 /**
@@ -73,6 +82,9 @@ export class BridgeStage {
     this.restartDrivers();
     for (const member of this.#members) await this.#openMember(member);
     for (const player of players) await this.#plug(player);
+  }
+
+  async startProbers(): Promise<void> {
     for (const place of [...players, 'outside', 'n1'] as const)
       this.#probers.set(place, await startProber(place, this.#enter(place)));
   }
@@ -120,7 +132,11 @@ export class BridgeStage {
       this.#members.length === 1 ? [] : players.map((one) => buildPort(one, objects.cardAcls?.[one]));
     const world = { ...castSources(objects), forwards, ports };
     for (const [member, driver] of this.#drivers)
-      await driver.putPolicies?.(this.#spec(member), (cards) => planPolicies(network, cards, world), signal);
+      await driver.putPolicies?.(
+        this.#spec(member),
+        (cards) => planPolicies(network, cards, { ...world, memberName: member }),
+        signal,
+      );
   }
 
   async deleteNetwork(): Promise<void> {
@@ -190,7 +206,7 @@ export class BridgeStage {
   #enter = (place: Place): readonly string[] => ['nsenter', `--net=/run/netns/${this.#namespace(place)}`];
 }
 
-export function buildPort(player: Player, acls: readonly string[] = []): NetworkPort {
+function buildPort(player: Player, acls: readonly string[] = []): NetworkPort {
   const { hwaddr, ipv4, ipv6, labels, member, namespace } = cast[player];
   return {
     ...{ apiVersion: musterApiVersion, kind: 'NetworkPort', metadata: { name: player, namespace, labels } },
@@ -204,4 +220,20 @@ export function buildPort(player: Player, acls: readonly string[] = []): Network
     },
     status: { hwaddr, ipv4Address: ipv4, ipv6Address: ipv6 },
   };
+}
+
+/** As the controller leaves one whose targets among these instances are ready. */
+export function served(
+  listenAddress: string,
+  ready: readonly Player[],
+  spec: Partial<NetworkForward['spec']> = {},
+): NetworkForward {
+  const forward = buildForward(`shop/to-${ready.join('-')}`, {
+    network: 'stage',
+    listenAddress,
+    targets: [{ instanceSelector: {} }],
+    ...spec,
+  });
+  const targets = ready.map((instance) => ({ instance, address: '', member: '' }));
+  return { ...forward, status: { targets, conditions: [buildCondition('Accepted')] } };
 }

@@ -35,7 +35,7 @@ export function renderPolicyTables(
   cards: readonly LocalCard[],
   policies: NetworkPolicies,
 ): PolicyTables {
-  const forwards = renderForwards(network, cards, policies.forwards);
+  const forwards = renderForwards(network, policies);
   if (policies.acls.groups.length === 0)
     return { ...noTables, inet: sign({ chains: forwards, sets: new Map() }) };
   const { chains, sets } = renderTiers(network, policies.acls);

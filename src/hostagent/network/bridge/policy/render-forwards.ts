@@ -1,22 +1,20 @@
 import type { CompiledForward } from '../../../../api/policy/forwards.ts';
 import { canonicalSubnet } from '../../../../base/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
-import type { LocalCard } from '../../policies.ts';
+import type { NetworkPolicies } from '../../policies.ts';
 import { familyOf, hook, matchPorts, ruleFor, type Chains } from './nft-words.ts';
 
 /** A target sees its client's address, unless the answer would then not come back by this member. */
 export function renderForwards(
   { ipv4, ipv6 }: Pick<NetworkSpec, 'ipv4' | 'ipv6'>,
-  cards: readonly LocalCard[],
-  forwards: readonly CompiledForward[],
+  { farCards, forwards }: NetworkPolicies,
 ): Chains {
   if (forwards.length === 0) return {};
-  const local = new Set(cards.map(({ id }) => id));
   const masquerades = forwards.flatMap(({ listenAddress, targets }) => {
     const family = familyOf(listenAddress);
     const subnet = (family === 'ip' ? ipv4 : ipv6)?.address;
     const ours = `meta protocol ${family} ct original ${family} daddr ${listenAddress}`;
-    const far = targets.filter(({ card }) => !local.has(card)).map(({ address }) => address);
+    const far = targets.filter(({ card }) => farCards.has(card)).map(({ address }) => address);
     return [
       ...(subnet === undefined ? [] : [`${ours} ${family} saddr ${canonicalSubnet(subnet)} masquerade`]),
       ...ruleFor(far, (set) => `${ours} ${family} daddr ${set} masquerade`),

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import type { Party } from '../support/policy/acl-cases.ts';
+import { BridgeStage, served } from '../support/policy/bridge-stage.ts';
+import { buildAcl, cast } from '../support/policy/cast.ts';
+
+const [listen4, listen6] = ['203.0.113.10', '2001:db8:113::10'];
+const app = (name: string) => ({ instanceSelector: { matchLabels: { app: name } } });
+const allowing = (name: string) => ({
+  acls: [
+    buildAcl('shop/db', {
+      ...app('db'),
+      ingress: { rules: [{ action: 'Allow', from: [app(name)], log: true }] },
+    }),
+  ],
+});
+let stage: BridgeStage;
+
+function ping(from: Party, address: string): string {
+  const said = stage.run(from, `ping -n -c1 -W4 ${address} || true`);
+  return said.includes(' 1 received') ? 'passes' : /port unreachable/i.test(said) ? 'rejected' : 'dropped';
+}
+
+before(async () => {
+  execFileSync('modprobe', ['-a', 'veth', 'bridge', 'nf_tables']);
+  stage = new BridgeStage(1);
+  await stage.open();
+});
+
+after(() => stage.close());
+
+it('loads br_netfilter, for its own bridge alone', async () => {
+  assert(!existsSync('/proc/sys/net/bridge'));
+  await stage.apply(allowing('web'));
+  assert.equal(stage.run('n1', 'cat /proc/sys/net/bridge/bridge-nf-call-ip*tables'), '0\n0\n');
+});
+
+it('filters within the bridge, lets answers pass, and logs', () => {
+  execFileSync('sh', ['-c', 'echo 1 >/proc/sys/net/netfilter/nf_log_all_netns']);
+  for (const family of ['ipv4', 'ipv6'] as const) {
+    const fates = [
+      ping('web', cast.db[family]),
+      ping('rival', cast.db[family]),
+      ping('db', cast.rival[family]),
+    ];
+    assert.deepEqual(fates, ['passes', 'rejected', 'passes']);
+  }
+  assert.match(stage.run('n1', 'dmesg'), /muster stage Allow shop\/db ingress 1: .*SRC=10.77.0.11 /);
+});
+
+it('changes its rules in place, and forwards', async () => {
+  await stage.apply(allowing('cache'), [served(listen4, ['cache']), served(listen6, [])]);
+  assert.deepEqual([ping('web', cast.db.ipv4), ping('cache', cast.db.ipv4)], ['rejected', 'passes']);
+  const fates = (['outside', 'web', 'cache'] as const).map((from) => ping(from, listen4));
+  assert.deepEqual([...fates, ping('outside', listen6)], ['passes', 'passes', 'passes', 'rejected']);
+  await stage.apply({ acls: [] });
+  assert.doesNotMatch(stage.run('n1', 'nft list tables'), /_policy/);
+});
