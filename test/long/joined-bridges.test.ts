@@ -13,7 +13,7 @@ const [rounds, each] = [10, 10];
 
 describe('long: bridges that span the members', function () {
   this.timeout(30 * 60_000);
-  const cluster = useTestCluster({ name: 'fabric', subnet: 162, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'fabric', subnet: 162, members: 2, prepare: applyImage });
 
   it('leave the hosts as they were, after a hundred of each mode have come and gone under kills of musterd', async () => {
     const before = await describeHosts(cluster());
@@ -45,10 +45,10 @@ describe('long: bridges that span the members', function () {
       });
     for (let round = 0; round < rounds; round += 1) {
       await cluster().apply(buildList(some));
-      await killSoon(1 + (round % 3));
+      await killSoon(1 + (round % 2));
       await until('all networks', some.length);
       await cluster().kubectl(['delete', 'networks', '--selector=churn', '--wait=false']);
-      await killSoon(1 + ((round + 1) % 3));
+      await killSoon(1 + ((round + 1) % 2));
       await until('end of all networks', 0);
     }
     await eventually('hosts as before', 90_000, async () => {

@@ -1,5 +1,6 @@
 import { isCreatedOn } from '../../api/is-created-on.ts';
 import { isJoinedBridge } from '../../api/network.ts';
+import { mayTearDown } from '../../api/pending-deletion.ts';
 import { burstKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
@@ -20,6 +21,7 @@ export function createDirectoryLoop(deps: HostAgentDeps, { networks, ports }: Ag
     const network = networks.get(name);
     if (network === undefined || !isJoinedBridge(network) || !isCreatedOn(network, memberName))
       return undefined;
+    if (mayTearDown(network)) return undefined;
     if (!cache.isFilled) return { recheckMs: 1_000 };
     const peers = (network.status?.peers ?? []).flatMap((peer) => networks.get(peer) ?? []);
     const directory = buildDirectory(network, peers, ports.list(), memberName);

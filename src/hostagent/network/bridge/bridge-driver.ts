@@ -17,7 +17,7 @@ import type {
 import { AddressBook, type Seat } from './address-book.ts';
 import { parseFirewallDigest, parseForwarding } from './bridge-output.ts';
 import { createDnsmasqProcess, type DnsmasqProcess } from './dnsmasq-process.ts';
-import { FarRoutes } from './far-routes.ts';
+import { putFarRoutes } from './far-routes.ts';
 import { firewallTable } from './firewall.ts';
 import { enableForwarding } from './forwarding.ts';
 import { describeLink, findLink, listLinks, putLink } from './link.ts';
@@ -44,7 +44,6 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const { commands, clock } = deps;
   const ports = createPortGuard(commands, deps.portsDirectory);
   const routing = new PortRoutes(commands, deps.portsDirectory);
-  const farRoutes = new FarRoutes(commands);
   const books = new Map<string, () => Promise<AddressBook>>();
   const services = new Map<string, DnsmasqProcess>();
   const turns = new Turns();
@@ -89,7 +88,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
       await toolsOf(network).dnsmasq.putNames(
         names.map(({ name, address }) => `${address} ${name}\n`).join(''),
       );
-      await farRoutes.put(network, routes, signal);
+      await putFarRoutes(toolsOf(network), network, routes, signal);
     },
   };
 }
