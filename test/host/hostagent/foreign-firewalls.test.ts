@@ -53,6 +53,13 @@ const cases: readonly (readonly [name: string, script: string, said?: RegExp])[]
     iptables-nft -A INPUT -j ufw-before-input; iptables-nft -A ufw-before-input -i lo -j ACCEPT`,
     /^ufw drops DHCP, DNS, the routed traffic .* ufw allow in on lan0; ufw route allow in on lan0/,
   ],
+  ...['iptables-nft', 'iptables-legacy'].map(
+    (iptables) =>
+      [
+        `a chain of ${iptables} that drops what is not local, as ufw has one`,
+        `${iptables} -N odd; ${iptables} -A odd -m addrtype --dst-type LOCAL -j RETURN; ${iptables} -A odd -j DROP; ${iptables} -A INPUT -j odd`,
+      ] as const,
+  ),
   ['firewalld', zones(''), /^firewalld drops .*--zone=trusted --change-interface=lan0/],
   ['firewalld that trusts the bridge', zones('iifname "lan0" goto trusted;')],
   [

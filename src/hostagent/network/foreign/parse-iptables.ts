@@ -1,4 +1,12 @@
-import { elsewhere, matchesName, type Chain, type Packet, type Table, type Verdict } from './ruleset.ts';
+import {
+  elsewhere,
+  ifSure,
+  matchesName,
+  type Chain,
+  type Packet,
+  type Table,
+  type Verdict,
+} from './ruleset.ts';
 
 const verdicts: ReadonlyMap<string, Verdict> = new Map([
   ['ACCEPT', 'accept'],
@@ -21,13 +29,16 @@ export function parseIptables(iptables: string, family: 'ipv4' | 'ipv6', text: s
 }
 
 function judge(words: readonly string[], packet: Packet): Verdict | undefined {
+  let isSure = true;
   for (let at = 0; at < words.length; at += 2) {
     const isNegated = words[at] === '!';
     if (isNegated) at += 1;
     const [option = '', value = ''] = words.slice(at, at + 2);
     if (option === '-j' || option === '-g')
-      return verdicts.get(value) ?? { chain: value, isGoto: option === '-g' };
-    if (matches(option, value, packet) !== !isNegated) return undefined;
+      return ifSure(isSure, verdicts.get(value) ?? { chain: value, isGoto: option === '-g' });
+    const isMatch = matches(option, value, packet);
+    if (isMatch === isNegated) return undefined;
+    isSure &&= isMatch !== undefined;
   }
   return undefined;
 }

@@ -1,5 +1,13 @@
 import { isRecord } from '../../../base/is-record.ts';
-import { elsewhere, matchesName, type Chain, type Packet, type Table, type Verdict } from './ruleset.ts';
+import {
+  elsewhere,
+  ifSure,
+  matchesName,
+  type Chain,
+  type Packet,
+  type Table,
+  type Verdict,
+} from './ruleset.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -44,28 +52,33 @@ export function parseNftTable({ family, name }: TableName, text: string): Table 
 }
 
 function judge(statements: readonly Json[], packet: Packet): Verdict | undefined {
+  let isSure = true;
   for (const statement of statements) {
-    const { match, vmap, xt } = statement;
+    const { match, vmap } = statement;
     if (isRecord(vmap)) {
       const value = valueOf(vmap['key'], packet);
       const entry = itemsOf(vmap['data'])
         .map(listOf)
         .find(([key]) => value !== undefined && isAmong(value, key));
-      return verdictOf(entry?.[1]);
+      return isSure ? verdictOf(entry?.[1]) : undefined;
     }
-    if (isRecord(match) && !matches(match, packet)) return undefined;
-    if ('limit' in statement || (isRecord(xt) && xt['type'] === 'match' && xt['name'] !== 'comment'))
-      return undefined;
+    const isMatch = isRecord(match) ? matches(match, packet) : isOpaque(statement) ? undefined : true;
+    if (isMatch === false) return undefined;
+    isSure &&= isMatch === true;
     const verdict = verdictOf(statement);
-    if (verdict !== undefined) return verdict;
+    if (verdict !== undefined) return ifSure(isSure, verdict);
   }
   return undefined;
 }
 
-function matches({ op, left, right }: Json, packet: Packet): boolean {
+function isOpaque({ limit, xt }: Json): boolean {
+  return limit !== undefined || (isRecord(xt) && xt['type'] === 'match' && xt['name'] !== 'comment');
+}
+
+function matches({ op, left, right }: Json, packet: Packet): boolean | undefined {
   const value = valueOf(left, packet);
   // What a named set holds is not read.
-  if (value === undefined || (typeof right === 'string' && right.startsWith('@'))) return false;
+  if (value === undefined || (typeof right === 'string' && right.startsWith('@'))) return undefined;
   return op === '!=' ? !isAmong(value, right) : (op === '==' || op === 'in') && isAmong(value, right);
 }
 

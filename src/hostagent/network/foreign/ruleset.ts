@@ -8,7 +8,7 @@ export interface Packet {
 
 export type Verdict = 'accept' | 'drop' | 'return' | { readonly chain: string; readonly isGoto: boolean };
 
-/** Undefined where it does not match, where that cannot be told, and where it decides nothing. */
+/** Undefined where it does not match, and where it decides nothing. */
 export type Rule = (packet: Packet) => Verdict | undefined;
 
 export interface Chain {
@@ -49,6 +49,11 @@ export function findDropping({ chains }: Table, packet: Packet): string | undefi
   const drops = ([name, { hook, dropsRest }]: readonly [string, Chain]): boolean =>
     hook === packet.hook && (walk(name) ?? (dropsRest ? 'drop' : 'accept')) === 'drop';
   return [...chains].find(drops)?.[0];
+}
+
+/** Of a rule that may or may not match. It is passed over, unless it spares the packet the rest of a chain that drops odd ones. */
+export function ifSure(isSure: boolean, verdict: Verdict): Verdict | undefined {
+  return isSure || verdict === 'return' ? verdict : undefined;
 }
 
 export function matchesName(pattern: string, name: string): boolean {
