@@ -12,7 +12,9 @@ export function withSettings(
   const { members = [], ...shared } = structuredClone(spec);
   const draft = { ...shared, member: members.find(({ name }) => name === target) ?? { name: target ?? '' } };
   for (const [key, text] of values) {
-    const { path, value } = readSetting(key, text);
+    const { path: own, value } = readSetting(key, text);
+    // The one setting of a member that has a default for all.
+    const path = key === 'parent' && target === undefined ? [key] : own;
     if (path[0] === 'member' && target === undefined)
       throw new UsageError(`${key} is what one member has: name it with --target MEMBER`);
     if (path[0] !== 'member' && target !== undefined && values.size === 1)

@@ -97,9 +97,13 @@ export const networkKeys: KeyTable = {
     'ipv6.nat': flag('ipv6', 'nat'),
     'ipv6.nat.address': text('ipv6', 'natAddress'),
     'ipv6.routing': flag('ipv6', 'routing'),
+    mtu: integer('mtu'),
     namespaces: list('namespaces'),
     network: text('ovn', 'uplink'),
+    parent: text('member', 'parent'),
     peers: list('peers'),
+    unfiltered_instances: list('unfilteredInstances'),
+    vlan: integer('vlan'),
   },
 };
 

@@ -45,6 +45,8 @@ const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
       network: 'network',
       'queue.tx.length': 'queueLength',
       'security.port_isolation': 'isolated',
+      vlan: 'vlan',
+      'vlan.tagged': 'taggedVlans',
     },
   ],
   ['none', {}],
@@ -72,6 +74,7 @@ const numbers: ReadonlySet<string> = new Set([
   'priority',
   'queueLength',
   'uid',
+  'vlan',
 ]);
 const lists: ReadonlySet<string> = new Set(['ipv4Routes', 'ipv6Routes']);
 const flags: ReadonlySet<string> = new Set([
@@ -84,6 +87,9 @@ const flags: ReadonlySet<string> = new Set([
   'shifted',
 ]);
 
+const parentHint =
+  'a card names a network, such as one of "muster network create lan --type macvlan parent=eth0"';
+
 export function translateDevice(device: Values, where: string): object {
   const { type, ...fields } = expandMaximum(device);
   const known = fieldsOf.get(type ?? '');
@@ -94,11 +100,13 @@ export function translateDevice(device: Values, where: string): object {
   }
   const unknown = Object.keys(fields).find((field) => known[field] === undefined);
   if (unknown !== undefined) {
-    throw new UsageError(`${where}: the key "${unknown}" is not served by this release`);
+    const hint = ['nictype', 'parent'].includes(unknown) ? `; ${parentHint}` : '';
+    throw new UsageError(`${where}: the key "${unknown}" is not served by this release${hint}`);
   }
   if (type === 'none') return { type };
   const translated = Object.entries(fields).map(([field, value]) => {
     const target = known[field] ?? field;
+    if (target === 'taggedVlans') return [target, readIds(value, `${where}: ${field}`)];
     if (lists.has(target)) return [target, list().read(value)];
     if (!flags.has(target) && !numbers.has(target)) return [target, value];
     const { read, expects } = flags.has(target) ? flag() : integer();
@@ -107,6 +115,15 @@ export function translateDevice(device: Values, where: string): object {
     return [target, typed];
   });
   return { type, [type.startsWith('unix-') ? 'unixDevice' : type]: Object.fromEntries(translated) as object };
+}
+
+function readIds(text: string, where: string): readonly number[] {
+  return text.split(',').flatMap((part) => {
+    const [, first, last = first] = /^ *(\d{1,4})(?:-(\d{1,4}))? *$/.exec(part) ?? [];
+    if (!(Number(first) <= Number(last)))
+      throw new UsageError(`${where}: "${text}" is not a list such as 10,20-29`);
+    return Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => Number(first) + index);
+  });
 }
 
 /** LXD's `limits.max` stands for both directions, and wins over them. */

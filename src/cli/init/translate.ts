@@ -14,6 +14,7 @@ import {
   type KeyTable,
 } from './key-tables.ts';
 import type { Preseed, PreseedNetwork, PreseedPool, PreseedProfile, PreseedProject } from './preseed.ts';
+import { extractNetworks } from './extract-networks.ts';
 import { translateDevice } from './translate-device.ts';
 
 export const trustPasswordKey = 'core.trust_password';
@@ -25,12 +26,14 @@ type Values = Readonly<Record<string, string>>;
  * network `musterbr0` and the profile `default` are in every new cluster; a preseed that names them changes them.
  */
 export function translateObjects(preseed: Preseed, member: string): readonly KubernetesObject[] {
+  const { profiles: withNetworks, specs } = extractNetworks(preseed);
   return [
     clusterObject(preseed.config),
     ...preseed.storagePools.map((pool) => poolObject(pool, member)),
     ...preseed.networks.map((network) => networkObject(network, member)),
+    ...[...specs].map(([name, spec]) => build(networks, name, spec)),
     ...preseed.projects.filter(({ name }) => name !== defaultNamespace).map(namespaceObject),
-    ...preseed.profiles.map(profileObject),
+    ...withNetworks.map(profileObject),
   ];
 }
 

@@ -4,6 +4,7 @@ import { createAuthority } from '../../../../src/membership/pki/certificates.ts'
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
 import { parsePreseed } from '../../../../src/cli/init/parse-preseed.ts';
 import { planInit } from '../../../../src/cli/init/plan.ts';
+import { translateObjects } from '../../../../src/cli/init/translate.ts';
 import { UsageError } from '../../../../src/cli/usage-error.ts';
 
 const host = { name: 'here', address: '192.0.2.9' };
@@ -13,6 +14,48 @@ function plan(yaml: string) {
 }
 
 describe('cli/init: preseed', () => {
+  it('makes a network for each card that names an interface of the host', () => {
+    const objects = translateObjects(
+      parsePreseed(`
+networks:
+- {name: lxdbr0}
+- {name: up, type: physical, config: {parent: eth2, vlan: 7, mtu: 9000}}
+profiles:
+- name: default
+  devices:
+    a: {type: nic, nictype: bridged, parent: lxdbr0}
+    b: {type: nic, nictype: bridged, parent: br0, vlan.tagged: "5,7-8"}
+    c: {type: nic, nictype: macvlan, parent: enp129s0f1, vlan: 10}
+    d: {type: nic, nictype: routed, ipv4.address: 192.0.2.5}
+`),
+      'here',
+    );
+    const instances = ['default/*'];
+    const specs = objects.slice(2).map((object) => [object.metadata.name, 'spec' in object && object.spec]);
+    const card = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } });
+    const long = String(specs[2]?.[0]);
+    assert.match(long, /^macvlan-[0-9a-f]{6}$/);
+    assert.deepEqual(Object.fromEntries(specs), {
+      up: { type: 'physical', vlan: 7, mtu: 9000, members: [{ name: 'here', parent: 'eth2' }] },
+      'bridged-br0': {
+        type: 'host-bridge',
+        parent: 'br0',
+        unfilteredInstances: instances,
+        grants: [{ instances, routes: [], vlans: ['5', '7-8'] }],
+      },
+      [long]: { type: 'macvlan', parent: 'enp129s0f1', vlan: 10 },
+      routed: { type: 'routed', grants: [{ instances, routes: ['192.0.2.5/32'], vlans: [] }] },
+      default: {
+        devices: {
+          a: card('lxdbr0'),
+          b: card('bridged-br0', { taggedVlans: [5, 7, 8] }),
+          c: card(long),
+          d: card('routed', { ipv4Address: '192.0.2.5' }),
+        },
+      },
+    });
+  });
+
   it('founds a cluster with the pools, networks, profiles and projects of the file', () => {
     const made = plan(`
 config:
@@ -207,7 +250,9 @@ cluster:
       'profiles: [{name: p, devices: {gpu: {type: infiniband}}}]',
       /devices.gpu: the device type "infiniband" is not served/,
     ],
-    ['profiles: [{name: p, devices: {e: {type: nic, nictype: macvlan}}}]', /devices.e: the key "nictype"/],
+    ['profiles: [{name: p, devices: {e: {type: nic, nictype: macvlan}}}]', /devices.e: parent is missing/],
+    ['profiles: [{name: p, devices: {e: {type: nic, nictype: sriov}}}]', /the nictype "sriov" is not served/],
+    ['profiles: [{name: p, devices: {e: {type: nic, network: n, vlan.tagged: 9-3}}}]', /"9-3" is not a list/],
     [
       'profiles: [{name: p, config: {limits.memory: lots}}]',
       /limits.memory: "lots" is not a size such as 512MiB/,

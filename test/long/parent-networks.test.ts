@@ -1,0 +1,202 @@
+import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
+import { isTrue } from '../../src/api/conditions.ts';
+import type { Network } from '../../src/api/generated/network.ts';
+import { instances, networks } from '../../src/api/generated/resources.ts';
+import { musterApiVersion as apiVersion } from '../../src/api/meta.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { applyImage, buildInstance, buildList } from '../support/instances.ts';
+import { driveMachine, importMachineImage } from '../support/machines.ts';
+import { waitUntilSettled } from '../support/moves.ts';
+import { applyNetwork, describeHosts, findGuest, launchGuests, untilReaches } from '../support/networks.ts';
+import { runMuster } from '../support/run-muster.ts';
+
+const [rounds, each] = [10, 10];
+
+/** The parent is the interface by which the members reach each other. n3 has no instances, and looks on from the segment. */
+describe('long: networks on the members’ own interfaces', function () {
+  this.timeout(30 * 60_000);
+  const cluster = useTestCluster({ name: 'parents', subnet: 195, members: 3, prepare: applyImage });
+  const on = async (member: number, script: string): Promise<string> => {
+    const { code, stdout, stderr } = await cluster().onHost(cluster().lab.member(member), [
+      'sh',
+      '-ec',
+      script,
+    ]);
+    assert.equal(code, 0, stdout + stderr);
+    return stdout;
+  };
+  const addressOn = (last: number): string => cluster().lab.member(1).ipAddress.replace(/\d+$/, `${last}`);
+  const untilSeen = (address: string) =>
+    eventually(`answer of ${address}`, 90_000, () => on(3, `ping -c1 -W1 ${address}`));
+  const patch = (kind: string, name: string, spec: object) =>
+    cluster().kubectl(['patch', kind, name, '--type=merge', '-p', JSON.stringify({ spec })]);
+  const untilSays = (name: string, words: RegExp) =>
+    eventually(`word of ${name}`, 90_000, async () => {
+      assert.match(JSON.stringify((await cluster().get(instances, name)).status), words);
+    });
+  const card = (network: string, more: object = {}) => ({ type: 'nic', nic: { network, ...more } }) as const;
+  const describeAll = async (): Promise<string> => {
+    const script = (member: number) =>
+      `ip neigh show proxy; ip -br link | awk '{ print $1, $3 }' | sort; ls ${cluster().lab.member(member).dataDirectory}/ports`;
+    return [await describeHosts(cluster()), await on(1, script(1)), await on(2, script(2))].join('\n');
+  };
+  let routed: Network['spec'];
+
+  before(async () => {
+    routed = {
+      type: 'routed',
+      parent: 'eth0',
+      grants: [{ instances: ['*'], routes: [`${addressOn(200)}/29`, 'fd95::/64'] }],
+    };
+    for (const member of [1, 2, 3]) await on(member, `ip addr add fd95::${member}/64 dev eth0 nodad`);
+  });
+
+  it('leaves out members without a parent, and moves an instance once its target has one', async () => {
+    const { status } = await applyNetwork(cluster(), 'lan', {
+      type: 'macvlan',
+      members: [{ name: 'n2', parent: 'eth0' }],
+    });
+    assert.equal(status?.ipv4Address, undefined);
+    await cluster().apply(buildInstance('web', { devices: { eth0: card('lan') } }));
+    const ownAddress = `${addressOn(100)}/24`;
+    await findGuest(cluster(), { name: 'web', member: 'n2', ownAddress });
+    await untilSeen(addressOn(100));
+    await patch('instance', 'web', { placement: { member: 'n1' } });
+    await untilSays('web', /has not created network lan/);
+    await runMuster(cluster(), ['network', 'set', 'lan', 'parent=eth0', '--target', 'n1']);
+    await untilReaches(
+      await findGuest(cluster(), { name: 'web', member: 'n1', ownAddress }),
+      cluster().lab.member(3).ipAddress,
+    );
+    await cluster().kubectl(['delete', 'instance', 'web']);
+  });
+
+  it('routes addresses to where their container has moved, and no longer than they are granted', async () => {
+    await applyNetwork(cluster(), 'near', routed);
+    const nic = { network: 'near', ipv4Address: addressOn(201), ipv6Address: 'fd95::201' };
+    await launchGuests(cluster(), [{ name: 'db', member: 'n1', nic }]);
+    for (const address of [nic.ipv4Address, nic.ipv6Address]) await untilSeen(address);
+    await patch('instance', 'db', { placement: { member: 'n2' } });
+    const db = await findGuest(cluster(), { name: 'db', member: 'n2' });
+    for (const address of [nic.ipv4Address, nic.ipv6Address]) await untilSeen(address);
+    await on(2, 'ip neigh delete proxy fd95::201 dev eth0');
+    await eventually('the lost entry', 30_000, async () =>
+      assert.match(await on(2, 'ip neigh show proxy'), /fd95::201/),
+    );
+    await patch('network', 'near', { grants: [] });
+    await untilSays('db', /does not allow it the address/);
+    assert.doesNotMatch((await db.run('ip link')).stdout + (await on(2, 'ip neigh show proxy')), /eth0/);
+    await cluster().kubectl(['delete', 'instance', 'db']);
+  });
+
+  it('lets members read the passwords of BGP, and the doctor tell of sessions and firewalls', async () => {
+    const metadata = { name: 'bgp-passwords', namespace: 'muster-system' };
+    await cluster().apply({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { top: 'sesame' } });
+    await on(1, 'iptables-nft -P FORWARD DROP');
+    const peers = [
+      { address: cluster().lab.member(3).ipAddress, asn: 65_001, passwordKey: 'top', members: ['n2'] },
+    ];
+    await applyNetwork(cluster(), 'told', { type: 'bridge', bgp: { asn: 65_000, peers } });
+    await eventually('word of the doctor', 150_000, async () => {
+      const said = await runMuster(cluster(), ['doctor']).catch(String);
+      assert.match(said, /network told +on n1 a firewall is in its way\n.*iptables -I FORWARD -i told/);
+      assert.match(said, /network told +on n2 there is no BGP session with .*\n.*port 179/);
+    });
+    await on(1, 'nft delete table ip filter');
+    await cluster().kubectl(['delete', 'network', 'told']);
+  });
+
+  it('puts a machine on a macvlan and routes to it, also after a live move', async () => {
+    await runMuster(cluster(), ['network', 'create', 'wide', '--type', 'macvlan', 'parent=eth0']);
+    await applyNetwork(cluster(), 'near', routed);
+    await importMachineImage(cluster());
+    const vm = driveMachine(cluster, 'vm');
+    const [beside, behind] = ['fd95::110', addressOn(202)];
+    await cluster().apply(
+      buildInstance('vm', {
+        ...{ type: 'virtual-machine', image: 'guest', resources: { memory: '256MiB' } },
+        migration: { stateful: true, maxPauseMilliseconds: 120_000 },
+        placement: { member: 'n1' },
+        devices: { eth0: card('wide'), eth1: card('near', { ipv4Address: behind }) },
+      }),
+    );
+    await vm.untilReady();
+    await vm.sh(`ip addr add ${beside}/64 dev eth0; ip link set eth0 up; ip link set eth1 up; ip addr add ${behind}/32 dev eth1
+      ip route add default via 169.254.0.1 dev eth1 onlink
+      head -c 2000000 /dev/zero >/tmp/large; httpd -p 80 -h /tmp`);
+    const fetchFrom = (host: string) =>
+      eventually(`a file of ${host}`, 120_000, async () => {
+        assert.equal(await on(3, `timeout 30 busybox wget -qO- http://${host}/large | wc -c`), '2000000\n');
+      });
+    for (const host of [`[${beside}]`, behind]) await fetchFrom(host);
+    await vm.patch({ placement: { member: 'n2' } });
+    await waitUntilSettled(cluster(), 'vm', 'n2');
+    for (const host of [`[${beside}]`, behind]) await fetchFrom(host);
+    await cluster().kubectl(['delete', 'instance', 'vm']);
+    await eventually('the end of its cards', 60_000, async () =>
+      assert.doesNotMatch(await describeAll(), /\bm[mv][0-9a-f]{12}/),
+    );
+  });
+
+  it('leave the hosts as they were, after a hundred of each type have come and gone under kills of musterd', async () => {
+    const prepare =
+      'ip link add their0 up type bridge; ip link add spare0 type veth peer name spare1 netns "$0"';
+    for (const member of [1, 2, 3])
+      await on(member, prepare.replace('"$0"', `${cluster().lab.member(1 + (member % 3)).namespace}`));
+    const [before, countBefore] = [await describeAll(), (await cluster().list(networks)).length];
+    const labels = { churn: 'yes' };
+    const open = { unfilteredInstances: ['*'] };
+    const specs: Readonly<Record<string, Network['spec']>> = {
+      port: { type: 'host-bridge', parent: 'their0' },
+      mac: { type: 'macvlan', parent: 'eth0' },
+      direct: { type: 'macvlan', parent: 'eth0', ...open },
+      ip: { type: 'ipvlan', parent: 'eth0', ...open },
+      nic: { type: 'physical', parent: 'spare0', ...open },
+      routed,
+    };
+    const some = Object.entries(specs).flatMap(([name, spec]) =>
+      Array.from({ length: each }, (_, index) => ({
+        apiVersion,
+        kind: 'Network',
+        metadata: { name: `${name}${index}`, labels },
+        spec,
+      })),
+    );
+    const devices = {
+      ...{ eth0: card('port0'), eth1: card('mac0'), eth2: card('direct0'), eth3: card('nic0') },
+      eth4: card('routed0', { ipv4Address: addressOn(203) }),
+    };
+    const killSoon = async (number: number): Promise<void> => {
+      await delay(Math.random() * 3_000);
+      await cluster().kill(cluster().lab.member(number));
+      await cluster().lab.start(cluster().lab.member(number));
+    };
+    const until = (what: string, networkCount: number, instanceCount: number) =>
+      eventually(what, 240_000, async () => {
+        const all = [...(await cluster().list(networks)), ...(await cluster().list(instances))];
+        const unready = all
+          .filter(({ status }) => !isTrue(status, 'Ready'))
+          .map(({ status }) => JSON.stringify(status));
+        assert.deepEqual([all.length, unready], [countBefore + networkCount + instanceCount, []]);
+      });
+    for (let round = 0; round < rounds; round += 1) {
+      const member = 1 + (round % 2);
+      const user = buildInstance('user', {
+        devices,
+        placement: { member: `n${member}` },
+        boot: { stopSeconds: 1 },
+      });
+      await cluster().apply(
+        buildList([...some, { ...user, metadata: { name: 'user', namespace: 'default', labels } }]),
+      );
+      await killSoon(member);
+      await until('all networks', some.length, 1);
+      await cluster().kubectl(['delete', 'instances,networks', '--selector=churn', '--wait=false']);
+      await killSoon(member);
+      await until('end of all networks', 0, 0);
+    }
+    await eventually('hosts as before', 90_000, async () => assert.equal(await describeAll(), before));
+  });
+});
