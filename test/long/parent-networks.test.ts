@@ -7,7 +7,7 @@ import { musterApiVersion as apiVersion } from '../../src/api/meta.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, buildList } from '../support/instances.ts';
-import { driveMachine, importMachineImage } from '../support/machines.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
 import { waitUntilSettled } from '../support/moves.ts';
 import { applyNetwork, describeHosts, findGuest, launchGuests, untilReaches } from '../support/networks.ts';
 import { runMuster } from '../support/run-muster.ts';
@@ -122,7 +122,7 @@ describe('long: networks on the members’ own interfaces', function () {
         devices: { eth0: card('wide'), eth1: card('near', { ipv4Address: behind }) },
       }),
     );
-    await vm.untilReady();
+    await eventually('its agent', bootMs, () => vm.sh('true'));
     await vm.sh(`ip addr add ${beside}/64 dev eth0; ip link set eth0 up; ip link set eth1 up; ip addr add ${behind}/32 dev eth1
       ip route add default via 169.254.0.1 dev eth1 onlink
       head -c 2000000 /dev/zero >/tmp/large; httpd -p 80 -h /tmp`);
