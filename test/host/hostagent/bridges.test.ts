@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Network } from '../../../src/api/generated/network.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
+import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
 import { buildNetwork } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
 import { openBridgeLab, type BridgeLab } from '../../support/host/bridge-lab.ts';
@@ -22,6 +23,23 @@ describe('host: bridges', () => {
 
   describeJoinedBridge(() => broker, 'vxlan', '2001:db8::');
   describeJoinedBridge(() => broker, 'external', '');
+
+  it('leave no file when their deletion is cut off just as the last piece has gone', async () => {
+    const cutting: CommandRunner = {
+      async run(command, signal) {
+        const output = await broker.run(command, signal);
+        if (command.args.join(' ').endsWith('link delete dev lan')) throw new Error('killed');
+        return output;
+      },
+    };
+    using lab = openBridgeLab(cutting, 1);
+    const [host = assert.fail()] = lab.hosts;
+    const network = buildNetwork('lan', { uid: 'u1', status: { ipv4Address: '10.9.0.1/24' } });
+    await host.keep(network);
+    await assert.rejects(host.remove(network), /killed/);
+    await host.remove(network);
+    assert.deepEqual(host.listFiles(), []);
+  });
 
   describe('by themselves', function () {
     this.bail(true);

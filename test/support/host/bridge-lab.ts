@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Network } from '../../../src/api/generated/network.ts';
@@ -63,6 +63,7 @@ export function openBridgeLab(commands: CommandRunner, count: number) {
     return {
       name,
       plan,
+      listFiles: () => readdirSync(join(folder, name)),
       async keep(network: Network): Promise<void> {
         for (const step of await plan(network))
           await driver.apply(buildNetworkSpec(network, name), step, signal);

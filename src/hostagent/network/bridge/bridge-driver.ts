@@ -285,8 +285,10 @@ async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: Ab
   }
   await tools.policies.remove(network, signal);
   tools.closeBook();
-  for (const id of [...pieces.keys()].toReversed()) await removePiece(tools, network, id, signal);
+  // The files go before the last piece: after that nobody would know that something is left.
+  await tools.dnsmasq.stop(signal);
   await rm(tools.directory, { recursive: true, force: true });
+  for (const id of [...pieces.keys()].toReversed()) await removePiece(tools, network, id, signal);
 }
 
 async function runNft(commands: CommandRunner, text: string, signal: AbortSignal): Promise<void> {
