@@ -81,7 +81,7 @@ describe('OVN with the datapath of the kernel', function () {
   }
 
   before(async () => {
-    guest.run(`for name in h2 c1 c2 world; do ip netns add $name; done
+    guest.run(`for name in h2 c1 c2 world; do ip netns add $name; ip -n $name link set lo up; done
       ip link add under up type veth peer name under netns h2; ip addr add 192.0.2.1/24 dev under
       ip -n world link add eth1 up type veth peer name eth1 netns h2; ip -n world addr add 198.51.100.1/24 dev eth1`);
     hosts[0].run('ip link set lo up; ip link set under up; ip addr add 192.0.2.2/24 dev under');
@@ -92,6 +92,14 @@ describe('OVN with the datapath of the kernel', function () {
       caPem: authority.certPem,
       certPem: await ovnSigner.sign(authority, 'all', publicKeyPem, Date.now()),
     };
+  });
+
+  afterEach(function () {
+    if (this.currentTest?.state !== 'failed') return;
+    const script = `set +e; ip netns exec c1 ping -c2 -W1 10.1.0.12; ip -n c1 neigh; ovs-dpctl dump-flows; ip -s link; ovs-vsctl show
+      ovs-vsctl --db=unix:/tmp/h2/ovn/db.sock show; ovn-sbctl --db=unix:/tmp/h2/ovn/southbound.sock show
+      grep -hE 'WARN|ERR' /var/log/ovn/*.log /var/log/openvswitch/*.log /tmp/h2/ovn/*.log | tail -40`;
+    console.log(guest.run(script));
   });
 
   it('starts a switch of its own where none runs', async () => {
@@ -143,8 +151,8 @@ describe('OVN with the datapath of the kernel', function () {
       'mkdir /tmp/www; head -c 2000000 /dev/urandom >/tmp/www/noise; for name in c2 world; do ip netns exec $name busybox httpd -h /tmp/www; done',
     );
     for (const target of ['10.1.0.12', '198.51.100.1']) {
-      const fetch = `ip netns exec c1 timeout 10 busybox wget -qO- ${target}/noise | cmp - /tmp/www/noise`;
-      await eventually(`the file of ${target}`, 90_000, () => Promise.resolve(guest.run(fetch)));
+      const fetch = `ip netns exec c1 timeout 5 busybox wget -qO- ${target}/noise | cmp - /tmp/www/noise`;
+      await eventually(`the file of ${target}`, 40_000, () => Promise.resolve(guest.run(fetch)));
     }
   });
 
@@ -153,9 +161,9 @@ describe('OVN with the datapath of the kernel', function () {
       run(`ip link delete ${card.id}`);
       await driver.apply(spec, { action: 'deleteNetwork' }, signal);
       await ovn.remove(signal);
-      assert.doesNotMatch(run('ip link; nft list ruleset'), /muster|br-int|genev| m[ou]\w{12}:|PROMISC/);
+      assert.doesNotMatch(run('ip link; nft list ruleset'), /muster|genev| m[ou]\w{12}:|PROMISC/);
     }
-    assert.equal(guest.run('ovs-vsctl list-br; ovs-vsctl get-ssl'), 'theirs\n');
+    assert.equal(guest.run('ovs-vsctl list-br; ovs-vsctl get-ssl'), 'br-int\ntheirs\n');
     assert.equal(guest.run('ip netns pids h2'), '');
   });
 });

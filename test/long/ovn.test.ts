@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { runMusterd } from '../../scripts/lab/member-process.ts';
 import { runCommand, tryCommand } from '../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
-import { clusters, instances, members, networks } from '../../src/api/generated/resources.ts';
+import { clusters, members, networkPorts, networks } from '../../src/api/generated/resources.ts';
+import { ovnDatabases, type OvnDatabase } from '../../src/api/ovn.ts';
 import { parseKey } from '../../src/api/resource.ts';
 import { eventually } from '../support/eventually.ts';
 import { addressOf } from '../support/instances.ts';
@@ -28,7 +30,7 @@ const names = ['c1', 'c2', 'c3'];
 const all = [1, 2, 3];
 
 describe('long: networks of type ovn on three members', function () {
-  this.timeout(300_000);
+  this.timeout(420_000);
   const cluster = useOvnCluster({
     ...{ name: 'ovn', subnet: 172, members: 3 },
     async prepare(started) {
@@ -57,7 +59,8 @@ describe('long: networks of type ovn on three members', function () {
   };
   const address = async (key: string): Promise<string> => {
     const { name, namespace = 'default' } = parseKey(key);
-    return addressOf(await cluster().get(instances, name, { namespace }));
+    const ports = await cluster().list(networkPorts, { namespace });
+    return ports.find(({ spec }) => spec.instance === name)?.status?.ipv4Address ?? '';
   };
   const reaches = async (key: string, words: string): Promise<boolean> =>
     answersPing(await enterGuest(cluster(), key), words);
@@ -70,6 +73,14 @@ describe('long: networks of type ovn on three members', function () {
   const wayOf = async (name: string) => (await cluster().get(networks, name)).status?.ovn;
   const pidOf = async (member: number, daemon: string) =>
     Number(await readFile(ovnFile(cluster().lab.member(member), `${daemon}.pid`), 'utf8'));
+  const control = (member: number, daemon: string, ...words: string[]) =>
+    runCommand('ovs-appctl', ['-t', ovnFile(cluster().lab.member(member), `${daemon}.ctl`), ...words]);
+  const findLeader = async (database: OvnDatabase): Promise<number> => {
+    const states = await Promise.all(
+      all.map((member) => control(member, database, 'cluster/status', ovnDatabases[database].schema)),
+    );
+    return states.findIndex((text) => text.includes('Role: leader')) + 1;
+  };
 
   describe('within a network', () => {
     it('lets every pair reach each other by name, over IPv4 and IPv6', async () => {
@@ -280,7 +291,8 @@ describe('long: networks of type ovn on three members', function () {
         /OVN_Northbound/,
       );
       const refused = await ask(`${member.dataDirectory}/member.key`, `${member.dataDirectory}/member.crt`);
-      assert.match(refused.stderr, /unknown ca/);
+      assert.match(refused.stderr, /stream_ssl.*SSL_(read|write|connect)/);
+      assert.equal(refused.stdout, '');
       assert.match(
         await runCommand('ovsdb-tool', ['db-name', ovnFile(member, 'northbound.backup')]),
         /OVN_Northbound/,
@@ -288,16 +300,7 @@ describe('long: networks of type ovn on three members', function () {
     });
 
     it('take changes when their leader is killed', async () => {
-      const { lab } = cluster();
-      const status = (index: number) =>
-        runCommand('ovs-appctl', [
-          '-t',
-          ovnFile(lab.member(index), 'northbound.ctl'),
-          'cluster/status',
-          'OVN_Northbound',
-        ]);
-      const leader =
-        (await Promise.all(all.map(status))).findIndex((text) => text.includes('Role: leader')) + 1;
+      const leader = await findLeader('northbound');
       // Stopped, since its member would start it again.
       const pid = await pidOf(leader, 'northbound');
       process.kill(pid, 'SIGSTOP');
@@ -310,6 +313,35 @@ describe('long: networks of type ovn on three members', function () {
         process.kill(pid, 'SIGKILL');
       }
       await waitForDatabases(cluster(), 3);
+    });
+
+    it('get the schema of the installed OVN where theirs is older, after a copy', async () => {
+      const { directory, lab } = cluster();
+      const member = lab.member(2);
+      const client = (verb: string, last: string) =>
+        runCommand('ovsdb-client', [
+          '--no-leader-only',
+          verb,
+          `unix:${ovnFile(member, 'northbound.sock')}`,
+          last,
+        ]);
+      const schema = JSON.parse(await readFile('/usr/share/ovn/ovn-nb.ovsschema', 'utf8')) as {
+        version: string;
+      }; // OVN's own file
+      await writeFile(
+        `${directory}/old.ovsschema`,
+        JSON.stringify({ ...schema, version: '1.0.0', cksum: undefined }),
+      );
+      await client('convert', `${directory}/old.ovsschema`);
+      await cluster().kill(member);
+      await lab.start(member);
+      await eventually('the new schema', 60_000, async () => {
+        assert.equal((await client('get-schema-version', 'OVN_Northbound')).trim(), schema.version);
+        assert.match(
+          await runCommand('ovsdb-tool', ['db-version', ovnFile(member, 'northbound-1.0.0.backup')]),
+          /^1\.0\.0/,
+        );
+      });
     });
 
     it('get a new authority when its Secret is deleted', async () => {
@@ -325,10 +357,18 @@ describe('long: networks of type ovn on three members', function () {
   });
 
   describe('when hosts fail', () => {
-    it('is back within 4 s after the host of its gateway is killed', async () => {
+    it('is back within 4 s after the host of its gateway is killed, which also leads the southbound database', async () => {
       const { lab } = cluster();
       const gateway = Number((await wayOf('fabric'))?.gateways?.[0]?.slice(1));
       const other = (gateway % 3) + 1;
+      await eventually('the gateway leading', 90_000, async () => {
+        const leader = await findLeader('southbound');
+        if (leader === gateway) return;
+        await control(leader, 'southbound', 'cluster/failure-test', 'transfer-leadership');
+        await delay(2_000);
+        assert.fail(`n${leader} has led`);
+      });
+      await delay(3_000);
       await untilReaches(`c${other}`, world.ipv4);
       const pinging = runIn(
         await enterGuest(cluster(), `c${other}`),
@@ -348,6 +388,25 @@ describe('long: networks of type ovn on three members', function () {
         assert(await reaches(`c${gateway}`, world.ipv4)),
       );
       await waitForDatabases(cluster(), 3);
+    });
+
+    it('founds the databases anew when two of three have lost their files', async () => {
+      const idOf = async () => (await cluster().get(clusters, 'cluster')).status?.ovn?.id;
+      const before = await idOf();
+      for (const member of [2, 3]) {
+        for (const database of ['northbound', 'southbound']) {
+          const pid = await pidOf(member, database);
+          await rm(ovnFile(cluster().lab.member(member), `databases/${database}.db`));
+          process.kill(pid, 'SIGKILL');
+        }
+      }
+      await patch('network/fabric', { dns: { domain: 'founded' } });
+      await untilReaches('c1', await address('c2'));
+      await eventually('another id', 200_000, async () => assert.notEqual(await idOf(), before));
+      await waitForDatabases(cluster(), 3);
+      for (const name of ['c1', 'c2'])
+        await eventually('the new name', 60_000, () => sh(name, 'ping -4 -c1 -W2 c3.default.founded'));
+      await untilReaches('c1', world.ipv4);
     });
 
     it('gives the seat of a member that is removed to a new one', async () => {
@@ -370,6 +429,9 @@ describe('long: networks of type ovn on three members', function () {
       ]);
       assert(shown.includes('Chassis n4-') && !shown.includes(chassis), shown);
       await untilReaches('c1', world.ipv4);
+      await runMusterd(lab.member(3), ['reset', '--yes', '--data-dir', lab.member(3).dataDirectory]);
+      const left = await cluster().onHost(lab.member(3), ['sh', '-c', 'ip link; nft list ruleset']);
+      assert.doesNotMatch(left.stdout, /muster_|br-int|ovs-| m[ou]\w{12}:|PROMISC/);
     });
   });
 });

@@ -99,10 +99,20 @@ export async function removeChassis(tools: OvnTools, vswitch: Switch, signal: Ab
   const mappings = ['set', 'Open_vSwitch', '.', ...formatMarks({ [mappingsMark]: mergeMappings(marks, []) })];
   const own = [
     ['del-ssl'],
-    ['--if-exists', 'del-br', integrationBridge],
+    ...(vswitch.isHosts
+      ? await listPortRemovals(vswitch, signal)
+      : [['--if-exists', 'del-br', integrationBridge]]),
     ['remove', 'Open_vSwitch', '.', 'external_ids', ...settingMarks],
   ];
   await vswitch.change([mappings, ...(marks.has(ownMark) ? own : [])], signal);
+}
+
+/** The bridge is the host's then. Its controller removes no tunnel once it has no database to ask. */
+async function listPortRemovals(vswitch: Switch, signal: AbortSignal): Promise<readonly string[][]> {
+  const made = (await vswitch.list('Port', signal)).filter(
+    ({ marks }) => marks.has('ovn-chassis-id') || marks.has('ovn-localnet-port'),
+  );
+  return made.map(({ name }) => ['--if-exists', 'del-port', name]);
 }
 
 async function readMarks(vswitch: Switch, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {

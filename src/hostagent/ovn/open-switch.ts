@@ -16,7 +16,7 @@ export interface Switch {
   /** One transaction of these commands of ovs-vsctl. */
   change(commands: readonly (readonly string[])[], signal: AbortSignal): Promise<string>;
   /** Of each row of the table its name and its external_ids. */
-  list(table: 'Bridge' | 'Interface' | 'Open_vSwitch', signal: AbortSignal): Promise<readonly MarkedRow[]>;
+  list(table: 'Bridge' | 'Open_vSwitch' | 'Port', signal: AbortSignal): Promise<readonly MarkedRow[]>;
 }
 
 export interface MarkedRow {

@@ -80,11 +80,21 @@ export function renderNames(logical: LogicalNetwork): readonly Row[] {
     const { domain, mode } = networkSettings(network).dns;
     for (const { instance, namespace, addresses } of mode === 'none' ? [] : ports) {
       const name = `${instance}.${namespace}.${domain}`;
-      if (addresses.length > 0) records.set(name, present(records.get(name), ...addresses).join(' '));
+      const told = logical.way === undefined ? withBothFamilies(addresses) : addresses;
+      if (told.length > 0) records.set(name, present(records.get(name), ...told).join(' '));
       for (const address of addresses) records.set(reverseNameOf(address), name);
     }
   }
   return records.size === 0 ? [] : [row('DNS', 'names', { records })];
+}
+
+/**
+ * OVN passes on a question that it has no address for. On a closed network that ends in an error, over which resolvers drop
+ * the answer that they did get; so there the IPv4 address is also told in its IPv6 form.
+ */
+function withBothFamilies(addresses: readonly string[]): readonly string[] {
+  const isEnough = addresses.some((one) => familyOf(one) === 'ip6');
+  return isEnough ? addresses : addresses.flatMap((one) => [one, `::ffff:${one}`]);
 }
 
 function reverseNameOf(address: string): string {

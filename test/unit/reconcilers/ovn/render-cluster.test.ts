@@ -175,6 +175,12 @@ describe('reconcilers/ovn/render-cluster', () => {
       /^$/,
     ],
     [
+      'has an answer for IPv6 where nobody else could give one',
+      'DNS',
+      { held: { ipv6Address: undefined } },
+      /10.1.0.5 ::ffff:10.1.0.5/,
+    ],
+    [
       'names in both directions',
       'DNS',
       {},
