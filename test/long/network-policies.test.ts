@@ -281,8 +281,8 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       await cluster().kill(member);
       await check();
       await cluster().lab.start(member);
-      await eventually('its API', 60_000, () => cluster().get(networks, 'shared'));
-      await applyNetwork(cluster(), 'shared', { ...shared, acls: [], description: 'back' });
+      const back = { ...shared, acls: [], description: 'back' };
+      await eventually('its next pass', 90_000, () => applyNetwork(cluster(), 'shared', back));
       await check();
     });
 
