@@ -15,7 +15,7 @@ const allowing = (name: string) => ({
     }),
   ],
 });
-let stage: BridgeStage;
+const stage = new BridgeStage(1);
 
 function ping(from: Party, address: string): string {
   const said = stage.run(from, `ping -n -c1 -W4 ${address} || true`);
@@ -24,7 +24,6 @@ function ping(from: Party, address: string): string {
 
 before(async () => {
   execFileSync('modprobe', ['-a', 'veth', 'bridge', 'nf_tables']);
-  stage = new BridgeStage(1);
   await stage.open();
 });
 

@@ -47,7 +47,7 @@ export function listRules({ spec }: NetworkACL, direction: Direction): readonly 
 
 /** A set that is missing holds nobody for a rule that allows, and everybody for one that forbids. */
 function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierTools): CompiledRule[] {
-  const { action, log = false, ports, peers = [] } = rule;
+  const { action, log, ports, peers = [] } = rule;
   const namespaces = { ofAcl: acl.metadata.namespace ?? defaultNamespace, ofCard: tools.namespace };
   const names = peers.map((peer) => tools.peers.add(peer, namespaces));
   const missing = peers.filter((_, index) => names[index] === undefined);
@@ -62,7 +62,7 @@ function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierToo
   if (!isAnybody && found.length === 0) return [];
   return [
     {
-      ...{ action, isLogged: log, origin },
+      ...{ action, isLogged: log === true, origin },
       ...(isAnybody ? {} : { peers: found }),
       ...(ports === undefined ? {} : { services: ports.map(toService) }),
     },

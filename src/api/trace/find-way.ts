@@ -65,7 +65,7 @@ function refusalOf({ network }: TraceCard): 'dropped' | 'rejected' {
 /** Within the network of the second. */
 function cross(from: TraceCard, to: TraceCard): readonly TraceStep[] {
   const { network, member } = to;
-  const { type, members = [] } = network.spec;
+  const { type } = network.spec;
   const place = `network ${nameOf(to)}`;
   if (!hasPolicies(network)) return [{ place, what: `leaves it to the members' own network (${type})` }];
   if (from.member === member) {
@@ -73,44 +73,59 @@ function cross(from: TraceCard, to: TraceCard): readonly TraceStep[] {
       ? [{ place, what: 'passes nothing between two cards that are isolated', end: 'dropped' }]
       : [{ place, what: `${type === 'ovn' ? 'switches' : 'bridges'} it within ${member}` }];
   }
+  return [changeMembers(from, to)];
+}
+
+function changeMembers(from: TraceCard, { network, member }: TraceCard): TraceStep {
+  const { type, members = [] } = network.spec;
+  const place = `network ${network.metadata.name}`;
   const between = `from ${from.member} to ${member}`;
-  if (type === 'ovn') return [{ place, what: `takes it through a tunnel of OVN ${between}` }];
+  if (type === 'ovn') return { place, what: `takes it through a tunnel of OVN ${between}` };
   if (hasTunnels(network)) {
     const kind = network.spec.bridge?.mode === 'gre' ? 'GRE' : 'VXLAN';
-    return [{ place, what: `takes it through its ${kind} tunnel ${between}` }];
+    return { place, what: `takes it through its ${kind} tunnel ${between}` };
   }
   const isWired = (name: string): boolean =>
     members.some((one) => one.name === name && one.externalInterfaces?.length);
   if (isWired(from.member) && isWired(member))
-    return [{ place, what: `takes it by its external interfaces ${between}` }];
+    return { place, what: `takes it by its external interfaces ${between}` };
   const what = `has no way ${between}: each has a bridge of its own; bridge.mode=vxlan joins them`;
-  return [{ place, what, end: 'unreachable' }];
+  return { place, what, end: 'unreachable' };
 }
 
 function leave(from: TraceCard, source: string): Way {
   const { network, member } = from;
-  const { type, ovn } = network.spec;
-  const place = routerOf(from);
   if (!hasPolicies(network)) return { source, steps: cross(from, from) };
   const { hasNat, natAddress, routing } = familySettings(network, source);
   if (!routing) return { source, steps: [unrouted(from)] };
-  if (type === 'bridge') {
-    const translation = hasNat ? `from ${natAddress ?? 'its own address'} (NAT)` : 'without translation';
-    return {
-      source: hasNat ? (natAddress ?? source) : source,
-      steps: [{ place: member, what: `routes it out ${translation}` }],
-    };
-  }
-  const { gateways: [gateway = 'no member'] = [], ipv4Address, ipv6Address } = network.status?.ovn ?? {};
-  const own = source.includes(':') ? ipv6Address : ipv4Address;
-  if (ovn?.uplink === undefined || own === undefined)
+  if (network.spec.type === 'ovn') return leaveOvn(from, source);
+  const translation = hasNat ? `from ${natAddress ?? 'its own address'} (NAT)` : 'without translation';
+  const steps = [{ place: member, what: `routes it out ${translation}` }];
+  return { source: hasNat ? (natAddress ?? source) : source, steps };
+}
+
+function leaveOvn(from: TraceCard, source: string): Way {
+  const { spec, status } = from.network;
+  const place = routerOf(from);
+  const way = spec.ovn?.uplink === undefined ? undefined : status?.ovn;
+  const own = way?.[addressField(source)];
+  if (way === undefined || own === undefined)
     return {
       source,
       steps: [{ place, what: 'has no uplink for this family of addresses', end: 'unreachable' }],
     };
-  const seen = hasNat ? (natAddress ?? hostOfCidr(own)) : source;
-  const what = `sends it into uplink ${ovn.uplink} on ${gateway}, ${hasNat ? `from ${seen} (NAT)` : 'without translation'}`;
-  return { source: seen, steps: [{ place, what }] };
+  const { hasNat, natAddress = hostOfCidr(own) } = familySettings(from.network, source);
+  const translation = hasNat ? `from ${natAddress} (NAT)` : 'without translation';
+  const what = `sends it into uplink ${way.uplink} on ${gatewayOf(way)}, ${translation}`;
+  return { source: hasNat ? natAddress : source, steps: [{ place, what }] };
+}
+
+function gatewayOf({ gateways }: { readonly gateways?: readonly string[] | undefined }): string {
+  return gateways?.[0] ?? 'no member';
+}
+
+function addressField(address: string): 'ipv4Address' | 'ipv6Address' {
+  return address.includes(':') ? 'ipv6Address' : 'ipv4Address';
 }
 
 function enter(to: TraceCard, { source, isForwarded }: Journey): readonly TraceStep[] {
@@ -131,11 +146,14 @@ function changeBridges(from: TraceCard, to: TraceCard, { source, isForwarded }: 
   const { hasNat, natAddress } = familySettings(from.network, source);
   const routed = { place, what: `routes it from ${nameOf(from)} to ${nameOf(to)}${hasNat ? ' (NAT)' : ''}` };
   // The member that translates it has judged it before; another sees only what it has made of it.
-  const node = to.network.status?.nodes?.find(({ name }) => name === from.member);
-  const translated = natAddress ?? (source.includes(':') ? node?.ipv6Address : node?.ipv4Address);
+  const translated = natAddress ?? findNodeAddress(to.network, from.member, source);
   const isHidden = hasNat && !isForwarded && from.member !== to.member && spansMembers(to.network);
   const onward = cross({ ...from, isIsolated: false }, to);
-  return { source: isHidden ? (translated ?? source) : source, steps: [routed, ...onward] };
+  return { source: isHidden ? translated : source, steps: [routed, ...onward] };
+}
+
+function findNodeAddress({ status }: Network, member: string, source: string): string {
+  return status?.nodes?.find(({ name }) => name === member)?.[addressField(source)] ?? source;
 }
 
 function familySettings(network: Network, address: string) {

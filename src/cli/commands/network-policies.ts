@@ -51,13 +51,13 @@ function openKind<T extends Policy>(resource: Resource<T>, own: readonly Column<
     );
   };
   return {
-    async list(connection: ClusterConnection, { output }: OutputFlags): Promise<void> {
+    list: async (connection: ClusterConnection, { output }: OutputFlags): Promise<void> => {
       process.stdout.write(formatObjects(await listAll(connection), columns, output));
     },
-    async show(connection: ClusterConnection, name: string): Promise<void> {
+    show: async (connection: ClusterConnection, name: string): Promise<void> => {
       process.stdout.write(formatObject(await get(connection, name), columns, 'yaml'));
     },
-    async delete(connection: ClusterConnection, name: string): Promise<void> {
+    delete: async (connection: ClusterConnection, name: string): Promise<void> => {
       const { metadata } = await get(connection, name);
       await connection.clusterApi.delete(resource, metadata, {}, connection.signal);
     },

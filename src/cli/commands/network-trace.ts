@@ -22,15 +22,15 @@ export async function traceNetwork(
   const service = parseService(port);
   const world = await readWorld(connection);
   const family = [from, to].map((word) => isIP(word)).find((one) => one !== 0) ?? (ipv6 ? 6 : 4);
-  const [senders, receivers] = [from, to].map((word) => findEnds(world, word, connection.namespace, family));
+  const endsOf = (word: string) => findEnds(world, word, connection.namespace, family);
+  const receivers = endsOf(to);
+  const pairs = endsOf(from).flatMap((sender) => receivers.map((receiver) => ({ sender, receiver })));
   // Of several cards, those that share a network.
-  const pairs = (senders ?? []).flatMap((sender) =>
-    (receivers ?? []).map((receiver) => ({ sender, receiver })),
-  );
-  const { sender, receiver } =
-    pairs.find((pair) => pair.sender.card?.network === pair.receiver.card?.network) ?? pairs[0] ?? {};
-  const packet = { ...service, source: sender?.address ?? '', destination: receiver?.address ?? '' };
-  const traces = tracePacket(world, packet, { from: sender?.card, to: receiver?.card });
+  const near = pairs.filter(({ sender, receiver }) => sender.card?.network === receiver.card?.network);
+  const traces = [...near, ...pairs].slice(0, 1).flatMap(({ sender, receiver }) => {
+    const packet = { ...service, source: sender.address, destination: receiver.address };
+    return tracePacket(world, packet, { from: sender.card, to: receiver.card });
+  });
   const ends = traces.map((steps) => steps.at(-1)?.end ?? 'arrived');
   const verdicts = {
     arrived: 'It arrives.',
