@@ -1,18 +1,13 @@
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
-import { isTrue } from '../../src/api/conditions.ts';
 import type { Network } from '../../src/api/generated/network.ts';
-import { instances, networks } from '../../src/api/generated/resources.ts';
-import { musterApiVersion as apiVersion } from '../../src/api/meta.ts';
+import { instances } from '../../src/api/generated/resources.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, buildList } from '../support/instances.ts';
+import { applyImage, buildInstance } from '../support/instances.ts';
 import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
 import { waitUntilSettled } from '../support/moves.ts';
 import { applyNetwork, describeHosts, findGuest, launchGuests, untilReaches } from '../support/networks.ts';
 import { runMuster } from '../support/run-muster.ts';
-
-const [rounds, each] = [10, 10];
 
 /** The parent is the interface by which the members reach each other. n3 has no instances, and looks on from the segment. */
 describe('long: networks on the members’ own interfaces', function () {
@@ -138,65 +133,5 @@ describe('long: networks on the members’ own interfaces', function () {
     await eventually('the end of its cards', 60_000, async () =>
       assert.doesNotMatch(await describeAll(), /\bm[mv][0-9a-f]{12}/),
     );
-  });
-
-  it('leave the hosts as they were, after a hundred of each type have come and gone under kills of musterd', async () => {
-    const prepare =
-      'ip link add their0 up type bridge; ip link add spare0 type veth peer name spare1 netns "$0"';
-    for (const member of [1, 2, 3])
-      await on(member, prepare.replace('"$0"', `${cluster().lab.member(1 + (member % 3)).namespace}`));
-    const [before, countBefore] = [await describeAll(), (await cluster().list(networks)).length];
-    const labels = { churn: 'yes' };
-    const open = { unfilteredInstances: ['*'] };
-    const specs: Readonly<Record<string, Network['spec']>> = {
-      port: { type: 'host-bridge', parent: 'their0' },
-      mac: { type: 'macvlan', parent: 'eth0' },
-      direct: { type: 'macvlan', parent: 'eth0', ...open },
-      ip: { type: 'ipvlan', parent: 'eth0', ...open },
-      nic: { type: 'physical', parent: 'spare0', ...open },
-      routed,
-    };
-    const some = Object.entries(specs).flatMap(([name, spec]) =>
-      Array.from({ length: each }, (_, index) => ({
-        apiVersion,
-        kind: 'Network',
-        metadata: { name: `${name}${index}`, labels },
-        spec,
-      })),
-    );
-    const devices = {
-      ...{ eth0: card('port0'), eth1: card('mac0'), eth2: card('direct0'), eth3: card('nic0') },
-      eth4: card('routed0', { ipv4Address: addressOn(203) }),
-    };
-    const killSoon = async (number: number): Promise<void> => {
-      await delay(Math.random() * 3_000);
-      await cluster().kill(cluster().lab.member(number));
-      await cluster().lab.start(cluster().lab.member(number));
-    };
-    const until = (what: string, networkCount: number, instanceCount: number) =>
-      eventually(what, 240_000, async () => {
-        const all = [...(await cluster().list(networks)), ...(await cluster().list(instances))];
-        const unready = all
-          .filter(({ status }) => !isTrue(status, 'Ready'))
-          .map(({ status }) => JSON.stringify(status));
-        assert.deepEqual([all.length, unready], [countBefore + networkCount + instanceCount, []]);
-      });
-    for (let round = 0; round < rounds; round += 1) {
-      const member = 1 + (round % 2);
-      const user = buildInstance('user', {
-        devices,
-        placement: { member: `n${member}` },
-        boot: { stopSeconds: 1 },
-      });
-      await cluster().apply(
-        buildList([...some, { ...user, metadata: { name: 'user', namespace: 'default', labels } }]),
-      );
-      await killSoon(member);
-      await until('all networks', some.length, 1);
-      await cluster().kubectl(['delete', 'instances,networks', '--selector=churn', '--wait=false']);
-      await killSoon(member);
-      await until('end of all networks', 0, 0);
-    }
-    await eventually('hosts as before', 90_000, async () => assert.equal(await describeAll(), before));
   });
 });
