@@ -12,9 +12,7 @@ export function withSettings(
   const { members = [], ...shared } = structuredClone(spec);
   const draft = { ...shared, member: members.find(({ name }) => name === target) ?? { name: target ?? '' } };
   for (const [key, text] of values) {
-    const { path: own, value } = readSetting(key, text);
-    // The one setting of a member that has a default for all.
-    const path = key === 'parent' && target === undefined ? [key] : own;
+    const { path, value } = readSetting(key, text, target);
     if (path[0] === 'member' && target === undefined)
       throw new UsageError(`${key} is what one member has: name it with --target MEMBER`);
     if (path[0] !== 'member' && target !== undefined && values.size === 1)
@@ -30,7 +28,10 @@ export function withSettings(
 function readSetting(
   key: string,
   text: string | undefined,
+  target: string | undefined,
 ): { readonly path: readonly string[]; readonly value: unknown } {
+  // The one setting of a member that has a default for all.
+  if (key === 'parent' && target === undefined) return { path: [key], value: text };
   if (key.startsWith('user.')) return { path: ['config', key], value: text };
   const rule = Object.hasOwn(networkKeys.keys, key) ? networkKeys.keys[key] : undefined;
   if (rule === undefined)

@@ -57,6 +57,15 @@ function buildSpec(device: Values, where: string): Spec {
   if (parent === undefined && type !== 'routed') throw new UsageError(`${where}: parent is missing`);
   if (vlan !== undefined && integer().read(vlan) === undefined)
     throw new UsageError(`${where}: vlan: "${vlan}" is not an integer`);
+  return {
+    type,
+    ...(parent === undefined ? {} : { parent }),
+    ...(vlan === undefined ? {} : { vlan: Number(vlan) }),
+    ...grantTo(device, type),
+  };
+}
+
+function grantTo(device: Values, type: Spec['type']): Partial<Spec> {
   const listOf = (...keys: readonly string[]): string[] =>
     keys.flatMap((key) => device[key]?.match(/[^\s,]+/g) ?? []);
   const routes = (
@@ -64,9 +73,6 @@ function buildSpec(device: Values, where: string): Spec {
   ).map((one) => (one.includes('/') ? one : `${one}/${one.includes(':') ? 128 : 32}`));
   const vlans = listOf('vlan.tagged');
   return {
-    type,
-    ...(parent === undefined ? {} : { parent }),
-    ...(vlan === undefined ? {} : { vlan: Number(vlan) }),
     ...(type === 'ipvlan' || type === 'physical' || vlans.length > 0
       ? { unfilteredInstances: instances }
       : {}),

@@ -31,8 +31,7 @@ export function plugCommand(
     case 'dataset':
       return delegateCommand(attachment, pid);
     case 'nic':
-      if (attachment.isDirect === true) return portScriptCommand(ports, attachment.hostName, pid);
-      return { program: plugProgram, args: ['nic', pid, ...listNicWords(attachment, ports)] };
+      return plugNicCommand(attachment, pid, ports);
     case 'directory': {
       const { base, source, target, followsMounts, isOptional, isReadOnly, isRecursive, isShifted } =
         attachment;
@@ -76,6 +75,11 @@ export function plugCommand(
       return { program: plugProgram, args: ['node', pid, isBlock ? 'b' : 'c', ...numbers, target] };
     }
   }
+}
+
+function plugNicCommand(nic: NicAttachment, pid: string, ports: string): Command {
+  if (nic.isDirect === true) return portScriptCommand(ports, nic.hostName, pid);
+  return { program: plugProgram, args: ['nic', pid, ...listNicWords(nic, ports)] };
 }
 
 function listNicWords(nic: NicAttachment, ports: string): readonly string[] {

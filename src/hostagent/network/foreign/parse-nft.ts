@@ -86,8 +86,7 @@ function valueOf(expression: unknown, { from, port }: Packet): number | string |
   if (!isRecord(expression)) return undefined;
   const { meta, ct, payload } = expression;
   const key = isRecord(meta) ? meta['key'] : undefined;
-  if (key === 'iifname' || key === 'iif') return from;
-  if (key === 'oifname' || key === 'oif') return elsewhere;
+  if (/^[io]if(name)?$/.test(String(key))) return String(key).startsWith('i') ? from : elsewhere;
   if (key === 'l4proto') return port === undefined ? undefined : 'udp';
   if (isRecord(ct)) return ct['key'] === 'state' ? 'new' : undefined;
   const isPort =

@@ -39,12 +39,11 @@ export function describeCard(wish: CardWish, network: Network): ParentCard | und
   const { spec } = network;
   const { type, unfilteredInstances = [] } = spec;
   if (!isParentType(type)) return undefined;
-  const { instance, isMachine, device, nic } = wish;
+  const { instance, device, nic } = wish;
   const isUnfiltered = namesInstance(unfilteredInstances, instance);
-  const needsHostEnd = isMachine || !isUnfiltered || listGiven(nic, onHostEnd).length > 0;
   return {
     name: nic.name ?? device,
-    isDirect: type === 'ipvlan' || type === 'physical' || (type === 'macvlan' && !needsHostEnd),
+    isDirect: isDirect(wish, type, isUnfiltered),
     mtu: nic.mtu ?? spec.mtu,
     vlan: nic.vlan ?? spec.vlan,
     taggedVlans: nic.taggedVlans,
@@ -72,6 +71,11 @@ export function wireToParent(
   };
 }
 
+function isDirect({ isMachine, nic }: CardWish, type: ParentType, isUnfiltered: boolean): boolean {
+  if (type !== 'macvlan') return type === 'ipvlan' || type === 'physical';
+  return isUnfiltered && !isMachine && listGiven(nic, onHostEnd).length === 0;
+}
+
 function sayBarred({ namespace = defaultNamespace }: ObjectName, network: Network): string | undefined {
   if (admitsNamespace(network, namespace)) return undefined;
   return `is not for the namespace ${namespace}; who may change the Network can add it to its spec.namespaces`;
@@ -88,7 +92,10 @@ function sayUnserved({ isMachine, nic }: CardWish, type: ParentType): string | u
     (nic.ipv6Address.includes('%') || overlaps('fe80::/10', nic.ipv6Address))
   )
     return 'takes no link-local ipv6Address: that follows from the MAC address';
-  if (type !== 'routed') return undefined;
+  return type === 'routed' ? sayUnroutable(nic) : undefined;
+}
+
+function sayUnroutable(nic: InstanceDeviceNic): string | undefined {
   if (listGiven(nic, addresses).length === 0)
     return 'is routed: the card needs an ipv4Address or an ipv6Address';
   if (listGiven(nic, ['ipv4Routes']).length > 0 && nic.ipv4Address === undefined)

@@ -89,16 +89,7 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
   return {
     type,
     observe,
-
-    render({ uid, parent }) {
-      const piece = (id: string, digest: string): Piece => ({ id, digest, text: '' });
-      return [
-        piece(pieceIds.owner, uid),
-        ...(parent === undefined
-          ? []
-          : [piece(pieceIds.parent + parent, type === 'host-bridge' ? isBridge : isThere)]),
-      ];
-    },
+    render: (spec) => render(type, spec),
 
     async apply(network, step, signal) {
       switch (step.action) {
@@ -122,4 +113,14 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
       }
     },
   };
+}
+
+function render(type: ParentType, { uid, parent }: NetworkSpec): readonly Piece[] {
+  const piece = (id: string, digest: string): Piece => ({ id, digest, text: '' });
+  return [
+    piece(pieceIds.owner, uid),
+    ...(parent === undefined
+      ? []
+      : [piece(pieceIds.parent + parent, type === 'host-bridge' ? isBridge : isThere)]),
+  ];
 }
