@@ -22,30 +22,11 @@ export function resolveNic(
   port: NetworkPort | undefined,
   memberName: string,
 ): DeviceTrouble | ResolvedNic {
-  const { namespace = defaultNamespace } = instance.metadata;
   // A card on a parent is refused when it is attached, so that one which runs is unplugged first.
-  const isOnParent = isParentType(network.spec.type);
-  if (!isOnParent && (nic.vlan !== undefined || (nic.taggedVlans ?? []).length > 0)) {
-    const message = `network ${nic.network} has no VLANs: its gateway, DHCP and DNS are untagged; take one of the type host-bridge or macvlan`;
-    return { reason: 'NotServed', message };
-  }
-  if (!isOnParent && !admitsNamespace(network, namespace))
-    return { reason: 'NotAllowed', message: sayNotAdmitted(network, namespace) };
-  if (nic.isolated === true && spansMembers(network))
-    return {
-      reason: 'NotServed',
-      message: `isolated holds within one member, and network ${nic.network} spans them; take a NetworkACL`,
-    };
-  if (network.spec.type === 'ovn' && (nic.priority ?? 0) > 0)
-    return {
-      reason: 'NotServed',
-      message: `network ${nic.network} is of type ovn, which has no priority; remove it`,
-    };
-  const { denied } = judgeNicWishes(instance.metadata, nic, network);
-  if (denied.length > 0 && !isOnParent) {
-    const message = `network ${nic.network} does not allow it ${denied.join(', ')}; who may change the Network can, in its spec.grants`;
-    return { reason: 'NotAllowed', message };
-  }
+  const trouble = isParentType(network.spec.type)
+    ? undefined
+    : (findUnserved(nic, network) ?? findDenied(instance, nic, network));
+  if (trouble !== undefined) return trouble;
   const wish = buildNetworkHost(instance, device, nic, network);
   const host = withPort(wish, network, port);
   if (host === undefined || !isServed(wish, host, network)) return sayUnserved(network, port);
@@ -63,6 +44,36 @@ export function resolveNic(
     ...(host.routes === undefined ? {} : { routes: host.routes }),
   };
   return { type: 'nic', network, spec, host };
+}
+
+function findUnserved(nic: InstanceDeviceNic, network: Network): DeviceTrouble | undefined {
+  if (nic.vlan !== undefined || (nic.taggedVlans ?? []).length > 0) {
+    const message = `network ${nic.network} has no VLANs: its gateway, DHCP and DNS are untagged; take one of the type host-bridge or macvlan`;
+    return { reason: 'NotServed', message };
+  }
+  if (nic.isolated === true && spansMembers(network))
+    return {
+      reason: 'NotServed',
+      message: `isolated holds within one member, and network ${nic.network} spans them; take a NetworkACL`,
+    };
+  if (network.spec.type === 'ovn' && (nic.priority ?? 0) > 0)
+    return {
+      reason: 'NotServed',
+      message: `network ${nic.network} is of type ovn, which has no priority; remove it`,
+    };
+  return undefined;
+}
+
+function findDenied(instance: Instance, nic: InstanceDeviceNic, network: Network): DeviceTrouble | undefined {
+  const { namespace = defaultNamespace } = instance.metadata;
+  if (!admitsNamespace(network, namespace))
+    return { reason: 'NotAllowed', message: sayNotAdmitted(network, namespace) };
+  const { denied } = judgeNicWishes(instance.metadata, nic, network);
+  if (denied.length > 0) {
+    const message = `network ${nic.network} does not allow it ${denied.join(', ')}; who may change the Network can, in its spec.grants`;
+    return { reason: 'NotAllowed', message };
+  }
+  return undefined;
 }
 
 export function attachmentOf({ type: _type, id: hostName, routes: _routes, ...nic }: NicSpec): NicAttachment {
@@ -90,7 +101,7 @@ export function buildNetworkHost(
     ...(ingressLimit === undefined ? {} : { ingressRate: parseRate(ingressLimit) }),
     ...(egressLimit === undefined ? {} : { egressRate: parseRate(egressLimit) }),
     ...granted,
-    ...(card === undefined ? {} : { card }),
+    ...(card && { card }),
     ...(admitsNamespace(network, namespace) ? {} : { isBarred: true }),
   };
 }
