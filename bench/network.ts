@@ -5,7 +5,6 @@ import { availableParallelism, loadavg } from 'node:os';
 import path from 'node:path';
 
 import { readFlags } from '../scripts/read-flags.ts';
-import { isTrue } from '../src/api/conditions.ts';
 import type { Network } from '../src/api/generated/network.ts';
 import { instances } from '../src/api/generated/resources.ts';
 import { musterApiVersion as apiVersion } from '../src/api/meta.ts';
@@ -100,7 +99,7 @@ function formatPaths(where: string, peer: string): string {
   return formatMarkdownTable(['', 'Mbit/s', `% of ${peer}`, 'round trip, µs'], rows);
 }
 
-/** From the request until containers with so many cards are ready. */
+/** From the request until containers with so many cards run. */
 async function timeLaunch(network: string, count: number): Promise<number> {
   const cards = Array.from(
     { length: count },
@@ -118,7 +117,7 @@ async function timeLaunch(network: string, count: number): Promise<number> {
     await eventually('all cards', 300_000, async () => {
       assert.deepEqual(
         (await cluster.list(instances))
-          .filter(({ status }) => !isTrue(status, 'Ready'))
+          .filter(({ status }) => status?.state !== 'Running')
           .map(({ status }) => status?.conditions),
         [],
       );
@@ -155,7 +154,7 @@ ${formatPaths('between: ', 'the members’ own wire')}
 
 ## Setting up 100 cards
 
-Milliseconds until ${owners} containers on one member are ready, with one card each and with ${cardsEach}; one sample.
+Milliseconds until ${owners} containers on one member run, with one card each and with ${cardsEach}; one sample.
 
 ${formatMarkdownTable(['', `${owners} cards`, '100 cards', 'for each card'], plugged)}
 
