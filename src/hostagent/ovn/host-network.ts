@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { CommandRunner } from '../exec/command.ts';
-import { digestChainPrefix } from '../network/bridge/firewall.ts';
+import { digestChainPrefix } from '../network/nft-table.ts';
 
 /** As `ip -json -details addr show` has it. */
 export interface Link {

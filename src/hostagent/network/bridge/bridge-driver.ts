@@ -14,17 +14,17 @@ import type {
   NetworkStep,
   Piece,
 } from '../driver.ts';
+import { enableForwarding, parseForwarding } from '../forwarding.ts';
+import { createPortGuard, type PortGuard } from '../port-guard.ts';
+import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
 import { AddressBook, type Seat } from './address-book.ts';
-import { parseFirewallDigest, parseForwarding } from './bridge-output.ts';
+import { parseFirewallDigest } from './bridge-output.ts';
 import { createDnsmasqProcess, type DnsmasqProcess } from './dnsmasq-process.ts';
 import { putFarRoutes } from './far-routes.ts';
 import { firewallTable } from './firewall.ts';
-import { enableForwarding } from './forwarding.ts';
 import { describeLink, findLink, listLinks, putLink } from './link.ts';
 import { BridgePolicies } from './policy/bridge-policies.ts';
-import { createPortGuard, type PortGuard } from './port-guard.ts';
 import { PortRoutes } from './port-routes.ts';
-import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from './port-rules.ts';
 import { readBridgeState } from './read-state.ts';
 import { digestOf, isForwarded, pieceIds, renderBridge } from './render-bridge.ts';
 import { trunkTable } from './trunk-rules.ts';

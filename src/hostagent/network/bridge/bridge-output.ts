@@ -1,4 +1,4 @@
-import { bridgeGroup, digestChainPrefix } from './firewall.ts';
+import { bridgeGroup, digestChainPrefix } from '../nft-table.ts';
 
 export interface LinkSpec {
   readonly hwaddr: string;
@@ -82,23 +82,4 @@ export function parseFirewallDigest(text: string, table: string): string | undef
   const chains = nftables.flatMap(({ chain }) => (chain?.table === table ? [chain.name ?? ''] : []));
   if (chains.length === 0) return undefined;
   return chains.find((name) => name.startsWith(digestChainPrefix))?.slice(digestChainPrefix.length) ?? '';
-}
-
-interface IpNetconf {
-  readonly family?: string;
-  readonly interface?: string;
-  readonly forwarding?: boolean;
-}
-
-/** Reads `ip -j netconf show`. */
-export function parseForwarding(text: string): {
-  readonly forwardsIpv4: boolean;
-  readonly forwardsIpv6: boolean;
-} {
-  const entries = JSON.parse(text) as readonly IpNetconf[]; // iproute2's own form
-  const has = (wanted: string): boolean =>
-    entries.some(
-      ({ family, interface: name, forwarding }) => name === 'all' && family === wanted && forwarding === true,
-    );
-  return { forwardsIpv4: has('inet'), forwardsIpv6: has('inet6') };
 }

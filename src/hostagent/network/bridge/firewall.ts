@@ -1,22 +1,9 @@
 import { hostOfCidr } from '../../../base/subnets.ts';
 import type { NetworkSpec, SubnetSpec, TunnelSpec } from '../driver.ts';
-
-/** Chains carry the digest of the rules in a name of their own: the host says by itself which rules it has. */
-export const digestChainPrefix = 'rules_';
-
-/** The device group of all bridges of ours, so that a network's rules need not name the others. */
-export const bridgeGroup = 28_021;
+import { bridgeGroup, digestChainPrefix, replaceTable } from '../nft-table.ts';
 
 export function firewallTable(networkInterface: string): string {
   return `muster.${networkInterface}`;
-}
-
-/** nft applies a script in one step or not at all. The first line makes the table if need be, so that the second can delete it. */
-export function replaceTable(table: string, chains: Readonly<Record<string, readonly string[]>>): string {
-  const bodies = Object.entries(chains).map(
-    ([name, lines]) => `  chain ${name} {\n${lines.map((line) => `    ${line}\n`).join('')}  }\n`,
-  );
-  return `table ${table}\ndelete table ${table}\ntable ${table} {\n${bodies.join('')}}\n`;
 }
 
 /** One table per network, replaced as a whole. */

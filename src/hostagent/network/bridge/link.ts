@@ -2,7 +2,9 @@ import { hostOfCidr } from '../../../base/subnets.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, SubnetSpec } from '../driver.ts';
+import { ignoreOwnAdvertisements } from '../forwarding.ts';
 import { networkHwaddr } from '../names.ts';
+import { bridgeGroup } from '../nft-table.ts';
 import {
   findBridge,
   linkAlias,
@@ -11,8 +13,6 @@ import {
   type LinkObservation,
   type LinkSpec,
 } from './bridge-output.ts';
-import { bridgeGroup } from './firewall.ts';
-import { ignoreOwnAdvertisements } from './forwarding.ts';
 import { widenNeighbourTable } from './neighbour-table.ts';
 
 export function linkOf({ hwaddr, mtu, ipv4, ipv6, externalInterfaces }: NetworkSpec): LinkSpec {

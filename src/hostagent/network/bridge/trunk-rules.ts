@@ -1,7 +1,6 @@
-import ipaddr from 'ipaddr.js';
 import { hostOfCidr } from '../../../base/subnets.ts';
 import type { NetworkSpec } from '../driver.ts';
-import { digestChainPrefix, replaceTable } from './firewall.ts';
+import { digestChainPrefix, replaceTable, toHex } from '../nft-table.ts';
 import { tunnelPrefix } from './tunnels.ts';
 
 export function trunkTable(networkInterface: string): string {
@@ -41,10 +40,4 @@ export function buildTrunkRules(spec: NetworkSpec, digest: string): string {
     output: ['type filter hook output priority filter; policy accept;', ...drop('oifname', said)],
     forward: ['type filter hook forward priority filter; policy accept;', ...drop('iifname', looped)],
   });
-}
-
-/** For a raw match: nft of Debian 12 has no name for the address that neighbour discovery is about. */
-export function toHex(address: string): string {
-  const bytes = ipaddr.IPv6.parse(address).toByteArray();
-  return `0x${bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('')}`;
 }

@@ -9,8 +9,8 @@ import { isThere } from '../../is-there.ts';
 import { listLinks, listTables, loadRules } from '../../ovn/host-network.ts';
 import { formatMarks, integrationBridge, type Switch } from '../../ovn/open-switch.ts';
 import type { OvnHost } from '../../ovn/ovn-host.ts';
-import { createPortGuard } from '../bridge/port-guard.ts';
 import type { NetworkDriver, NetworkHost, NetworkRef, NetworkSpec } from '../driver.ts';
+import { createPortGuard } from '../port-guard.ts';
 import { portScriptCommand, putPortScript, removePortScript } from '../port-script.ts';
 import { buildSplice, buildSpliceScript, switchEndOf } from './port-splice.ts';
 

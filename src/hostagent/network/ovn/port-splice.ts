@@ -1,6 +1,6 @@
 import { buildIngress, buildTable, silenceLines, type Table } from '../../ovn/host-network.ts';
-import { limitLines, portTable } from '../bridge/port-rules.ts';
 import type { NetworkHost } from '../driver.ts';
+import { limitLines, portTable } from '../port-rules.ts';
 
 const families = ['ip', 'ip6'];
 

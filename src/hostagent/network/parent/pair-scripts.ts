@@ -1,4 +1,4 @@
-import { bridgeGroup } from '../bridge/firewall.ts';
+import { bridgeGroup } from '../nft-table.ts';
 import { begin, inheritMtu, requireParent, silence, stack, type Lines, type Wiring } from './script-parts.ts';
 
 /** Tells our routes from those of bridges and of the host. */

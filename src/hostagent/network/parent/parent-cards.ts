@@ -6,9 +6,9 @@ import { isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { linkLocalAddress } from '../../../base/eui64.ts';
-import { createPortGuard, type PortGuard } from '../bridge/port-guard.ts';
-import { buildBarredPort, buildOpenPort, buildPortRules } from '../bridge/port-rules.ts';
 import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driver.ts';
+import { createPortGuard, type PortGuard } from '../port-guard.ts';
+import { buildBarredPort, buildOpenPort, buildPortRules } from '../port-rules.ts';
 import {
   portScriptCommand,
   portScriptOf,

@@ -5,8 +5,6 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import { parseForwarding } from '../bridge/bridge-output.ts';
-import { enableForwarding } from '../bridge/forwarding.ts';
 import {
   hostPiece,
   type NetworkDriver,
@@ -16,6 +14,7 @@ import {
   type NetworkSpec,
   type Piece,
 } from '../driver.ts';
+import { enableForwarding, parseForwarding } from '../forwarding.ts';
 import { listLinks, ParentCards } from './parent-cards.ts';
 
 export interface ParentDriverDeps {

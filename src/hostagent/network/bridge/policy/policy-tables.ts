@@ -1,6 +1,7 @@
 import type { NetworkSpec } from '../../driver.ts';
+import { digestChainPrefix } from '../../nft-table.ts';
 import type { LocalCard, NetworkPolicies } from '../../policies.ts';
-import { digestChainPrefix, firewallTable } from '../firewall.ts';
+import { firewallTable } from '../firewall.ts';
 import { digestOf } from '../render-bridge.ts';
 import type { Chains } from './nft-words.ts';
 import { renderAclHooks } from './render-acls.ts';

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import {
   findBridge,
   parseFirewallDigest,
-  parseForwarding,
   parseLinks,
 } from '../../../../../src/hostagent/network/bridge/bridge-output.ts';
 import { parseHostAddresses } from '../../../../../src/hostagent/member/host-facts.ts';
+import { parseForwarding } from '../../../../../src/hostagent/network/forwarding.ts';
 
 const fixture = (name: string): string =>
   readFileSync(new URL(`../../../../fixtures/${name}`, import.meta.url), 'utf8');

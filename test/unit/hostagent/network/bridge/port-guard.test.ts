@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { HostError, isHostError } from '../../../../../src/hostagent/exec/host-error.ts';
-import { createPortGuard } from '../../../../../src/hostagent/network/bridge/port-guard.ts';
+import { createPortGuard } from '../../../../../src/hostagent/network/port-guard.ts';
 
 describe('hostagent/network/bridge/port-guard', () => {
   it('says what is missing where the kernel cannot hold the rules, and lets nobody start without', async () => {

@@ -1,10 +1,10 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { CommandRunner } from '../../exec/command.ts';
-import { HostError, isHostError } from '../../exec/host-error.ts';
-import { readText } from '../../exec/read-text.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import type { RenderedText } from '../driver.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import { HostError, isHostError } from '../exec/host-error.ts';
+import { readText } from '../exec/read-text.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import type { RenderedText } from './driver.ts';
 import { parsePortDigests, removePortRules } from './port-rules.ts';
 
 /** Keeps what each instance may send. The rules are in files, for the moment at which an interface appears. */

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { NetworkHost, RenderedText } from '../driver.ts';
-import { digestChainPrefix } from './firewall.ts';
-import { toHex } from './trunk-rules.ts';
+import type { NetworkHost, RenderedText } from './driver.ts';
+import { digestChainPrefix, toHex } from './nft-table.ts';
 
 export interface PortAddresses {
   readonly hwaddr: string;

@@ -1,5 +1,5 @@
-import type { CommandRunner } from '../../exec/command.ts';
-import { isHostError } from '../../exec/host-error.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import { isHostError } from '../exec/host-error.ts';
 
 const forwardingFiles = {
   ipv4: '/proc/sys/net/ipv4/ip_forward',
@@ -45,4 +45,23 @@ async function writeSysctl(
   signal: AbortSignal,
 ): Promise<void> {
   await commands.run({ program: 'tee', args: files, input: { kind: 'text', text: value } }, signal);
+}
+
+interface IpNetconf {
+  readonly family?: string;
+  readonly interface?: string;
+  readonly forwarding?: boolean;
+}
+
+/** Reads `ip -j netconf show`. */
+export function parseForwarding(text: string): {
+  readonly forwardsIpv4: boolean;
+  readonly forwardsIpv6: boolean;
+} {
+  const entries = JSON.parse(text) as readonly IpNetconf[]; // iproute2's own form
+  const has = (wanted: string): boolean =>
+    entries.some(
+      ({ family, interface: name, forwarding }) => name === 'all' && family === wanted && forwarding === true,
+    );
+  return { forwardsIpv4: has('inet'), forwardsIpv6: has('inet6') };
 }
