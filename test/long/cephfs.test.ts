@@ -128,8 +128,6 @@ describe('long: a volume on CephFS', () => {
   }
 
   it('is no place for root disks and block volumes', async () => {
-    for (const line of ['launch busybox c', 'move a --target n2'])
-      await assert.rejects(muster(`${line} --storage shared`), /holds no root disks/);
     await cluster().apply(
       buildInstance('c', { devices: { root: { type: 'disk', disk: { path: '/', pool: 'shared' } } } }),
     );

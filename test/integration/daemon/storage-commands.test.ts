@@ -4,7 +4,7 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { provideImage } from '../../../scripts/demo/demo-lab.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
-import { images } from '../../../src/api/generated/resources.ts';
+import { images, storagePools } from '../../../src/api/generated/resources.ts';
 import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
 
 const { signal } = new AbortController();
@@ -138,5 +138,16 @@ describe('daemon: pools and volumes in the words of lxc', function () {
       },
       30_000,
     );
+  });
+
+  it('refuses a root disk on CephFS before anything is made', async () => {
+    const { apiVersion, kind } = storagePools;
+    const spec = { driver: 'cephfs', cephfs: { fileSystem: 'cephfs', path: '/muster' } } as const;
+    await cluster
+      .api('n1')
+      .create(storagePools, { apiVersion, kind, metadata: { name: 'files' }, spec }, signal);
+    const [code, , complaint] = await muster('launch busybox rootless --storage files');
+    assert.deepEqual([code === 0, complaint.includes('holds no root disks')], [false, true], complaint);
+    assert.doesNotMatch(await succeed('list'), /rootless/);
   });
 });
