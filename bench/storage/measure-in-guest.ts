@@ -70,7 +70,7 @@ async function bringCeph(
   });
   cleanUp.defer(() => ceph.remove());
   // The tool `ceph` is slow to start without a real processor, so the OSD pools are made here.
-  for (const name of ['muster-ceph', 'muster-ceph-far', 'lxd-ceph', 'lxd-ceph-far'])
+  for (const name of ['muster-ceph', 'muster-ceph-far', 'ceph', 'ceph-far'])
     await ceph.run('ceph', 'osd', 'pool', 'create', name);
   const key = await ceph.run('ceph', 'auth', 'get-key', 'client.admin');
   return { tap, wire: { address: `${network}.2/24`, monitor, key } };

@@ -32,11 +32,11 @@ ${tableOf(drivers.filter((name) => !emulatedDrivers.includes(name)))}
 
 ## In an emulated host
 
-One member of each system, both in one QEMU guest with one processor and no KVM. **These are not the times of any real host**: computing and starting programs
-cost many times more there, and flushing a disk costs nothing. Only the two columns of a row can be compared, and with one sample only roughly.
+One member of each system, both in one QEMU guest with one processor and no KVM. **These are not the times of any real host**: its clock counts each instruction as
+a nanosecond, and real time only while it waits. Flushing a disk costs nothing. Only the two columns of a row can be compared, and with one sample only roughly.
 
 - The files have 2 MB each, and a transfer is a clone in a second pool of the same driver on the same member. LXD is asked at its socket, Muster over TLS.
-- LVM is thin. It and ZFS lie in files. There is no udev. Node only interprets musterd.
+- LVM is thin. It and ZFS lie in files. There is no udev. Node only interprets musterd, and but for \`create\` the sample is the first use of its code.
 - Ceph has one OSD, outside the guest. Both map RBD with the kernel. LXD mounts CephFS with the kernel, Muster with \`ceph-fuse\`.
 - CephFS holds no instances in either system, so its rows are of a volume with the same files.
 

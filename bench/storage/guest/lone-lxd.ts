@@ -36,7 +36,8 @@ export async function startLoneLxd(imageFile: string): Promise<LoneSystem> {
 }
 
 function describePool(name: string, driver: string): object {
-  if (driver === 'ceph') return { source: `lxd-${name}` };
+  // In a copy to another pool, LXD looks for an OSD pool with the name of its own.
+  if (driver === 'ceph') return { source: name };
   return driver === 'cephfs' ? { source: `${testFileSystem}/lxd-${name}` } : { size: poolSize };
 }
 
