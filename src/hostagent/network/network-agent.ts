@@ -52,6 +52,7 @@ export interface NetworkAgentDeps extends AgentTools {
 }
 
 const looksMax = 3;
+const subnetWait = 'waits for a subnet of its own';
 const routedResyncMs = 10_000;
 
 /** Makes this member's part of each network, and keeps what DHCP and DNS know of the instances up to date. */
@@ -64,7 +65,12 @@ export function createNetworkAgent(deps: NetworkAgentDeps): Reconcile {
     // The kernel forgets whom it answers for when a parent goes down, and tells nobody who does not listen.
     resyncMsOf: ({ spec }) => (spec.type === 'routed' ? routedResyncMs : undefined),
     isCarrying: (record, signal) => deps.hasPortsOn(record.interface, signal),
-    create: (stored, record, signal) => createNetwork(deps, stored, record, signal),
+    create: (stored, record, signal) =>
+      createNetwork(deps, stored, record, signal).catch(async (error: unknown) => {
+        // Instances go on while a tunnel or dnsmasq fails, so an ACL that was tightened must not wait for that.
+        if (record !== undefined) await Promise.allSettled([deps.keepPolicies(stored, signal)]);
+        throw error;
+      }),
     tearDown: (name, record, signal) => tearDownNetwork(deps.drivers, name, record, signal),
   });
 }
@@ -91,18 +97,9 @@ async function createNetwork(
   const { name } = stored.metadata;
   const { type } = stored.spec;
   const driver = requireDriver(drivers, type, `creating network ${name}`);
-  if (lacksParent(stored, memberName)) {
-    const message = 'has no parent on this member; name one in spec.members or spec.parent';
-    return { name: memberName, state: 'Pending', message };
-  }
-  const isWaiting = !isAllocated(stored);
-  const waiting = { name: memberName, state: 'Pending', message: 'waits for a subnet of its own' } as const;
-  if (isWaiting && !(record !== undefined && isRefused(stored))) return waiting;
-  if (!isWaiting && awaitsNode(stored, memberName))
-    return { ...waiting, message: 'waits for its place among the members' };
   const spec = buildNetworkSpec(stored, memberName);
-  const wait = driver.findWait?.(spec);
-  if (wait !== undefined) return { ...waiting, message: wait };
+  const wait = findWait(stored, record, memberName) ?? driver.findWait?.(spec);
+  if (wait !== undefined) return { name: memberName, state: 'Pending', message: wait };
   const { externalInterfaces } = spec;
   const known: NetworkRecord = { uid: spec.uid, type, interface: spec.interface };
   // Written down before they are taken and forgotten after they are given back, so that none stays behind.
@@ -113,7 +110,7 @@ async function createNetwork(
     await records.put(name, { ...known, externalInterfaces });
   }
   // Made before another network turned out to have its subnet: now it is without, and the other's works.
-  if (isWaiting) return waiting;
+  if (!isAllocated(stored)) return { name: memberName, state: 'Pending', message: subnetWait };
   for (const step of planHosts(spec, listHosts(stored), observed)) {
     await driver.apply(spec, step, signal).catch((error: unknown) => {
       // One instance without an address of its own: it says so itself, and the others have theirs.
@@ -123,6 +120,18 @@ async function createNetwork(
   }
   await keepPolicies(stored, signal);
   return { name: memberName, state: 'Created', ...(await remarkOn?.(stored, spec, signal)) };
+}
+
+/** What has to come before anything is done. One that was made and has lost its subnet does not wait: it gives it up. */
+function findWait(
+  stored: Network,
+  record: NetworkRecord | undefined,
+  memberName: string,
+): string | undefined {
+  if (lacksParent(stored, memberName))
+    return 'has no parent on this member; name one in spec.members or spec.parent';
+  if (!isAllocated(stored)) return record !== undefined && isRefused(stored) ? undefined : subnetWait;
+  return awaitsNode(stored, memberName) ? 'waits for its place among the members' : undefined;
 }
 
 /** Looks again after acting: a network of the same name that is gone goes first, and what did not take shows. */

@@ -229,7 +229,7 @@ describe('host: what is forwarded to an instance', function () {
     const look = 'ip route show table all proto 177; nft list ruleset';
     await untilHost(look, (said) => !said.includes('2001:db8:1::') && said.includes('192.0.2.0/28 via'));
     await patch('blue', 'web', { running: false });
-    await untilHost(look, (said) => !said.includes('dnat'));
+    await untilHost(look, (said) => !/\bdnat (ip|to)/.test(said));
     await patch('blue', 'web', { devices: null });
     await untilHost(look, (said) => !said.includes('192.0.2.0/28 via'));
   });

@@ -64,6 +64,7 @@ function start({ roles, silence = {}, fails = () => false }: Given) {
   const informers = {
     ...{ clusters: none, clusterGroups: none, placementGroups: none, instances: none, images: none },
     ...{ profiles: none, storagePools: none, storageVolumes: none, networks: none },
+    networkPorts: none,
     disruptionBudgets: none,
     fenceDevices: none,
     snapshots: none,

@@ -20,6 +20,7 @@ function build() {
   const store: SimStore = { host, change: (change) => Promise.resolve(change(host)) };
   const held = new Map<string, NetworkRecord>();
   const cache: { network: Network | undefined } = { network: undefined };
+  const guardedBy: unknown[] = [];
   const clusterApi = new MemoryClusterApi();
   const reconcile = createNetworkAgent({
     ...{ memberName: 'm1', clusterApi, clock: new FakeClock(), random: () => 0, logger: silentLogger },
@@ -38,11 +39,13 @@ function build() {
       list: () => [],
       subscribe: () => () => undefined,
     },
-    keepPolicies: () => Promise.resolve(),
+    keepPolicies: ({ spec }) => Promise.resolve(void guardedBy.push(spec.acls)),
     listHosts: () => [],
     hasPortsOn: () => Promise.resolve(false),
   });
   return {
+    guardedBy,
+    change: (spec: object) => clusterApi.mergePatch(networks, { name }, { spec }, {}),
     create: () =>
       clusterApi.create(networks, buildNetwork(name, { uid: 'n1', spec: { ipv4: { address: subnet } } })),
     /** What the controller says, then one pass: the part's state, and the address of the bridge if there is one. */
@@ -62,6 +65,18 @@ describe('hostagent/network/network-agent', () => {
     await world.create();
     assert.deepEqual(await world.run(refused), ['Pending', undefined]);
     assert.deepEqual(await world.run({ ipv4Address: subnet, conditions: null }), ['Created', subnet]);
+  });
+
+  it('carries out its ACLs also while the rest of a network fails', async () => {
+    const world = build();
+    await world.create();
+    await world.run({ ipv4Address: subnet });
+    await world.change({ acls: ['closed'], bridge: { mode: 'vxlan' } });
+    await assert.rejects(
+      world.run({ tunnelId: 7, nodes: [{ name: 'm1', hwaddr: '0e:00:00:00:00:01' }] }),
+      /no IPv4 address is left/,
+    );
+    assert.deepEqual(world.guardedBy, [undefined, ['closed']]);
   });
 
   it('takes the address away from a bridge that has lost its subnet, and not while it is being chosen', async () => {
