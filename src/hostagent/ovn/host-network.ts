@@ -61,9 +61,14 @@ export function dropTable(name: string): string {
   return `table ${name}\ndelete table ${name}\n`;
 }
 
-/** What arrives on an interface passes these rules before the host sees it. */
-export function buildIngress(chain: string, link: string, rules: readonly string[]): string {
-  const hook = `type filter hook ingress device "${link}" priority filter + 50;`;
+/** On ingress the rules come before the host sees anything. */
+export function buildChain(
+  chain: string,
+  way: 'egress' | 'ingress',
+  link: string,
+  rules: readonly string[],
+): string {
+  const hook = `type filter hook ${way} device "${link}" priority filter + 50;`;
   return `chain ${chain} {\n${[hook, ...rules].join('\n')}\n}`;
 }
 

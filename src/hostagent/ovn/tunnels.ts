@@ -1,7 +1,7 @@
 import { HostError } from '../exec/host-error.ts';
 import { control, type OvnTools } from './daemons.ts';
 import {
-  buildIngress,
+  buildChain,
   buildTable,
   listLinks,
   loadRules,
@@ -117,10 +117,10 @@ export function buildDetour(
   return buildTable(
     detourTable,
     [
-      buildIngress('arriving', underlay.ifname, [
+      buildChain('arriving', 'ingress', underlay.ifname, [
         `meta pkttype host ip daddr ${address} udp dport ${genevePort} ${rewrite} fwd to "${wire}"`,
       ]),
-      buildIngress('leaving', wire, [`udp dport ${genevePort} ip saddr set ${address}`]),
+      buildChain('leaving', 'ingress', wire, [`udp dport ${genevePort} ip saddr set ${address}`]),
     ],
     [pid, underlay.ifindex, underlay.mtu, links.get(wire)?.ifindex].join(),
   );

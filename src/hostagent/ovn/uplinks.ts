@@ -3,7 +3,7 @@ import { physicalName } from '../../api/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import {
-  buildIngress,
+  buildChain,
   buildTable,
   dropTable,
   listLinks,
@@ -72,8 +72,9 @@ function bridgeOf({ name, parent }: Uplink): string {
 async function connect(deps: UplinkDeps, bridge: string, parent: Link, signal: AbortSignal): Promise<void> {
   const { commands, vswitch, links, tables } = deps;
   const isBridge = parent.linkinfo?.info_kind === 'bridge';
-  if (!isBridge) refuseUsed(parent);
   const own = links.get(bridge);
+  if (!isBridge && vswitch.datapathType === 'system') return takePort(deps, bridge, parent, signal);
+  if (!isBridge) refuseUsed(parent);
   const isJoined = isBridge
     ? own?.master === parent.ifname
     : tables.get(tableOf(bridge)) === splice(bridge, own, parent).digest;
@@ -108,6 +109,28 @@ async function connect(deps: UplinkDeps, bridge: string, parent: Link, signal: A
   await set(bridge, ...(isBridge ? ['master', parent.ifname] : []), 'up');
 }
 
+async function takePort(
+  { commands, links, vswitch }: UplinkDeps,
+  bridge: string,
+  parent: Link,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!links.has(bridge) || parent.master !== 'ovs-system') {
+    refuseUsed(parent);
+    const marks = formatMarks({ muster: 'taken', [parentMark]: parent.ifname });
+    await vswitch.change(
+      [
+        ['--may-exist', 'add-br', bridge],
+        ['set', 'Bridge', bridge, ...marks],
+        ['--may-exist', 'add-port', bridge, parent.ifname],
+      ],
+      signal,
+    );
+  }
+  if (!parent.flags.includes('UP'))
+    await commands.run({ program: 'ip', args: ['link', 'set', 'dev', parent.ifname, 'up'] }, signal);
+}
+
 /** All that arrives there goes to OVN, and the host would hear nothing any more. */
 function refuseUsed({ ifname, master, addr_info: addresses = [] }: Link): void {
   const use = addresses.some(({ scope }) => scope === 'global')
@@ -123,8 +146,8 @@ function tableOf(bridge: string): string {
 
 function splice(bridge: string, own: Link | undefined, parent: Link) {
   const chains = [
-    buildIngress('arriving', parent.ifname, [`fwd to "${bridge}"`]),
-    buildIngress('leaving', bridge, [`fwd to "${parent.ifname}"`]),
+    buildChain('arriving', 'ingress', parent.ifname, [`fwd to "${bridge}"`]),
+    buildChain('leaving', 'ingress', bridge, [`fwd to "${parent.ifname}"`]),
   ];
   return buildTable(tableOf(bridge), chains, [own?.ifindex, parent.ifindex].join());
 }

@@ -12,7 +12,7 @@ import type { OvnHost } from '../../ovn/ovn-host.ts';
 import type { NetworkDriver, NetworkHost, NetworkRef, NetworkSpec } from '../driver.ts';
 import { createPortGuard } from '../port-guard.ts';
 import { portScriptCommand, putPortScript, removePortScript } from '../port-script.ts';
-import { buildSplice, buildSpliceScript, switchEndOf } from './port-splice.ts';
+import { buildSplice, buildSpliceScript, receivingChain, switchEndOf } from './port-splice.ts';
 
 export interface OvnDriverDeps {
   readonly ovn: OvnHost;
@@ -70,14 +70,19 @@ export function createOvnDriver(deps: OvnDriverDeps): NetworkDriver {
   };
 }
 
+interface AddedPort {
+  readonly end: string;
+  readonly logicalPort: string;
+  readonly mtu: number;
+  /** Of its rules. */
+  readonly digest: string;
+}
+
 class OvnPorts {
   readonly #deps: OvnDriverDeps;
   readonly #guard;
   /** The logical port of each that this process has given to the switch: most passes then start no command for it. */
-  readonly #added = new Map<
-    string,
-    { readonly logicalPort: string; readonly mtu: number; readonly digest: string }
-  >();
+  readonly #added = new Map<string, AddedPort>();
 
   constructor(deps: OvnDriverDeps) {
     this.#deps = deps;
@@ -97,10 +102,11 @@ class OvnPorts {
     const note = join(this.folderOf(network), id);
     const isNoted = await isThere(note);
     if (!isNoted) await writeFileAtomic(note, '');
-    const rules = buildSplice(host);
+    const end = switchEndOf(id, await this.#openSwitch(signal));
+    const rules = buildSplice(host, end);
     await this.#guard.put(id, rules);
-    await putPortScript(this.#deps.portsDirectory, id, buildSpliceScript(id));
-    const port = { logicalPort: logicalPortName(network, id), mtu: network.mtu, digest: rules.digest };
+    await putPortScript(this.#deps.portsDirectory, id, buildSpliceScript(id, end));
+    const port = { end, logicalPort: logicalPortName(network, id), mtu: network.mtu, digest: rules.digest };
     const known = this.#added.get(id);
     if (!isNoted || known?.logicalPort !== port.logicalPort || known.mtu !== port.mtu)
       await this.#add(id, port, signal);
@@ -114,9 +120,11 @@ class OvnPorts {
     const { commands } = ovn.tools;
     const [links, tables] = await Promise.all([listLinks(commands, signal), listTables(commands, signal)]);
     for (const id of ids) {
-      const [port, end] = [this.#added.get(id), links.get(switchEndOf(id))];
+      const port = this.#added.get(id);
       if (port === undefined) continue;
-      if (end === undefined) await this.#add(id, port, signal);
+      const end = links.get(port.end);
+      const isOut = port.end === id ? end !== undefined && end.master === undefined : end === undefined;
+      if (isOut) await this.#add(id, port, signal);
       const isWhole = end?.flags.includes('UP') === true && tables.get(`netdev muster.${id}`) === port.digest;
       if (isWhole || !links.has(id)) continue;
       try {
@@ -133,7 +141,7 @@ class OvnPorts {
   async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<void> {
     const { ovn, portsDirectory } = this.#deps;
     const vswitch = (await isThere(ovn.tools.directory)) ? await this.#openSwitch(signal) : undefined;
-    const end = switchEndOf(id);
+    const end = vswitch === undefined ? id : switchEndOf(id, vswitch);
     const found = await vswitch?.change(
       [['--if-exists', 'get', 'Interface', end, 'external_ids:iface-id']],
       signal,
@@ -141,7 +149,7 @@ class OvnPorts {
     // A card that has gone over to another network keeps its name, and all that is called after it.
     const isOthers = (found ?? '').trim() !== '' && found?.includes(logicalPortName(network, id)) !== true;
     if (!isOthers) {
-      const isSpliced = (await readText(join(portsDirectory, id))).includes(end);
+      const isSpliced = (await readText(join(portsDirectory, id))).includes(receivingChain);
       if (isSpliced && (await listLinks(ovn.tools.commands, signal)).has(id)) return;
       this.#added.delete(id);
       await vswitch?.change([['--if-exists', 'del-port', end]], signal);
@@ -151,13 +159,10 @@ class OvnPorts {
     await rm(join(this.folderOf(network), id), { force: true });
   }
 
-  async #add(
-    id: string,
-    { logicalPort, mtu }: { logicalPort: string; mtu: number },
-    signal: AbortSignal,
-  ): Promise<void> {
-    const end = switchEndOf(id);
-    const settings = ['type=internal', `mtu_request=${mtu}`, ...formatMarks({ 'iface-id': logicalPort })];
+  /** The switch takes an interface whenever one of that name appears. */
+  async #add(id: string, { end, logicalPort, mtu }: AddedPort, signal: AbortSignal): Promise<void> {
+    const own = end === id ? [] : ['type=internal', `mtu_request=${mtu}`];
+    const settings = [...own, ...formatMarks({ 'iface-id': logicalPort })];
     const commands = [
       ['--may-exist', 'add-port', integrationBridge, end],
       ['set', 'Interface', end, ...settings],

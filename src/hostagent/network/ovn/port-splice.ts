@@ -1,4 +1,5 @@
-import { buildIngress, buildTable, silenceLines, type Table } from '../../ovn/host-network.ts';
+import { buildChain, buildTable, silenceLines, type Table } from '../../ovn/host-network.ts';
+import type { Switch } from '../../ovn/open-switch.ts';
 import type { NetworkHost } from '../driver.ts';
 import { limitLines, portTable } from '../port-rules.ts';
 
@@ -21,28 +22,38 @@ const guardLines = {
   received: families.map((ip) => `udp sport 53 ${ip} saddr . udp dport != @asked_${ip} drop`),
 };
 
-/** The switch's own interface for a card. It stays while the card's comes and goes. */
-export function switchEndOf(id: string): string {
-  return `mo${id.slice(2)}`;
+/** The card's port of the switch. In userspace that is an interface of the switch's own (ADR 136). */
+export function switchEndOf(id: string, { datapathType }: Pick<Switch, 'datapathType'>): string {
+  return datapathType === 'system' ? id : `mo${id.slice(2)}`;
 }
+
+/** Tells the rules of a card on OVN from those that it has on another network. */
+export const receivingChain = 'from_ovn';
 
 /**
- * Hands every frame from the card to its port of the switch, and back, before the host sees it (ADR 136). What the instance
- * may send is OVN's to say; how much is said here, as on a bridge.
+ * What the instance may send is OVN's to say; how much is said here, as on a bridge. Where the card is not itself the port,
+ * every frame is handed from one to the other before the host sees it.
  */
-export function buildSplice({ id, egressRate, ingressRate, isBarred, isUnfiltered }: NetworkHost): Table {
-  const end = switchEndOf(id);
+export function buildSplice(
+  { id, egressRate, ingressRate, isBarred, isUnfiltered }: NetworkHost,
+  end: string,
+): Table {
   const closed = isBarred === true ? ['drop'] : [];
   const guard = isUnfiltered ? { sets: [], sent: [], received: [] } : guardLines;
-  return buildTable(`netdev ${portTable(id)}`, [
-    ...guard.sets,
-    buildIngress('input', id, [...closed, ...limitLines(egressRate), ...guard.sent, `fwd to "${end}"`]),
-    buildIngress('output', end, [...closed, ...guard.received, ...limitLines(ingressRate), `fwd to "${id}"`]),
-  ]);
+  const sent = [...closed, ...limitLines(egressRate), ...guard.sent];
+  const received = [...closed, ...guard.received, ...limitLines(ingressRate)];
+  const chains =
+    end === id
+      ? [buildChain('input', 'ingress', id, sent), buildChain(receivingChain, 'egress', id, received)]
+      : [
+          buildChain('input', 'ingress', id, [...sent, `fwd to "${end}"`]),
+          buildChain(receivingChain, 'ingress', end, [...received, `fwd to "${id}"`]),
+        ];
+  return buildTable(`netdev ${portTable(id)}`, [...guard.sets, ...chains]);
 }
 
-export function buildSpliceScript(id: string): readonly string[] {
-  return [switchEndOf(id), id].flatMap((name) => [
+export function buildSpliceScript(id: string, end: string): readonly string[] {
+  return [...new Set([end, id])].flatMap((name) => [
     ...silenceLines(name),
     `ip link set dev ${name} arp off up`,
   ]);
