@@ -110,8 +110,8 @@ export function followRelations(
               .map(keyOf),
       ),
       onChangeOf(networks, instances, servesThis),
-      relatedKeys(ports, ({ after }) =>
-        after?.spec.member === memberName ? [keyBeside(after, after.spec.instance)] : [],
+      relatedKeys(ports, ({ before, after: port = before }) =>
+        port?.spec.member === memberName ? [keyBeside(port, port.spec.instance)] : [],
       ),
       ownKeys(arriving, ({ after }) => after?.status?.member !== memberName),
       ownKeys(leaving, ({ after }) => after?.status?.member !== memberName),

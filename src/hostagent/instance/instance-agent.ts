@@ -13,7 +13,7 @@ import { giveBack } from '../move/give-back.ts';
 import { holdStill } from '../move/hold-still.ts';
 import { leave } from '../move/leave.ts';
 import { settleCopy } from '../move/settle-copy.ts';
-import { endStaleNat } from './end-stale-nat.ts';
+import { unplugStale } from './unplug-stale.ts';
 import { takeUpDisk } from '../move/take-up-disk.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import { lookAfterStrays, lookAfterUnknown } from './look-after-strays.ts';
@@ -99,7 +99,7 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
   let failure: unknown;
   try {
     if (await findOwn(deps, pass, signal)) {
-      await endStaleNat(deps, pass, world, signal);
+      await unplugStale(deps, pass, world, signal);
       await act(deps, pass, signal);
     }
   } catch (error) {

@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
+import { deviceId } from '../../../../src/api/device-names.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import { concernsNetworks } from '../../../../src/hostagent/instance/network-ports.ts';
-import { buildInstance } from '../../../support/build-objects.ts';
+import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
+import type { Network } from '../../../../src/api/generated/network.ts';
+import type { Informer } from '../../../../src/runtime/informer.ts';
+import {
+  concernsNetworks,
+  listLostCards,
+  listNetworkHosts,
+} from '../../../../src/hostagent/instance/network-ports.ts';
+import { buildInstance, buildNetwork } from '../../../support/build-objects.ts';
 
 describe('hostagent/instance/network-ports concernsNetworks', () => {
   const before = buildInstance('web');
@@ -21,6 +29,40 @@ describe('hostagent/instance/network-ports concernsNetworks', () => {
   for (const [name, change, want] of cases) {
     it(`${name}: ${want}`, () => {
       assert.equal(concernsNetworks({ key: 'default/web', ...change }), want);
+    });
+  }
+});
+
+describe('hostagent/instance/network-ports of an instance that names a missing profile', () => {
+  const id = deviceId('u1', 'eth0');
+  const on = (network?: string): Instance =>
+    buildInstance('web', {
+      uid: 'u1',
+      spec: { profiles: ['missing'], devices: network ? { eth0: { type: 'nic', nic: { network } } } : {} },
+    });
+  const lan = (spec: Partial<Network['spec']>) => buildNetwork('lan', { spec });
+  const [closed, joined] = [lan({ namespaces: ['others'] }), lan({ bridge: { mode: 'vxlan' } })];
+  const port = { spec: { network: 'lan' } } as NetworkPort; // no more of it is read
+
+  it('still bars its card from a network that is not for its namespace', () => {
+    const empty = { get: () => undefined } as unknown as Informer<never>; // no more of it is called
+    const caches = { instances: { list: () => [on('lan')] }, ports: empty, profiles: empty };
+    const list = (network: Network) => listNetworkHosts(network, caches, { listRunning: () => [] });
+    assert.deepEqual([list(closed).map(({ isBarred }) => isBarred), list(lan({}))], [[true], []]);
+  });
+
+  const cases = [
+    ['keeps a card on a standard bridge', on(), lan({}), undefined, false],
+    ['keeps one that its network still hears of', on('lan'), closed, undefined, false],
+    ['keeps one that still has its port', on(), joined, port, false],
+    ['loses one whose addresses are free for others', on(), joined, undefined, true],
+    ['loses one on a network that is not for it', on('other'), closed, undefined, true],
+  ] as const;
+  for (const [name, instance, network, held, isLost] of cases) {
+    it(name, () => {
+      const card = { type: 'nic', id, name: 'eth0', hwaddr: '', bridge: 'lan' } as const;
+      const world = { getPort: () => held, getProfile: () => undefined };
+      assert.deepEqual(listLostCards(instance, [card], [network], world), isLost ? [card] : []);
     });
   }
 });
