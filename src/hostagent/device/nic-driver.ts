@@ -43,7 +43,12 @@ export function createNicDriver(
   };
   return {
     takeAddresses,
-    attach: async (nic, signal) => (await takeAddresses(nic, signal)) ?? [attachmentOf(nic.spec)],
+    async attach(nic, signal) {
+      const trouble = await takeAddresses(nic, signal);
+      if (trouble !== undefined) return trouble;
+      await drivers.bridge.releaseCard?.(nic.host.id, nic.network.metadata.name, signal);
+      return [attachmentOf(nic.spec)];
+    },
   };
 }
 

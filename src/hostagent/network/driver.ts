@@ -18,6 +18,11 @@ export interface NetworkDriver {
   /** Does one step. A step that is already done succeeds and changes nothing. */
   apply(network: NetworkRef, step: NetworkStep, signal: AbortSignal): Promise<void>;
 
+  /**
+   * A card that is about to be plugged into `keeper`, of whatever type, is forgotten by all other networks. It keeps the name of
+   * its interface, so they would wait for ever for that to go.
+   */
+  releaseCard?(id: string, keeper: string, signal: AbortSignal): Promise<void>;
   readState?(network: Pick<NetworkRef, 'interface' | 'name'>, signal: AbortSignal): Promise<NetworkState>;
 
   /** Of a network that spans the members, where each member tells names and routes by itself. */

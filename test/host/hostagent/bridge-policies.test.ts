@@ -195,6 +195,31 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         ]);
       });
 
+      it('lets go of a card that goes over to another bridge', async () => {
+        await stage.apply(onlyWeb);
+        const { hwaddr } = cast.db;
+        const onMember = (script: string) => stage.run(`n${Math.min(cast.db.member, memberCount)}`, script);
+        onMember(
+          'ip link add other up type bridge; ip addr add 10.78.0.1/24 dev other; ip link set db master other',
+        );
+        stage.run(
+          'db',
+          "nft 'table inet count; delete table inet count; table inet count { chain seen { type filter hook prerouting priority 0; ip daddr 10.78.0.2 counter; }; }'",
+        );
+        const isReached = (): boolean => {
+          onMember(`ip neigh replace 10.78.0.2 lladdr ${hwaddr} dev other; ping -c1 -W0.2 10.78.0.2 || true`);
+          return !stage.run('db', 'nft list table inet count').includes('packets 0 ');
+        };
+        try {
+          assert.equal(isReached(), false);
+          await stage.release('db');
+          assert.equal(isReached(), true);
+        } finally {
+          onMember('ip link set db master stage; ip link delete other');
+          await stage.apply(onlyWeb);
+        }
+      });
+
       it('remembers its cards over a restart', async () => {
         stage.restartDrivers();
         await stage.putPolicies(onlyWeb);

@@ -139,6 +139,11 @@ export class BridgeStage {
       );
   }
 
+  /** As when its card is about to be plugged into another network. */
+  async release(player: Player): Promise<void> {
+    await this.#drivers.get(this.#memberOf(player))?.releaseCard?.(player, 'other', signal);
+  }
+
   async deleteNetwork(): Promise<void> {
     for (const player of players) this.run(player, 'ip link delete eth0 2>/dev/null; true');
     for (const [member, driver] of this.#drivers)

@@ -5,6 +5,8 @@ import { linkLocalAddress } from '../../../base/eui64.ts';
 import { readOnce } from '../../../base/read-once.ts';
 import { Turns } from '../../../base/turns.ts';
 import type { CommandRunner } from '../../exec/command.ts';
+import { listDirectory } from '../../exec/list-directory.ts';
+import { isThere } from '../../is-there.ts';
 import type {
   NetworkDriver,
   NetworkHost,
@@ -15,10 +17,12 @@ import type {
   Piece,
 } from '../driver.ts';
 import { enableForwarding, parseForwarding } from '../forwarding.ts';
+import { networkInterfaceName } from '../names.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
 import { AddressBook, type Seat } from './address-book.ts';
 import { parseFirewallDigest } from './bridge-output.ts';
+import { hostsFolder } from './dnsmasq-config.ts';
 import { createDnsmasqProcess, type DnsmasqProcess } from './dnsmasq-process.ts';
 import { putFarRoutes } from './far-routes.ts';
 import { firewallTable } from './firewall.ts';
@@ -35,7 +39,7 @@ export interface BridgeDriverDeps {
   readonly clock: Clock;
   /** Directory of this driver alone. dnsmasq, which gives up root, has to be able to read below it. */
   readonly directory: string;
-  /** Where the rules of each interface are found when it appears: see `attachNicScript`. */
+  /** Where the rules of each interface are found when it appears: see `PortGuard`. */
   readonly portsDirectory: string;
 }
 
@@ -78,6 +82,14 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
       const act = (): Promise<void> => apply(toolsOf(network), network, step, signal);
       // An instance that starts and the network's own pass would write the files of one card at the same time.
       return step.action === 'putHost' ? turns.take(step.host.id, signal, act) : act();
+    },
+    async releaseCard(id, keeper, signal) {
+      for (const name of await listDirectory(deps.directory)) {
+        if (name === keeper || !(await isThere(join(deps.directory, name, hostsFolder, id)))) continue;
+        const tools = toolsOf({ name });
+        await forgetHost(tools, networkInterfaceName(name), id, signal);
+        await tools.policies.putAgain(signal);
+      }
     },
     readState: (network, signal) => readBridgeState(toolsOf(network), network, signal),
     async putPolicies(network, plan, signal) {
@@ -265,14 +277,22 @@ function addressesOf(
 }
 
 async function removeHost(
-  { dnsmasq, openBook, policies, ports, routing }: BridgeTools,
+  tools: BridgeTools,
   network: NetworkRef,
   id: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await routing.remove(id, signal);
-  if (!(await ports.remove(id, signal))) return;
-  await dnsmasq.removeHost(id, network.interface, signal);
+  await tools.routing.remove(id, signal);
+  if (await tools.ports.remove(id, signal)) await forgetHost(tools, network.interface, id, signal);
+}
+
+async function forgetHost(
+  { dnsmasq, openBook, policies }: BridgeTools,
+  bridge: string,
+  id: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await dnsmasq.removeHost(id, bridge, signal);
   (await openBook()).release(id);
   policies.forget(id);
 }

@@ -35,6 +35,7 @@ export class BridgePolicies {
   readonly #path: string;
   readonly #cards = new Map<string, NotedCard>();
   readonly #turns = new Turns();
+  #last: ((signal: AbortSignal) => Promise<void>) | undefined;
   #written = '';
   #flows: readonly Flow[] = [];
 
@@ -58,6 +59,7 @@ export class BridgePolicies {
     plan: PlanPolicies,
     signal: AbortSignal,
   ): Promise<void> {
+    this.#last = (later) => this.put(network, book, plan, later);
     return this.#turns.take('', signal, async () => {
       await this.#recall();
       const cards = this.#listCards(book);
@@ -68,7 +70,13 @@ export class BridgePolicies {
     });
   }
 
+  /** For the cards of now. Before the first `put` the network's pass is still to come. */
+  async putAgain(signal: AbortSignal): Promise<void> {
+    await this.#last?.(signal);
+  }
+
   remove(network: NetworkRef, signal: AbortSignal): Promise<void> {
+    this.#last = undefined;
     return this.#turns.take('', signal, async () => {
       await this.#recall();
       await this.#clear(network, signal);
