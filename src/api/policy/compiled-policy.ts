@@ -66,7 +66,7 @@ export interface PolicyCard {
   readonly acls: readonly string[];
   /** That the network has given it: never what the instance says. */
   readonly addresses: readonly string[];
-  /** What else it may send from: its link-local address, subnets that are routed to it. */
+  /** What else it may send from: addresses that it makes for itself, subnets that are routed to it. */
   readonly otherAddresses: readonly string[];
 }
 

@@ -56,7 +56,13 @@ export function listTraceCards({ instances, networks, ports, profiles }: CardSou
         otherAddresses: [linkLocalAddress(hwaddr), ...ipv4Routes, ...ipv6Routes],
       };
       const stands = { isRunning: state === 'Running', isIsolated: nic.isolated === true };
-      return { ...(port === undefined ? card : cardOfPort(port)), device, network, member, ...stands };
+      return {
+        ...(port === undefined ? card : cardOfPort(port, network)),
+        device,
+        network,
+        member,
+        ...stands,
+      };
     });
   });
 }

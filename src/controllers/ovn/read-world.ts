@@ -22,7 +22,7 @@ export function readOvnWorld(informers: ControllerInformers, clusterId: string):
       return instance && liveTargetOf(instance);
     },
     compileRules(network, ports) {
-      const cards = ports.map(cardOfPort);
+      const cards = ports.map((port) => cardOfPort(port, network));
       const policy = compilePolicy({
         ...{ acls, cards, networkAcls: network.spec.acls ?? [] },
         getAddressSet: (namespace, name) => informers.addressSets.get(formatKey({ namespace, name })),

@@ -27,7 +27,9 @@ export function planPolicies(
   if (served.length === 0 && !local.some((card) => isGuarded(card, sources))) return undefined;
   const localIds = new Set(local.map(({ id }) => id));
   const ports = world.ports.filter(({ spec }) => spec.network === network.metadata.name);
-  const far = ports.filter(({ metadata }) => !localIds.has(metadata.name)).map(cardOfPort);
+  const far = ports
+    .filter(({ metadata }) => !localIds.has(metadata.name))
+    .map((port) => cardOfPort(port, network));
   const cards = [...local, ...far];
   // On a bridge of its own a member reaches no target of another: the way there is by the world outside.
   const elsewhere = new Set(served.filter(({ status }) => status?.targets?.length).map(keyOf));

@@ -128,7 +128,7 @@ function isRelabelled({ before, after }: InformerChange<KubernetesObject>): bool
 }
 
 function isOtherCard({ before, after }: InformerChange<NetworkPort>): boolean {
-  const [one, other] = [before, after].map((port) => port && [cardOfPort(port), port.spec.member]);
+  const [one, other] = [before, after].map((port) => port && [cardOfPort(port, {}), port.spec.member]);
   return !isDeepStrictEqual(one, other);
 }
 

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
+import { cardOfPort } from '../../../../src/api/policy/card-of-port.ts';
 import { compilePolicy, isGuarded } from '../../../../src/api/policy/compile-policy.ts';
 import { flattenTiers, type CompiledPolicy } from '../../../../src/api/policy/compiled-policy.ts';
 import { judgePacket } from '../../../../src/api/policy/judge-packet.ts';
@@ -24,6 +26,26 @@ describe('api/policy/compile-policy', () => {
     }),
     0,
   );
+
+  it('knows a card that reserves an IPv6 address also by the one that it makes for itself', () => {
+    const hwaddr = '00:16:3e:00:00:07';
+    const port: NetworkPort = {
+      ...{ apiVersion: '', kind: '', metadata: { name: 'foe', namespace: 'shop' } },
+      spec: { network: 'lan', instance: 'foe', device: 'eth0', member: 'm2', hwaddr },
+      status: { hwaddr, ipv6Address: 'fd77::7' },
+    };
+    const rules = [{ action: 'Drop' as const, from: [{ instanceSelector: {} }] }];
+    const acls = [buildAcl('shop/a', { instanceSelector: {}, ingress: { rules, defaultAction: 'Allow' } })];
+    const sources = castSources({ acls });
+    const cards = [...sources.cards, cardOfPort(port, { status: { ipv6Address: 'fd77::1/64' } })];
+    const judge = (source: string) =>
+      judgePacket(compilePolicy({ ...sources, cards }), 'db', 'ingress', {
+        source,
+        destination: 'fd77::12',
+        protocol: 'ping',
+      })[0]?.action;
+    assert.deepEqual(['fd77::7', 'fd77::216:3eff:fe00:7', 'fd77::8'].map(judge), ['Drop', 'Drop', 'Allow']);
+  });
 
   it('knows cheaply which cards are guarded', () => {
     for (const sources of aclScenes.map(castSources)) {
