@@ -1,4 +1,5 @@
 import { HostError } from '../exec/host-error.ts';
+import { families, ofFamily, ruleFor } from '../network/bridge/policy/nft-words.ts';
 import { control, type OvnTools } from './daemons.ts';
 import {
   buildChain,
@@ -23,13 +24,20 @@ const wireAddress = '169.254.60.81';
 
 /** Tunnels trust their sender's address, and whatever a host translates on its way out has the host's. */
 export function buildTunnelGuard(tunnelAddresses: readonly string[]): Table {
-  const rules = [false, true].flatMap((isIpv6) => {
-    const addresses = tunnelAddresses.filter((address) => address.includes(':') === isIpv6);
-    const target = `${isIpv6 ? 'ip6' : 'ip'} daddr { ${addresses.join(', ')} }`;
-    return addresses.length === 0 ? [] : [`udp dport ${genevePort} ${target} iifname != "${wire}" drop`];
-  });
-  const hook = 'type filter hook forward priority filter - 10;';
-  return buildTable(guardTable, [`chain forward {\n${[hook, ...rules].join('\n')}\n}`]);
+  const chain = (name: string, priority: string, side: 'daddr' | 'saddr', match: string): string => {
+    const rules = families.flatMap((family) =>
+      ruleFor(
+        ofFamily(family, tunnelAddresses),
+        (set) => `udp dport ${genevePort} ${family} ${side} ${set} ${match} drop`,
+      ),
+    );
+    return `chain ${name} {\n${[`type filter hook ${name} priority ${priority};`, ...rules].join('\n')}\n}`;
+  };
+  return buildTable(guardTable, [
+    chain('forward', 'filter - 10', 'daddr', `iifname != "${wire}"`),
+    // The kernel takes a tunnel's packets at any address of a member, such as the cluster's virtual one.
+    chain('postrouting', 'srcnat + 10', 'saddr', 'ct status snat'),
+  ]);
 }
 
 export interface Detour {

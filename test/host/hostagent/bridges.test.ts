@@ -3,6 +3,7 @@ import type { Network } from '../../../src/api/generated/network.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
+import { buildTunnelGuard } from '../../../src/hostagent/ovn/tunnels.ts';
 import { buildNetwork } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
 import { openBridgeLab, type BridgeLab } from '../../support/host/bridge-lab.ts';
@@ -123,6 +124,28 @@ describe('host: bridges', () => {
         assert.deepEqual(['192.0.2.2', '2001:db8::2'].map(findSource), want);
       });
     }
+
+    it('let no card pass for a tunnel of OVN, whichever address of a member it sends to', async () => {
+      await keep({});
+      const count = (port: number) => `udp dport ${port} counter`;
+      lab.run('m1', `nft '${buildTunnelGuard(['192.0.2.1', '192.0.2.2']).text}'`);
+      lab.run(
+        'm2',
+        `ip addr add 192.0.2.20/24 dev eth0
+        nft 'table inet tunnel { chain c { type filter hook input priority 0; ${count(6080)}; ${count(6081)}; }; }'`,
+      );
+      const send = (place: string, ports: string) =>
+        lab.run(place, `bash -c 'for to in 192.0.2.{2,20}/${ports}; do echo >/dev/udp/$to || true; done'`);
+      const expectCounts = (...want: readonly number[]) =>
+        eventually('packets', 5_000, () => {
+          const found = lab.run('m2', 'nft list table inet tunnel').match(/(?<=packets )\d+/g);
+          return Promise.resolve(assert.deepEqual(found?.map(Number), want));
+        });
+      send('c1', '{6081,6080}');
+      await expectCounts(2, 0);
+      send('m1', '6081');
+      await expectCounts(2, 2);
+    });
 
     it('tell their names to their own cards alone', () => {
       const ask = 'timeout 2 busybox nslookup -type=a web.shop.muster 10.9.0.1 | grep 10.9.0.7';
