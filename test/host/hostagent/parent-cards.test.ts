@@ -181,6 +181,17 @@ describe('host: cards on a parent', function () {
       await lab.start('db', card);
       const reach = () => fromOutside(`ip neigh flush dev lan; ${ping('10.7.0.30')}; ${ping('fd07::30')}`);
       await eventually(reach, (said) => said === 'yesyes');
+      const bridge = {
+        ...buildNetwork('rival', { type: 'bridge', grants }),
+        status: { ipv4Address: '10.9.0.1/24' },
+      };
+      used.push(bridge);
+      await lab.keep(bridge);
+      await assert.rejects(
+        lab.attach(buildCard('thief', bridge, { ipv4Routes: ['10.8.0.0/28'] })),
+        /has a route to 10.8.0.0\/28 already/,
+      );
+      await lab.keep(bridge);
       await lab.inside('db', 'ip addr add 10.8.0.3/32 dev eth0; ip addr add 10.7.0.31/32 dev eth0');
       assert.equal(lab.run(ping('10.8.0.3', '-I 10.7.0.1')), 'yes');
       assert.equal(await lab.inside('db', ping('10.7.0.1', '-W0.5 -I 10.7.0.31')), 'no');

@@ -112,7 +112,7 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
     takeStock: (): readonly string[] => [
       ...run(
         `ip -o link | awk '{ sub(/@.*/, "", $2); print $2, $5 }' | sort
-        ip -br link | awk '{ print $3 }' | sort; ip neigh show proxy; ip route show table all proto 178; nft list tables`,
+        ip -br link | awk '{ print $3 }' | sort; ip neigh show proxy; ip route show table all proto 179; nft list tables`,
       ).split('\n'),
       ...readdirSync(places.ports),
       ...readdirSync(places.networks),

@@ -5,9 +5,8 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { FarRoute, NetworkRef } from '../driver.ts';
+import { routeProtocols } from '../route-protocols.ts';
 
-/** Marks in the kernel the routes to subnets behind instances of other members. */
-export const farProtocol = '178';
 // Behind the route that an instance gets when it arrives here.
 const metric = 2_000;
 
@@ -18,7 +17,7 @@ export async function putFarRoutes(
   routes: readonly FarRoute[],
   signal: AbortSignal,
 ): Promise<void> {
-  const own = `dev ${network.interface} proto ${farProtocol}`;
+  const own = `dev ${network.interface} proto ${routeProtocols.far}`;
   const wanted = routes
     .map(({ subnet, hwaddr, ipv4Address }) => {
       const gateway = subnet.includes(':') ? linkLocalAddress(hwaddr) : ipv4Address;

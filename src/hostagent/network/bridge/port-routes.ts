@@ -7,9 +7,9 @@ import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { NetworkSpec } from '../driver.ts';
+import { routeProtocols } from '../route-protocols.ts';
 import { overlaps } from '../../../base/subnets.ts';
 import { type Seat } from './address-book.ts';
-import { farProtocol } from './far-routes.ts';
 
 interface RoutedPort {
   readonly id: string;
@@ -23,8 +23,7 @@ interface Routed {
   readonly refusal?: HostError | undefined;
 }
 
-/** Marks our routes in the kernel; iproute2 knows no routing daemon by this number. */
-const protocol = '177';
+const protocol = routeProtocols.behindCard;
 const suffix = '.routes';
 
 /** The subnets that this host routes to instances. Who came first keeps one, also over a reboot: each port has a file of its own. */
@@ -102,7 +101,7 @@ export class PortRoutes {
     return [
       ...ofPorts.flat(),
       ...known
-        .filter((route) => route.protocol !== protocol && route.protocol !== farProtocol)
+        .filter((route) => route.protocol !== protocol && route.protocol !== routeProtocols.far)
         .map(({ dst = '' }) => dst),
     ];
   }

@@ -1,8 +1,8 @@
 import { bridgeGroup } from '../nft-table.ts';
+import { routeProtocols } from '../route-protocols.ts';
 import { begin, inheritMtu, requireParent, silence, stack, type Lines, type Wiring } from './script-parts.ts';
 
-/** Tells our routes from those of bridges and of the host. */
-const protocol = 178;
+const protocol = routeProtocols.routedCard;
 const gateways = { ipv4: '169.254.0.1', ipv6: 'fe80::1' } as const;
 const answerSeconds = 0.3;
 
