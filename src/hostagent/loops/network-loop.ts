@@ -22,6 +22,7 @@ export function createNetworkLoop(
     drivers: host.networks,
     networks: informers.networks,
     listHosts: (network) => listNetworkHosts(network, informers, strays),
+    portsSynced: informers.ports.synced,
     keepPolicies: createPolicyKeeper(deps, informers, host.networks),
     async remarkOn(stored, spec, signal) {
       const firewall = stored.spec.type === 'bridge' ? await host.findObstacles?.(spec, signal) : undefined;

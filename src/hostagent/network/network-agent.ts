@@ -2,8 +2,10 @@ import { findCondition } from '../../api/conditions.ts';
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network, NetworkStatusMember } from '../../api/generated/network.ts';
 import { networks as resource } from '../../api/generated/resources.ts';
+import { spansMembers } from '../../api/network.ts';
 import { lacksParent } from '../../api/parent-network.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { orAborted } from '../../base/or-aborted.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools, Reconcile } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
@@ -40,6 +42,7 @@ export interface NetworkAgentDeps extends AgentTools {
   readonly networks: Informer<Network>;
   /** Interfaces of the instances on this host that are attached to the network. */
   readonly listHosts: (network: Network) => readonly NetworkHost[];
+  readonly portsSynced: Promise<void>;
   readonly keepPolicies: KeepPolicies;
   /** What a part that is made tells besides. */
   readonly remarkOn?: (
@@ -89,7 +92,7 @@ export async function tearDownNetwork(
 }
 
 async function createNetwork(
-  { drivers, keepPolicies, listHosts, logger, memberName, records, remarkOn }: NetworkAgentDeps,
+  { drivers, keepPolicies, listHosts, logger, memberName, portsSynced, records, remarkOn }: NetworkAgentDeps,
   stored: Network,
   record: NetworkRecord | undefined,
   signal: AbortSignal,
@@ -111,6 +114,8 @@ async function createNetwork(
   }
   // Made before another network turned out to have its subnet: now it is without, and the other's works.
   if (!isAllocated(stored)) return { name: memberName, state: 'Pending', message: subnetWait };
+  // An empty cache would make all cards look gone, and take their routes.
+  if (spansMembers(stored)) await orAborted(portsSynced, signal);
   for (const step of planHosts(spec, listHosts(stored), observed)) {
     await driver.apply(spec, step, signal).catch((error: unknown) => {
       // One instance without an address of its own: it says so itself, and the others have theirs.

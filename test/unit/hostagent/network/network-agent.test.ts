@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
+import { setTimeout } from 'node:timers/promises';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import { networks } from '../../../../src/api/generated/resources.ts';
 import { silentLogger } from '../../../../src/base/logger.ts';
 import { renderBridge } from '../../../../src/hostagent/network/bridge/render-bridge.ts';
-import { createNetworkAgent, type NetworkRecord } from '../../../../src/hostagent/network/network-agent.ts';
+import {
+  createNetworkAgent,
+  type NetworkAgentDeps,
+  type NetworkRecord,
+} from '../../../../src/hostagent/network/network-agent.ts';
 import { createSimNetworkDriver } from '../../../../src/hostagent/network/sim/sim-network-driver.ts';
 import type { SimHost, SimStore } from '../../../../src/hostagent/sim/sim-state.ts';
 import { buildCondition, buildNetwork, neverAborted } from '../../../support/build-objects.ts';
@@ -15,7 +20,7 @@ const subnet = '10.60.0.1/24';
 const refused = { conditions: [buildCondition('Allocated', { status: 'False', reason: 'SubnetTaken' })] };
 
 /** A member and one network that asks for the subnet. */
-function build() {
+function build(differences: Partial<NetworkAgentDeps> = {}) {
   const host: SimHost = { pools: new Map(), networks: new Map(), instances: new Map(), nextPid: 1 };
   const store: SimStore = { host, change: (change) => Promise.resolve(change(host)) };
   const held = new Map<string, NetworkRecord>();
@@ -42,6 +47,8 @@ function build() {
     keepPolicies: ({ spec }) => Promise.resolve(void guardedBy.push(spec.acls)),
     listHosts: () => [],
     hasPortsOn: () => Promise.resolve(false),
+    portsSynced: Promise.resolve(),
+    ...differences,
   });
   return {
     guardedBy,
@@ -77,6 +84,22 @@ describe('hostagent/network/network-agent', () => {
       /no IPv4 address is left/,
     );
     assert.deepEqual(world.guardedBy, [undefined, ['closed']]);
+  });
+
+  it('goes through the cards of a joined bridge only when it knows the ports', async () => {
+    const order: string[] = [];
+    const world = build({
+      portsSynced: setTimeout(50).then(() => void order.push('ports')),
+      listHosts() {
+        order.push('cards');
+        return [];
+      },
+    });
+    await world.create();
+    await world.change({ bridge: { mode: 'external' } });
+    const nodes = [{ name: 'm1', hwaddr: '0e:00:00:00:00:01', ipv4Address: '10.60.0.254' }];
+    await world.run({ ipv4Address: subnet, nodes });
+    assert.deepEqual(order, ['ports', 'cards']);
   });
 
   it('takes the address away from a bridge that has lost its subnet, and not while it is being chosen', async () => {
