@@ -1,8 +1,7 @@
-import { isTrue } from '../../api/conditions.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { spansMembers } from '../../api/network.ts';
-import { acceptedCondition } from '../../api/policy/forwards.ts';
+import { isServed } from '../../api/policy/forwards.ts';
 import { canonicalSubnet, containsSubnet } from '../../base/subnets.ts';
 import { buildNetworkSpec } from '../network/build-network-spec.ts';
 import type { NetworkHost } from '../network/driver.ts';
@@ -90,9 +89,7 @@ function listSubnets(network: Network, { memberName }: BgpWorld) {
     .filter(({ isUnrouted }) => isUnrouted !== true);
 }
 
-/** Tenants write them: an address counts once the controller has accepted it. */
-function listForwards({ metadata }: Network, { forwards }: BgpWorld): readonly NetworkForward[] {
-  return forwards.filter(
-    ({ spec, status }) => spec.network === metadata.name && isTrue(status, acceptedCondition),
-  );
+/** Tenants write them: an address counts for as long as the member translates it. */
+function listForwards(network: Network, { forwards }: BgpWorld): readonly NetworkForward[] {
+  return forwards.filter((forward) => isServed(forward, network));
 }

@@ -7,6 +7,7 @@ import { buildNetwork } from '../../../support/host/parent-lab.ts';
 
 const peer = { address: '192.0.2.1', asn: 65_001 };
 const bgp = { asn: 65_000, peers: [peer] };
+const grants = [{ instances: ['*'], listenAddresses: ['198.51.100.0/24'] }];
 const subnets = { ipv4Address: '10.5.0.1/24', ipv6Address: '2001:db8::1/64' };
 const card = {
   id: 'c',
@@ -19,7 +20,7 @@ const card = {
 const vxlan = { bridge: { mode: 'vxlan' } } as const;
 
 function lan(spec: Partial<Network['spec']> = {}, name = 'lan'): Network {
-  return { ...buildNetwork(name, { type: 'bridge', bgp, ...spec }), status: subnets };
+  return { ...buildNetwork(name, { type: 'bridge', bgp, grants, ...spec }), status: subnets };
 }
 
 function forward(listenAddress: string, member: string, status: 'False' | 'True' = 'True'): NetworkForward {
@@ -50,7 +51,7 @@ describe('hostagent/bgp: what a member announces', () => {
   ];
   const closed = { ipv6: { nat: true } };
   const ovn: Network = {
-    ...buildNetwork('lan', { type: 'ovn', ipv4: { nat: false } }),
+    ...buildNetwork('lan', { type: 'ovn', grants, ipv4: { nat: false } }),
     status: { ...subnets, ovn: { uplink: 'up', ipv4Address: '192.0.2.50' } },
   };
   const uplink = buildNetwork('up', { type: 'physical', parent: 'eth1', bgp });
@@ -73,6 +74,7 @@ describe('hostagent/bgp: what a member announces', () => {
       '10.6.0.0/28',
     ],
     ['accepted forwards with a target here', lan(closed), { forwards }, '198.51.100.1/32'],
+    ['none whose grant was taken back', lan({ ...closed, grants: [] }), { forwards }, ''],
     [
       'all accepted ones, where it spans members',
       lan({ ...closed, ...vxlan }),
