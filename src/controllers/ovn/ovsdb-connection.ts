@@ -124,7 +124,7 @@ export async function connectToLeader(
     return leader;
   } catch (cause) {
     const reasons = cause instanceof AggregateError ? cause.errors.map(describeError).join('; ') : '';
-    throw new Error(`no server leads ${database}: ${reasons}`); // eslint-disable-line preserve-caught-error -- its message says nothing
+    throw new Error(`no server leads ${database}: ${reasons}`);
   } finally {
     for (const connection of connections) if (connection !== leader) connection[Symbol.dispose]();
   }
