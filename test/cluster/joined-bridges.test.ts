@@ -54,7 +54,7 @@ describe('cluster: bridges that span the members', function () {
 
   it('leaves an instance its address when its bridge comes to span the members', async () => {
     hostsBefore = await describeHosts(cluster());
-    await applyNetwork(cluster(), 'fabric', { ...fabric, bridge: { mtu: 1_450 } });
+    await applyNetwork(cluster(), 'fabric', { ...fabric, bridge: {} });
     [a] = await launchGuests(cluster(), [{ name: 'a', member: 'n1', nic }]);
     assert.match(
       await muster('network list-leases fabric'),
@@ -65,6 +65,10 @@ describe('cluster: bridges that span the members', function () {
     await eventually('its port', 20_000, async () => {
       assert.equal((await portOf('a')).status?.ipv4Address, a.address);
     });
+    await eventually('the MTU of the tunnel', 20_000, async () => {
+      assert.match((await a.run('ip link show eth0')).stdout, /mtu 1450/);
+    });
+    assert.match((await a.run('ip address show eth0')).stdout, new RegExp(`inet ${a.address}/`));
   });
 
   it('lets every pair on three members reach each other by name, in both families', async () => {

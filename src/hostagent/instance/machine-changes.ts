@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { machineDefaults } from '../../api/machines.ts';
 import type { DeviceSpec } from '../device/driver.ts';
 import type { InstanceSpec } from './driver.ts';
+import { hasOnlyOtherMtu } from './other-mtu.ts';
 
 /** What a machine is built with room for: so many CPUs in all, and so much memory more than it starts with. */
 export const liveRoom = { cpuCount: 16, memorySlots: 16, memoryBytes: 32 * 1024 ** 3 } as const;
@@ -19,7 +20,12 @@ export function findReachable(
   const { cpuCount: cpus = machineDefaults.cpus, memoryBytes: bytes = machineDefaults.memoryBytes } =
     wanted.limits;
   const added = bytes - memoryBytes;
+  // A guest is told the MTU when it finds the card, and never again.
+  const kept = wanted.devices.map(
+    (device) => runsWith.devices.find((had) => hasOnlyOtherMtu(had, device)) ?? device,
+  );
   const waits = {
+    'the MTU': !isDeepStrictEqual(kept, wanted.devices),
     cpus: cpus < cpuCount || cpus > Math.max(cpuCount, liveRoom.cpuCount),
     memory: added < 0 || added % memoryBlockBytes !== 0 || added > liveRoom.memoryBytes,
     'the TPM and PCI devices': !isDeepStrictEqual(
@@ -32,10 +38,7 @@ export function findReachable(
     ...(waits.cpus ? { cpuCount } : {}),
     ...(waits.memory ? { memoryBytes } : {}),
   };
-  const devices = [
-    ...wanted.devices.filter((device) => !isFixed(device)),
-    ...runsWith.devices.filter(isFixed),
-  ];
+  const devices = [...kept.filter((device) => !isFixed(device)), ...runsWith.devices.filter(isFixed)];
   return {
     spec: { ...wanted, limits, devices },
     waiting: Object.entries(waits).flatMap(([name, does]) => (does ? [name] : [])),

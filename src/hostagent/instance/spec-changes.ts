@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec } from '../device/driver.ts';
 import type { InstanceSpec } from './driver.ts';
 import { findReachable } from './machine-changes.ts';
+import { hasOnlyOtherMtu } from './other-mtu.ts';
 
 /** When a change reaches what runs. `never`: it says nothing about how the instance runs. */
 type Effect = 'atNextStart' | 'atOnce' | 'never';
@@ -58,9 +59,10 @@ export function findChanges(runsWith: InstanceSpec, defined: InstanceSpec): Spec
   };
 }
 
-/** A disk that has grown is only plugged in again: the guest has it mounted. */
+/** A disk that has grown, or a card with another MTU, is only plugged in again: the guest has it in use. */
 function staysPlugged(had: DeviceSpec, wanted: readonly DeviceSpec[]): boolean {
   const now = wanted.find(({ id }) => id === had.id);
+  if (now?.type === 'nic') return hasOnlyOtherMtu(had, now);
   return (
     had.type === 'drive' &&
     now?.type === 'drive' &&

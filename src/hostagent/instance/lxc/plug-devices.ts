@@ -1,6 +1,12 @@
 import { basename, dirname, join } from 'node:path';
 import { findReleaseRoot } from '../../../base/release-root.ts';
-import type { Attachment, Attachments, NicAttachment, ProxyAttachment } from '../../device/driver.ts';
+import type {
+  Attachment,
+  Attachments,
+  NicAttachment,
+  NicSpec,
+  ProxyAttachment,
+} from '../../device/driver.ts';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { buildLeaseCheck, leaseFolderOf } from '../../lease/lease-folder.ts';
@@ -80,6 +86,15 @@ export function plugCommand(
 function plugNicCommand(nic: NicAttachment, pid: string, ports: string): Command {
   if (nic.isDirect === true) return portScriptCommand(ports, nic.hostName, pid);
   return { program: plugProgram, args: ['nic', pid, ...listNicWords(nic, ports)] };
+}
+
+/** Gives both ends of a card that is plugged in the MTU that it has by now. */
+export function listMtuCommands({ id, mtu = 1_500, name }: NicSpec, pid: string): readonly Command[] {
+  const setOn = (link: string) => ['link', 'set', 'dev', link, 'mtu', `${mtu}`];
+  return [
+    { program: 'nsenter', args: [`--net=/proc/${pid}/ns/net`, 'ip', ...setOn(name)] },
+    { program: 'ip', args: setOn(id) },
+  ];
 }
 
 function listNicWords(nic: NicAttachment, ports: string): readonly string[] {

@@ -9,6 +9,7 @@ import { enterSettings, isFrozen, setFrozen, thawBelow } from '../../cgroup/cgro
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
 import type { InstanceSpec } from '../driver.ts';
+import { hasOnlyOtherMtu } from '../other-mtu.ts';
 import { findEndedProxies } from './ended-proxies.ts';
 import { findDisk } from './find-disk.ts';
 import { nodeRule } from './lxc-config.ts';
@@ -18,7 +19,13 @@ import type { LxcStart } from './lxc-state.ts';
 import type { LxcStates } from './lxc-states.ts';
 import { complaintsFile, type LxcTools } from './lxc-tools.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
-import { buildBootScript, plugCommand, unplugCommand, type PlugPlaces } from './plug-devices.ts';
+import {
+  buildBootScript,
+  listMtuCommands,
+  plugCommand,
+  unplugCommand,
+  type PlugPlaces,
+} from './plug-devices.ts';
 import { StillMoments } from './still-moments.ts';
 
 export interface RunningContainersDeps {
@@ -67,11 +74,13 @@ export class RunningContainers {
     const { init, start } = (await this.#deps.states.load(name)) ?? {};
     if (init === undefined || start === undefined || !(await isAlive(init)))
       throw new HostError('Busy', `giving a device to ${name}: it does not run`);
+    const had = start.spec.devices.find(({ id }) => id === device.id);
+    const places = await this.#placesOf(name);
+    const commands = hasOnlyOtherMtu(had, device)
+      ? listMtuCommands(device, `${init.pid}`)
+      : attachments.map((attachment) => plugCommand(attachment, `${init.pid}`, places));
+    for (const command of commands) await this.#deps.commands.run(command, signal);
     for (const attachment of attachments) {
-      await this.#deps.commands.run(
-        plugCommand(attachment, `${init.pid}`, await this.#placesOf(name)),
-        signal,
-      );
       if (start.spec.isPrivileged === true && attachment.kind === 'node')
         await this.#deps.tools.allowDevice(name, nodeRule(attachment), signal);
     }

@@ -9,6 +9,7 @@ const spec: InstanceSpec = {
   ...{ environment: { A: '1' }, limits: { cpuCount: 2 } },
   devices: [{ type: 'nic', id: 'mv0123456789ab', ...nic }],
 };
+const narrow = [{ type: 'nic', id: 'mv0123456789ab', ...nic, mtu: 1_400 }] as const;
 const nothing = { hasOtherLimits: false, unplugged: [], plugged: [], atNextStart: [] };
 
 describe('hostagent/instance/spec-changes', () => {
@@ -27,18 +28,25 @@ describe('hostagent/instance/spec-changes', () => {
     },
     {
       name: 'a device that is another by now',
-      wanted: { devices: [{ type: 'nic', id: 'mv0123456789ab', ...nic, mtu: 1_400 }] },
+      wanted: { devices: [{ type: 'nic', id: 'mv0123456789ab', ...nic, bridge: 'other' }] },
       want: {
         unplugged: spec.devices,
-        plugged: [{ type: 'nic', id: 'mv0123456789ab', ...nic, mtu: 1_400 }],
+        plugged: [{ type: 'nic', id: 'mv0123456789ab', ...nic, bridge: 'other' }],
       },
     },
+    { name: 'no card to take out for its MTU', wanted: { devices: narrow }, want: { plugged: narrow } },
   ];
   for (const { name, wanted, want } of cases) {
     it(`finds ${name}`, () => {
       assert.deepEqual(findChanges(spec, { ...spec, ...wanted }), { ...nothing, ...want });
     });
   }
+
+  it('finds that the MTU of a machine waits for its next start', () => {
+    const machine: InstanceSpec = { ...spec, machine: { hasSecureBoot: false } };
+    const changes = findChanges(machine, { ...machine, devices: narrow });
+    assert.deepEqual(changes, { ...nothing, atNextStart: ['the MTU'] });
+  });
 
   it('finds nothing after an upgrade from a release that wrote it down otherwise', () => {
     const { devices: _devices, ...rest } = spec;
