@@ -107,6 +107,12 @@ spec:
                   message: members and bridge.mode are not for the type ovn; where tunnels end is in spec.ovn of each Member
                 - rule: "!has(self.acls) || self.type in ['bridge', 'ovn']"
                   message: acls hold only on networks of type bridge and ovn
+                - rule: "!has(self.peers) || self.type in ['bridge', 'ovn']"
+                  message: peers are for the types bridge and ovn; on a parent, its own network decides who is reached
+                - rule: self.type == 'bridge' || !has(self.members) || !self.members.exists(m, has(m.tunnelAddress))
+                  message: tunnelAddress is for the type bridge
+                - rule: "!(self.type in ['bridge', 'ovn']) || !has(self.grants) || !self.grants.exists(g, has(g.vlans) && size(g.vlans) > 0)"
+                  message: the types bridge and ovn have no vlans to grant; take host-bridge or macvlan
               properties:
                 type:
                   description: >-

@@ -56,7 +56,7 @@ export function usableRange(cidr: string): Ipv4Range {
   return { first: first + 1, last: first + size - 2 };
 }
 
-function parseRange(text: string): Ipv4Range {
+export function parseRange(text: string): Ipv4Range {
   const [first = '', last = ''] = text.split('-');
   return { first: parseIpv4(first), last: parseIpv4(last) };
 }

@@ -2,9 +2,10 @@ import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { spansMembers } from '../../api/network.ts';
 import type { Draft } from '../draft.ts';
-import type { Outcome, Step } from '../step.ts';
+import { blocked, type Outcome, type Step } from '../step.ts';
 import { chooseIpv4Subnet, chooseIpv6Subnet, contains } from './choose-subnet.ts';
 import { fanSubnet } from './fan.ts';
+import { findMisfit } from './find-misfit.ts';
 import { buildClaim, claimsOf, findRival, type SubnetClaim } from './subnet-claims.ts';
 
 export interface AllocationDeps {
@@ -26,6 +27,7 @@ export const allocation: Step<Draft<Network>, AllocationDeps> = {
     const ipv6 = chooseIpv6(draft);
     if (ipv4 === undefined) return exhausted;
     const refusal =
+      refuseMisfit(draft, ipv4) ??
       (status.ipv4Address === ipv4 ? undefined : refuse(draft, 'ipv4', ipv4, others, deps)) ??
       (status.ipv6Address === ipv6 ? undefined : refuse(draft, 'ipv6', ipv6, others, deps));
     if (refusal !== undefined) return refusal;
@@ -70,6 +72,11 @@ const exhausted: Outcome = {
   message: 'no subnet of 10.0.0.0/8 is free; name one in spec.ipv4.address',
   isStalled: true,
 };
+
+function refuseMisfit(network: Network, subnet: string): Outcome | undefined {
+  const message = isNone(subnet) ? undefined : findMisfit(network, subnet);
+  return message === undefined ? undefined : blocked('NotInSubnet', message, true);
+}
 
 function refuse(
   network: Network,

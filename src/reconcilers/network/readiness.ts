@@ -1,14 +1,21 @@
 import type { Network } from '../../api/generated/network.ts';
+import { lacksParent } from '../../api/parent-network.ts';
 import { createdOnMembers, type ReadyDeps } from '../created-on-members.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
-import type { Step } from '../step.ts';
+import { blocked, type Step } from '../step.ts';
 
 /** A firewall is only judged from its rules, and may be meant as it is: it is told, and the network is ready all the same. */
 export const readiness: Step<Draft<Network>, ReadyDeps> = {
   condition: 'Ready',
-  run({ metadata, status: { members = [] } }, { listOnlineMembers }) {
-    const outcome = createdOnMembers(members, listOnlineMembers(), metadata.generation);
+  run(draft, { listOnlineMembers }) {
+    const { members = [] } = draft.status;
+    const online = listOnlineMembers();
+    if (online.length > 0 && online.every((member) => lacksParent(draft, member))) {
+      const message = 'it has no parent on any member that is online; name an interface in spec.parent';
+      return blocked('NoParent', message, true);
+    }
+    const outcome = createdOnMembers(members, online, draft.metadata.generation);
     const walled = members.filter(({ firewall }) => firewall !== undefined).map(({ name }) => name);
     if (outcome.kind !== 'settled' || walled.length === 0) return outcome;
     return {

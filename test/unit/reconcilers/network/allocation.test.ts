@@ -71,6 +71,21 @@ describe('reconcilers/network/allocation', () => {
     assert.equal(await allocate(network, [], [], ['192.168.8.20']), 'settled: 192.168.7.1/24');
   });
 
+  const address = '10.7.0.1/24';
+  const fits: readonly (readonly [Partial<Network['spec']>, RegExp])[] = [
+    [{ ipv4: { address: '10.7.0.0/24' } }, /NotInSubnet.*write 10\.7\.0\.1\/24/],
+    [{ ipv4: { address: '10.7.0.255/24' } }, /NotInSubnet/],
+    [{ ipv4: { address, dhcpRanges: ['10.1.1.1-10.1.1.9'] } }, /NotInSubnet.*dhcpRanges/],
+    [{ ipv4: { address, dhcpRanges: ['10.7.0.9-10.7.0.2'] } }, /NotInSubnet/],
+    [{ ipv4: { address }, uplink: { ovnRanges: ['10.7.0.9-10.7.1.9'] } }, /NotInSubnet.*ovnRanges/],
+    [{ ipv4: { address, dhcpRanges: ['10.7.0.0-10.7.0.255'] } }, /^settled/],
+  ];
+  for (const [spec, wanted] of fits) {
+    it(`says ${String(wanted)} to ${JSON.stringify(spec)}`, async () => {
+      assert.match(await allocate(buildNetwork('lan', { spec })), wanted);
+    });
+  }
+
   describe('of networks that want the same', () => {
     const has = (subnet: string) => ({
       spec: { ipv4: { address: subnet } },

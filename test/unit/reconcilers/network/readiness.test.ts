@@ -33,6 +33,12 @@ describe('reconcilers/network/readiness', () => {
     });
   }
 
+  it('says that it has no parent, where waiting would not end', async () => {
+    const lan = { ...buildNetwork('lan', { type: 'macvlan' }), status: {} };
+    const outcome = await readiness.run(lan, { listOnlineMembers: () => ['m1'] }, neverAborted);
+    assert.match(JSON.stringify(outcome), /NoParent.*spec\.parent.*"isStalled":true/);
+  });
+
   it('is explained by the doctor, once for members that say the same, as are sessions of BGP that are down', () => {
     const bgpPeers = [
       { address: '192.0.2.1', state: 'Established' as const },
