@@ -11,18 +11,35 @@ export function withSettings(
 ): Network['spec'] {
   const { members = [], ...shared } = structuredClone(spec);
   const draft = { ...shared, member: members.find(({ name }) => name === target) ?? { name: target ?? '' } };
-  for (const [key, text] of values) {
-    const { path, value } = readSetting(key, text, target);
+  const settings = [...values].map(([key, text]) => ({ key, ...readSetting(key, text, target) }));
+  if (target !== undefined && settings.every(({ path }) => path[0] !== 'member')) {
+    const what = settings.map(({ key }) => key).join(', ') || 'a network';
+    throw new UsageError(
+      `${what} ${values.size > 1 ? 'are' : 'is'} the same on all members: leave --target out`,
+    );
+  }
+  for (const { key, path, value } of settings) {
     if (path[0] === 'member' && target === undefined)
       throw new UsageError(`${key} is what one member has: name it with --target MEMBER`);
-    if (path[0] !== 'member' && target !== undefined && values.size === 1)
-      throw new UsageError(`${key} is the same on all members: leave --target out`);
     setByPath(draft, path, value);
   }
   const { member, ...changed } = draft;
   const isSaid = Object.values(member).filter((value: unknown) => value !== undefined).length > 1;
   const parts = [...members.filter(({ name }) => name !== target), ...(isSaid ? [member] : [])];
   return { ...changed, members: parts.length === 0 ? undefined : parts };
+}
+
+/** As `withSettings` takes it; empty where the default holds. */
+export function formatSetting(spec: Network['spec'], key: string, target: string | undefined): string {
+  const { path } = readSetting(key, undefined, target);
+  if (path[0] === 'member' && target === undefined)
+    throw new UsageError(`${key} is what one member has: name it with --target MEMBER`);
+  const member = { parent: spec.parent, ...spec.members?.find(({ name }) => name === target) };
+  const value = path.reduce<unknown>(
+    (within, field) => (within as Record<string, unknown> | undefined)?.[field], // the paths lead through objects
+    { ...spec, member },
+  );
+  return [value].flat().join(',');
 }
 
 function readSetting(

@@ -1,5 +1,6 @@
+import { findCondition } from '../../api/conditions.ts';
 import { deviceId } from '../../api/device-names.ts';
-import type { Network } from '../../api/generated/network.ts';
+import type { Network, NetworkStatusOvn } from '../../api/generated/network.ts';
 import { instances, networkPorts, networks, profiles } from '../../api/generated/resources.ts';
 import type { NetworkState } from '../../api/network-state.ts';
 import { addressesOfPort, spansMembers } from '../../api/network.ts';
@@ -15,7 +16,7 @@ const answerMs = 5_000;
 
 export async function printNetwork(connection: ClusterConnection, name: string): Promise<void> {
   const network = await getNetwork(connection, name);
-  const { ipv4Address, ipv6Address, members = [], nodes = [] } = network.status ?? {};
+  const { ipv4Address, ipv6Address, members = [], nodes = [], ovn } = network.status ?? {};
   const states = await readStates(connection, network);
   const rows = members.map((part) => {
     const node = nodes.find((one) => one.name === part.name);
@@ -33,8 +34,24 @@ export async function printNetwork(connection: ClusterConnection, name: string):
     ];
   });
   const facts = [network.spec.type, network.spec.bridge?.mode, ipv4Address, ipv6Address];
-  console.log(`${name}: ${facts.filter((fact) => fact !== undefined).join(', ')}\n`);
+  console.log(`${name}: ${facts.filter((fact) => fact !== undefined).join(', ')}`);
+  for (const line of [...describeRouter(ovn), ...describeConditions(network), '']) console.log(line);
   console.log(formatTable(['MEMBER', 'STATE', 'ADDRESS', 'TUNNEL', 'RECEIVED', 'SENT', 'MESSAGE'], rows));
+}
+
+function describeRouter(ovn: NetworkStatusOvn | undefined): readonly string[] {
+  if (ovn === undefined) return [];
+  const { gateways = [], ipv4Address, ipv6Address, uplink } = ovn;
+  const addresses = [ipv4Address, ipv6Address].filter((address) => address !== undefined);
+  return [`Uplink: ${[uplink, ...addresses].join(', ')}`, `Gateways: ${gateways.join(', ') || 'none'}`];
+}
+
+function describeConditions({ spec, status }: Network): readonly string[] {
+  const [ready, peered] = ['Ready', 'Peered'].map((type) => findCondition(status, type));
+  return [
+    ...(ready?.status === 'False' ? [`Not ready: ${ready.message}`] : []),
+    ...(spec.peers === undefined || peered === undefined ? [] : [`Peers: ${peered.message}`]),
+  ];
 }
 
 export async function listLeases(connection: ClusterConnection, name: string): Promise<void> {

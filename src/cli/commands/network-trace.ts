@@ -43,7 +43,9 @@ export async function traceNetwork(
       ['WHERE', 'WHAT'],
       steps.map(({ place, what }) => [place, what]),
     );
-    return `${table.trimEnd()}\n${verdicts[ends[index] ?? 'arrived']}`;
+    const end = ends[index] ?? 'arrived';
+    const leaves = end === 'arrived' && steps.at(-1)?.place === 'outside';
+    return `${table.trimEnd()}\n${leaves ? 'Nothing of Muster stops it.' : verdicts[end]}`;
   });
   console.log(texts.join('\n\n'));
   if (ends.some((end) => end !== 'arrived')) process.exitCode = 1;

@@ -1,20 +1,23 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { instances, networks, profiles } from '../../api/generated/resources.ts';
+import { instances, members, networks, profiles } from '../../api/generated/resources.ts';
 import { keyOf } from '../../api/resource.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
+import { describeError } from '../../base/describe-error.ts';
 import { isApiError } from '../../api/api-error.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { openConfigured } from '../instances/configured.ts';
 import { expandSpec } from '../instances/expand-spec.ts';
+import { findHindrance } from '../instances/find-hindrance.ts';
 import { getInstance } from '../instances/instance-access.ts';
+import { requireExisting } from '../instances/require-existing.ts';
 import { readKeyValues } from '../key-values.ts';
 import { nameKnown } from '../name-known.ts';
 import { formatObject, formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntilReady } from '../wait-until-ready.ts';
-import { withSettings } from './network-settings.ts';
+import { formatSetting, withSettings } from './network-settings.ts';
 
 interface TargetFlags {
   readonly target?: string;
@@ -60,23 +63,54 @@ export async function createNetwork(
 ): Promise<void> {
   const { apiVersion, kind } = networks;
   const spec = withSettings({ type }, readKeyValues(words), target);
-  const created = await connection.clusterApi.create(
-    networks,
-    { apiVersion, kind, metadata: { name }, spec },
-    connection.signal,
-  );
-  const { status } = await waitUntilReady(connection, networks, created);
+  await requireTarget(connection, target);
+  const created = await connection.clusterApi
+    .create(networks, { apiVersion, kind, metadata: { name }, spec }, connection.signal)
+    .catch((error: unknown) => {
+      if (!isApiError(error, 'AlreadyExists')) throw error;
+      throw new UsageError(
+        `network "${name}" exists already; "muster network set" changes it, with --target for one member`,
+      );
+    });
+  const { status } = await untilWorks(connection, created, `"muster network delete ${name}" gives up`);
   const subnets = [status?.ipv4Address, status?.ipv6Address].filter((subnet) => subnet !== undefined);
   console.error([`Network ${name} is there on every member that is online`, ...subnets].join(', '));
 }
 
-export function setNetwork(
+function requireTarget(connection: ClusterConnection, target: string | undefined): Promise<void> {
+  return requireExisting(connection, '', [['member', members, target === undefined ? [] : [target]]]);
+}
+
+/** What was written stays when it does not work, and a peer that does not answer keeps no network from being ready. */
+async function untilWorks(connection: ClusterConnection, written: Network, wayOut: string): Promise<Network> {
+  const { name } = written.metadata;
+  const network = await waitUntilReady(connection, networks, written).catch((error: unknown) => {
+    connection.signal.throwIfAborted();
+    throw new Error(`${describeError(error)}; it goes on once that is mended, ${wayOut}`);
+  });
+  const peered = findCondition(network.status, 'Peered');
+  if (peered?.reason === 'Pending') console.error(`Network ${name} waits for a peer: ${peered.message}`);
+  return network;
+}
+
+export async function printSetting(
+  connection: ClusterConnection,
+  name: string,
+  key: string,
+  { target }: TargetFlags,
+): Promise<void> {
+  await requireTarget(connection, target);
+  console.log(formatSetting((await getNetwork(connection, name)).spec, key, target));
+}
+
+export async function setNetwork(
   connection: ClusterConnection,
   name: string,
   words: readonly string[],
   flags: TargetFlags,
 ): Promise<void> {
-  return change(connection, name, (spec) => withSettings(spec, readKeyValues(words), flags.target));
+  await requireTarget(connection, flags.target);
+  await change(connection, name, (spec) => withSettings(spec, readKeyValues(words), flags.target));
 }
 
 export function unsetNetwork(
@@ -102,11 +136,8 @@ async function change(
     } = await getNetwork(connection, name);
     const patch = { metadata: { resourceVersion }, spec: mergeDiff(spec, edit(spec)) };
     try {
-      await waitUntilReady(
-        connection,
-        networks,
-        await clusterApi.mergePatch(networks, { name }, patch, {}, signal),
-      );
+      const changed = await clusterApi.mergePatch(networks, { name }, patch, {}, signal);
+      await untilWorks(connection, changed, 'and the change stays until you take it back');
       return;
     } catch (error) {
       if (!isApiError(error, 'Conflict') || tries === triesMax) throw error;
@@ -120,6 +151,8 @@ export async function attachNetwork(
   name: string,
   device: string | undefined,
 ): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  await requireExisting(connection, namespace, [['network', networks, [network]]]);
   const taken = new Set(Object.keys(await readDevices(connection, name)));
   const chosen =
     device ??
@@ -127,10 +160,14 @@ export async function attachNetwork(
     '';
   if (taken.has(chosen))
     throw new UsageError(`${name} has a device ${chosen} already; leave the name out for a free one`);
-  await (
-    await openConfigured(connection, 'instance', name)
-  ).change({ devices: { [chosen]: { type: 'nic', nic: { network } } } });
-  console.error(`${name} has the card ${chosen} on ${network}; what runs inside has to bring it into use`);
+  const spec = { devices: { [chosen]: { type: 'nic', nic: { network } } } };
+  const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
+  const hindrance = await findHindrance(connection, changed);
+  console.error(
+    hindrance === undefined
+      ? `${name} has the card ${chosen} on ${network}; what runs inside has to bring it into use`
+      : `${name} is to get the card ${chosen} on ${network}, but: ${hindrance}`,
+  );
 }
 
 export async function detachNetwork(
@@ -167,7 +204,15 @@ export async function deleteNetwork(connection: ClusterConnection, name: string)
   const lists = await Promise.all([
     clusterApi.list(instances, {}, signal),
     clusterApi.list(profiles, {}, signal),
+    clusterApi.list(networks, {}, signal),
   ]);
+  const routed = lists[2].items.find(
+    ({ metadata, spec }) => !metadata.deletionTimestamp && spec.ovn?.uplink === name,
+  );
+  if (routed !== undefined)
+    throw new UsageError(
+      `network "${name}" is the uplink of ${routed.metadata.name}; give that another, or delete it first`,
+    );
   const users = [...lists[0].items, ...lists[1].items]
     .filter(
       ({ metadata, spec }) =>

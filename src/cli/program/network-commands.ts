@@ -42,6 +42,11 @@ export function addNetworkCommands(program: Command): void {
     .option('--target <member>', 'whose settings are meant, of those that differ by member')
     .action(doesInCluster(async () => (await load()).createNetwork, instanceCommandMs));
   network
+    .command('get <network> <key>')
+    .description('print a setting; nothing where it has its default')
+    .option('--target <member>', 'whose setting is meant')
+    .action(doesInCluster(async () => (await load()).printSetting));
+  network
     .command('set <network> <settings...>')
     .description('change a network, also while it is used: KEY=VALUE')
     .option('--target <member>', 'whose settings are meant, of those that differ by member')
