@@ -25,7 +25,7 @@ export function createInstancePortsController(
   clusterApi: PortWriter,
   { clock, random, logger }: ControllerTools,
 ): Controller {
-  const { informers, references } = world;
+  const { indexes, informers, references } = world;
   const { instances, networkPorts, networks, profiles } = informers;
   const name = 'instance-ports';
   const queue = createWorkQueue({
@@ -45,7 +45,11 @@ export function createInstancePortsController(
         : [],
     ),
   );
-  return createQueueController(name, queue, keys);
+  // Most clusters have no such network, and many thousands of instances.
+  const [concerned] = keys.split(
+    (key) => indexes.portsByInstance.of(key).length > 0 || networks.list().some(spansMembers),
+  );
+  return createQueueController(name, queue, concerned);
 }
 
 function concernsPorts(change: InformerChange<Instance>): boolean {
