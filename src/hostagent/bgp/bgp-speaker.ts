@@ -6,8 +6,9 @@ import { createDeadline } from '../../base/deadline.ts';
 import { isRecord } from '../../base/is-record.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
-import { identifyProcess, isAlive, sendSignal, type ProcessIdentity } from '../exec/process-identity.ts';
+import { identifyProcess, type ProcessIdentity } from '../exec/process-identity.ts';
 import { readText } from '../exec/read-text.ts';
+import { findService, stopService, type Service } from '../exec/service.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { HostPlaces } from '../host-places.ts';
 import { isThere } from '../is-there.ts';
@@ -33,8 +34,6 @@ interface Told {
 
 const bgpdProgram = '/usr/lib/frr/bgpd';
 const answerMs = 30_000;
-const stopMs = 5_000;
-const stopCheckMs = 20;
 
 /**
  * One bgpd of the member's own, which lives on when musterd ends. It has no zebra and listens nowhere: it changes no route of the
@@ -42,9 +41,12 @@ const stopCheckMs = 20;
  */
 export class BgpSpeaker {
   readonly #deps: BgpSpeakerDeps;
+  readonly #service: Service;
 
   constructor(commands: CommandRunner, clock: Clock, { bgp, records }: Pick<HostPlaces, 'bgp' | 'records'>) {
     this.#deps = { commands, clock, directory: bgp, recordPath: join(records, 'bgp.json') };
+    const pidFile = join(bgp, 'bgpd.pid');
+    this.#service = { program: 'bgpd', pidFile, mark: `--pid_file=${pidFile}` };
   }
 
   /** Answers the addresses of the peers with which it has a session. */
@@ -65,15 +67,7 @@ export class BgpSpeaker {
 
   async remove(signal: AbortSignal): Promise<void> {
     const { clock, directory, recordPath } = this.#deps;
-    const running = await this.#find();
-    const untilMs = clock.monotonicMs() + stopMs;
-    if (running !== undefined) sendSignal(running.pid, 'SIGTERM');
-    while (running !== undefined && (await isAlive(running))) {
-      if (clock.monotonicMs() > untilMs + stopMs)
-        throw new HostError('Busy', `stopping bgpd (process ${running.pid}): it does not end`);
-      if (clock.monotonicMs() > untilMs) sendSignal(running.pid, 'SIGKILL');
-      await clock.sleep(stopCheckMs, signal);
-    }
+    await stopService(this.#service, clock, signal);
     await rm(directory, { recursive: true, force: true });
     await rm(recordPath, { force: true });
   }
@@ -90,20 +84,8 @@ export class BgpSpeaker {
       signal,
     );
     const args = [
-      ...[
-        `--pid_file=${join(directory, 'bgpd.pid')}`,
-        `--vty_socket=${directory}`,
-        '--config_file=/dev/null',
-      ],
-      ...[
-        '--daemon',
-        '--no_zebra',
-        '--no_kernel',
-        '--bgp_port=0',
-        '--vty_port=0',
-        '--limit-fds=4096',
-        '--log=syslog',
-      ],
+      ...[this.#service.mark, `--vty_socket=${directory}`, '--config_file=/dev/null', '--daemon'],
+      ...['--no_zebra', '--no_kernel', '--bgp_port=0', '--vty_port=0', '--limit-fds=4096', '--log=syslog'],
     ];
     await commands.run({ program: bgpdProgram, args }, signal);
     const process = await this.#find();
@@ -113,11 +95,8 @@ export class BgpSpeaker {
   }
 
   async #find(): Promise<ProcessIdentity | undefined> {
-    const path = join(this.#deps.directory, 'bgpd.pid');
-    const pid = Number(await readText(path));
-    if (!Number.isSafeInteger(pid) || pid <= 1) return undefined;
-    const [, option] = (await readText(`/proc/${pid}/cmdline`)).split('\0');
-    return option === `--pid_file=${path}` ? identifyProcess(pid) : undefined;
+    const found = await findService(this.#service);
+    return found && identifyProcess(found.pid);
   }
 
   async #tell(vty: Vty, told: Told, wanted: readonly Setting[]): Promise<void> {

@@ -2,9 +2,8 @@ import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { HostError } from '../exec/host-error.ts';
-import { identifyProcess, isAlive, sendSignal } from '../exec/process-identity.ts';
 import { readText } from '../exec/read-text.ts';
+import { findService, stopService, type Service } from '../exec/service.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 
 export interface OvnTools {
@@ -28,7 +27,6 @@ export interface Daemon {
 /** The one that cannot be told where to listen: its socket is named after its process. */
 const controller = 'controller';
 const programFolders = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'];
-const stopMs = 5_000;
 const logBytes = 10 * 2 ** 20;
 
 /** Undefined where it is not installed. */
@@ -60,34 +58,26 @@ export async function keepDaemon(tools: OvnTools, daemon: Daemon, signal: AbortS
   const places = [`OVS_RUNDIR=${switchDirectory}`, `OVN_RUNDIR=${directory}`];
   // The monitor starts it again after a crash, also while musterd is away.
   const manner = ['--detach', '--monitor', '-vconsole:err', '-vsyslog:off'];
-  const files = [`--pidfile=${file('pid')}`, `--log-file=${file('log')}`];
+  const files = [serviceOf(tools, name).mark, `--log-file=${file('log')}`];
   if (name !== controller) files.push(`--unixctl=${file('ctl')}`);
   const words = [...places, program?.path ?? daemon.program, ...manner, ...files, ...args];
   await commands.run({ program: 'env', args: words }, signal);
   return Number(await readText(file('pid')));
 }
 
-export async function findDaemon({ directory }: OvnTools, name: string): Promise<number | undefined> {
-  const pidFile = join(directory, `${name}.pid`);
-  const pid = Number(await readText(pidFile));
-  if (!Number.isSafeInteger(pid) || pid <= 1) return undefined;
-  const words = (await readText(`/proc/${pid}/cmdline`).catch(() => '')).split('\0');
-  return words.includes(`--pidfile=${pidFile}`) ? pid : undefined;
+export async function findDaemon(tools: OvnTools, name: string): Promise<number | undefined> {
+  return (await findService(serviceOf(tools, name)))?.pid;
 }
 
 export async function stopDaemon(tools: OvnTools, name: string, signal: AbortSignal): Promise<void> {
-  const { clock, directory } = tools;
-  const pid = await findDaemon(tools, name);
-  const identity = pid === undefined ? undefined : await identifyProcess(pid);
-  const startMs = clock.monotonicMs();
-  while (identity !== undefined && (await isAlive(identity))) {
-    const waitedMs = clock.monotonicMs() - startMs;
-    if (waitedMs > 2 * stopMs)
-      throw new HostError('Busy', `stopping ${name} (process ${identity.pid}): it does not end`);
-    sendSignal(identity.pid, waitedMs > stopMs ? 'SIGKILL' : 'SIGTERM');
-    await clock.sleep(20, signal);
-  }
-  await rm(join(directory, `${name}.pid`), { force: true });
+  const service = serviceOf(tools, name);
+  await stopService(service, tools.clock, signal);
+  await rm(service.pidFile, { force: true });
+}
+
+function serviceOf({ directory }: OvnTools, name: string): Service {
+  const pidFile = join(directory, `${name}.pid`);
+  return { program: name, pidFile, mark: `--pidfile=${pidFile}` };
 }
 
 export async function control(

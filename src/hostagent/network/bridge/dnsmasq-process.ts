@@ -2,10 +2,10 @@ import { appendFile, mkdir, readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import type { CommandRunner } from '../../exec/command.ts';
-import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
-import { identifyProcess, sendSignal } from '../../exec/process-identity.ts';
+import { identifyProcess } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
+import { findService, stopService, type Service } from '../../exec/service.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { isThere } from '../../is-there.ts';
 import type { RenderedText } from '../driver.ts';
@@ -58,7 +58,6 @@ export interface HostEntry {
 const staleFile = 'dnsmasq.stale';
 const clusterNames = 'cluster';
 const staleMax = 1_000;
-const stopDeadlineMs = 5_000;
 const stopCheckMs = 5;
 const endingLimitMs = 2_000; // a process id that something else has by now must not be waited for
 
@@ -71,6 +70,11 @@ export function createDnsmasqProcess(
   const configPath = (digest: string): string => join(directory, `dnsmasq-${digest}.conf`);
   const pathIn = (folder: string, id: string): string => join(directory, folder, id);
   const stalePath = join(directory, staleFile);
+  const service: Service = {
+    program: 'dnsmasq',
+    pidFile: join(directory, pidFile),
+    mark: `--conf-file=${join(directory, 'dnsmasq-')}`,
+  };
   let turns: Promise<unknown> = Promise.resolve();
 
   /** Instances start beside each other, and beside the network's own pass: nobody may meet a restart half done. */
@@ -80,26 +84,11 @@ export function createDnsmasqProcess(
     return done;
   }
 
-  async function find(): Promise<{ readonly pid: number; readonly digest: string } | undefined> {
-    const pid = await readPid(directory);
-    if (pid === undefined) return undefined;
-    const commandLine = await readCommandLine(pid);
-    const [program = '', option = ''] = commandLine.split('\0');
-    const start = `--conf-file=${join(directory, 'dnsmasq-')}`;
-    if (!program.endsWith('dnsmasq') || !option.startsWith(start)) return undefined;
-    return { pid, digest: option.slice(start.length).replace(/\.conf$/, '') };
-  }
+  const findDigest = async (): Promise<string | undefined> =>
+    (await findService(service))?.rest.replace(/\.conf$/, '');
 
   async function stop(signal: AbortSignal): Promise<void> {
-    const untilMs = clock.monotonicMs() + stopDeadlineMs;
-    for (let found = await find(); found !== undefined; found = await find()) {
-      const isLate = clock.monotonicMs() > untilMs;
-      sendSignal(found.pid, isLate ? 'SIGKILL' : 'SIGTERM');
-      if (isLate && clock.monotonicMs() > untilMs + stopDeadlineMs) {
-        throw new HostError('Busy', `stopping dnsmasq (process ${found.pid}): it does not end`);
-      }
-      await clock.sleep(stopCheckMs, signal);
-    }
+    await stopService(service, clock, signal);
     await untilEnded(await readPid(directory), clock, signal);
   }
 
@@ -112,7 +101,7 @@ export function createDnsmasqProcess(
   }
 
   return {
-    observe: async () => (await inTurn(find))?.digest,
+    observe: () => inTurn(findDigest),
     stop: (signal) => inTurn(() => stop(signal)),
 
     async start({ text, digest }, signal) {
@@ -198,8 +187,8 @@ export function createDnsmasqProcess(
   }
 
   async function refresh(signal: AbortSignal): Promise<void> {
-    const found = await find();
-    if (found !== undefined) await restart(found.digest, signal);
+    const digest = await findDigest();
+    if (digest !== undefined) await restart(digest, signal);
   }
 }
 
@@ -221,11 +210,7 @@ async function readPid(directory: string): Promise<number | undefined> {
 async function untilEnded(pid: number | undefined, clock: Clock, signal: AbortSignal): Promise<void> {
   if (pid === undefined) return;
   const isEnding = async (): Promise<boolean> =>
-    (await readCommandLine(pid)) === '' && (await identifyProcess(pid)) !== undefined;
+    (await readText(`/proc/${pid}/cmdline`)) === '' && (await identifyProcess(pid)) !== undefined;
   const untilMs = clock.monotonicMs() + endingLimitMs;
   while (clock.monotonicMs() < untilMs && (await isEnding())) await clock.sleep(stopCheckMs, signal);
-}
-
-function readCommandLine(pid: number): Promise<string> {
-  return readText(`/proc/${pid}/cmdline`);
 }
