@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import ipaddr from 'ipaddr.js';
+import { reverseNameOf } from '../base/reverse-name.ts';
 import type { NetworkPort } from './generated/network-port.ts';
 import type { NetworkZone } from './generated/network-zone.ts';
 import { defaultNamespace } from './names.ts';
@@ -58,7 +58,7 @@ function listPointers(
       return ports.flatMap((port) => {
         const name = isIn(forward, port) ? nameOf(port) : undefined;
         const pointers = addressesOfPort(port)
-          .map(reverse)
+          .map(reverseNameOf)
           .filter((one) => one.endsWith(`.${zone.metadata.name}`) && isFree(one));
         return name === undefined ? [] : pointers.map((pointer) => `${pointer}. PTR ${name}.`);
       });
@@ -92,10 +92,4 @@ function isIn({ spec: { namespace, networks = [] } }: NetworkZone, { metadata, s
 
 function isReverse({ metadata }: NetworkZone): boolean {
   return /\.(in-addr|ip6)\.arpa$/.test(metadata.name);
-}
-
-function reverse(address: string): string {
-  const bytes = ipaddr.parse(address).toByteArray().toReversed();
-  if (bytes.length === 4) return `${bytes.join('.')}.in-addr.arpa`;
-  return `${bytes.flatMap((byte) => [byte & 15, byte >> 4].map((half) => half.toString(16))).join('.')}.ip6.arpa`;
 }

@@ -11,6 +11,7 @@ import { aclReady, addressSetReady } from '../reconcilers/policy/completeness.ts
 import { takesConnections, targets, type TargetsDeps } from '../reconcilers/policy/targets.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
+import { withoutPort } from '../base/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
 import { isBeside, onChange } from './views/wakers.ts';
@@ -87,7 +88,7 @@ function listClusterAddresses({ clusters, members }: ControllerInformers) {
   const virtual = clusters.get(clusterName)?.spec?.virtualAddress;
   const ofMembers = members.list().flatMap(({ spec, status }) => {
     const port = Number(/:(\d+)$/.exec(spec.address)?.[1] ?? usualPort);
-    const own = spec.address.replace(/:\d+$/, '').replaceAll(/[[\]]/g, '');
+    const own = withoutPort(spec.address);
     return [own, ...(status?.addresses ?? [])].map((address) => ({ address, port }));
   });
   return [...ofMembers, ...(virtual ? [{ address: virtual.address, port: virtual.port ?? usualPort }] : [])];

@@ -17,6 +17,7 @@ import { programmed } from '../reconcilers/ovn/programmed.ts';
 import { guarded, type GuardedDeps } from '../reconcilers/policy/completeness.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
+import { withoutPort } from '../base/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
 import { isOtherLayout } from './views/network-changes.ts';
@@ -117,6 +118,7 @@ function lacksNodeAddress({ status }: Network): boolean {
 
 /** Members tell their addresses without masks; to choose a subnet, a /16 around each keeps clear of most sites. */
 function hostAddresses({ members }: ControllerInformers): readonly string[] {
-  const hosts = members.list().flatMap(({ spec, status }) => [spec.address, ...(status?.addresses ?? [])]);
-  return hosts.map((host) => host.replace(/:\d+$/, ''));
+  return members
+    .list()
+    .flatMap(({ spec, status }) => [withoutPort(spec.address), ...(status?.addresses ?? [])]);
 }

@@ -13,6 +13,7 @@ import { orAborted } from '../../base/or-aborted.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { networkInterfaceName } from '../network/names.ts';
+import { withoutPort } from '../../base/without-port.ts';
 import { keepOwnKey, keepTlsFiles, type TlsFiles } from './credentials.ts';
 import { findProgram } from './daemons.ts';
 import { keepDatabases, maintainDatabases, removeDatabases } from './databases.ts';
@@ -108,8 +109,7 @@ async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
 }
 
 async function resolveHost(hostAndPort: string, signal: AbortSignal): Promise<string> {
-  const host = hostAndPort.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
-  return canonicalIp((await orAborted(lookup(host), signal)).address);
+  return canonicalIp((await orAborted(lookup(withoutPort(hostAndPort)), signal)).address);
 }
 
 async function findOwnTls({ ovn, cluster, member, report }: Pass): Promise<TlsFiles | undefined> {

@@ -1,9 +1,10 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { spansMembers } from '../../api/network.ts';
+import { containsSubnet } from '../../base/subnets.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, type Outcome, type Step } from '../step.ts';
-import { chooseIpv4Subnet, chooseIpv6Subnet, contains } from './choose-subnet.ts';
+import { chooseIpv4Subnet, chooseIpv6Subnet } from './choose-subnet.ts';
 import { fanSubnet } from './fan.ts';
 import { findMisfit } from './find-misfit.ts';
 import { buildClaim, claimsOf, findRival, type SubnetClaim } from './subnet-claims.ts';
@@ -100,7 +101,7 @@ function refuse(
 
 /** A bridge with the members' own subnet takes every packet for them: nobody would reach the cluster any more. */
 function findMemberIn(subnet: string, { listHostAddresses }: AllocationDeps): string | undefined {
-  return listHostAddresses().find((address) => contains(subnet, address));
+  return listHostAddresses().find((address) => containsSubnet(subnet, address));
 }
 
 function findRivalOf(

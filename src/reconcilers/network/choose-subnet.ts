@@ -31,13 +31,6 @@ export function chooseIpv6Subnet(seed: string): string {
   return `fd42:${digest.slice(0, 4)}:${digest.slice(4, 8)}:${digest.slice(8, 12)}::1/64`;
 }
 
-/** Whether the address is one of the subnet; what is no IPv4 never is. */
-export function contains(subnet: string, address: string): boolean {
-  const [range] = parseIpv4Range(subnet);
-  const [host] = parseIpv4Range(`${address}/32`);
-  return range !== undefined && host !== undefined && range.first <= host.first && host.last <= range.last;
-}
-
 function parseIpv4Range(cidr: string): readonly Ipv4Range[] {
   if (!ipaddr.IPv4.isValidCIDR(cidr)) return [];
   const [address, bits] = ipaddr.IPv4.parseCIDR(cidr);

@@ -10,6 +10,7 @@ import { formatIpv4, isInRanges, lendableRanges, walkRangesDown } from '../../ba
 import { hostOfCidr } from '../../base/subnets.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Outcome, type Step } from '../step.ts';
+import { withoutPort } from '../../base/without-port.ts';
 import { claimsOfNetwork, tunnelScope, type Claims } from './claims.ts';
 import { findFanBlock } from './fan.ts';
 
@@ -94,7 +95,7 @@ function nodeHwaddr(networkUid: string, { metadata }: Member): string {
 /** A member that is reached by a name, and has several addresses, has to be told which. */
 function findTunnelAddress({ spec }: Network, member: Member): string | undefined {
   const given = spec.members?.find(({ name }) => name === member.metadata.name)?.tunnelAddress;
-  const host = (member.status?.address ?? member.spec.address).replace(/:\d+$/, '').replaceAll(/[[\]]/g, '');
+  const host = withoutPort(member.status?.address ?? member.spec.address);
   const ipv4 = member.status?.addresses?.filter((address) => isIP(address) === 4) ?? [];
   const address = given ?? (isIP(host) === 0 ? (ipv4.length === 1 ? ipv4[0] : undefined) : host);
   return address && canonicalIp(address);

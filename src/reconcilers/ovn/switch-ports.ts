@@ -1,8 +1,8 @@
-import ipaddr from 'ipaddr.js';
 import { networkSettings } from '../../api/defaults.ts';
 import { logicalPortName } from '../../api/ovn.ts';
 import { deriveIpv6 } from '../../base/eui64.ts';
 import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { reverseNameOf } from '../../base/reverse-name.ts';
 import { nameserversOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
 import { familyOf, pairs, present, row, type Row } from './rows.ts';
 import { routerHwaddr } from './uplinks.ts';
@@ -95,10 +95,4 @@ export function renderNames(logical: LogicalNetwork): readonly Row[] {
 function withBothFamilies(addresses: readonly string[]): readonly string[] {
   const isEnough = addresses.some((one) => familyOf(one) === 'ip6');
   return isEnough ? addresses : addresses.flatMap((one) => [one, `::ffff:${one}`]);
-}
-
-function reverseNameOf(address: string): string {
-  if (familyOf(address) === 'ip4') return `${address.split('.').toReversed().join('.')}.in-addr.arpa`;
-  const digits = Buffer.from(ipaddr.parse(address).toByteArray()).toString('hex').match(/./g) ?? [];
-  return `${digits.toReversed().join('.')}.ip6.arpa`;
 }

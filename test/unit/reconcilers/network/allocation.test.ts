@@ -86,6 +86,14 @@ describe('reconcilers/network/allocation', () => {
     });
   }
 
+  it('takes no IPv6 subnet in which a member lives', async () => {
+    const network = buildNetwork('lan', { spec: { ipv6: { address: '2001:db8::1/64' } } });
+    assert.match(
+      await allocate(network, [], [], ['2001:db8::20']),
+      /^blocked: SubnetOfMembers: .*2001:db8::20/,
+    );
+  });
+
   describe('of networks that want the same', () => {
     const has = (subnet: string) => ({
       spec: { ipv4: { address: subnet } },

@@ -1,0 +1,8 @@
+import ipaddr from 'ipaddr.js';
+
+/** Under which DNS has the name of an address. */
+export function reverseNameOf(address: string): string {
+  const bytes = ipaddr.parse(address).toByteArray().toReversed();
+  if (bytes.length === 4) return `${bytes.join('.')}.in-addr.arpa`;
+  return `${bytes.flatMap((byte) => [byte & 15, byte >> 4].map((half) => half.toString(16))).join('.')}.ip6.arpa`;
+}
