@@ -1,4 +1,5 @@
 import ipaddr from 'ipaddr.js';
+import type { CommandRunner } from '../exec/command.ts';
 
 /** Chains carry the digest of the rules in a name of their own: the host says by itself which rules it has. */
 export const digestChainPrefix = 'rules_';
@@ -6,12 +7,21 @@ export const digestChainPrefix = 'rules_';
 /** The device group of all bridges of ours, so that a network's rules need not name the others. */
 export const bridgeGroup = 28_021;
 
-/** nft applies a script in one step or not at all. The first line makes the table if need be, so that the second can delete it. */
+/** nft applies a script in one step or not at all. */
+export async function loadRules(commands: CommandRunner, text: string, signal: AbortSignal): Promise<void> {
+  await commands.run({ program: 'nft', args: ['-f', '-'], input: { kind: 'text', text } }, signal);
+}
+
+/** The first line makes the table if need be, so that the second can delete it. */
+export function dropTable(table: string): string {
+  return `table ${table}\ndelete table ${table}\n`;
+}
+
 export function replaceTable(table: string, chains: Readonly<Record<string, readonly string[]>>): string {
   const bodies = Object.entries(chains).map(
     ([name, lines]) => `  chain ${name} {\n${lines.map((line) => `    ${line}\n`).join('')}  }\n`,
   );
-  return `table ${table}\ndelete table ${table}\ntable ${table} {\n${bodies.join('')}}\n`;
+  return `${dropTable(table)}table ${table} {\n${bodies.join('')}}\n`;
 }
 
 /** For a raw match: nft of Debian 12 has no name for the address that neighbour discovery is about. */

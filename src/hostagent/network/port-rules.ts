@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { NetworkHost, RenderedText } from './driver.ts';
-import { digestChainPrefix, toHex } from './nft-table.ts';
+import { digestChainPrefix, dropTable, toHex } from './nft-table.ts';
 
 export interface PortAddresses {
   readonly hwaddr: string;
@@ -32,7 +32,7 @@ export function buildBarredPort(id: string): RenderedText {
 }
 
 export function removePortRules(id: string): string {
-  return `table netdev ${portTable(id)}\ndelete table netdev ${portTable(id)}\n`;
+  return dropTable(`netdev ${portTable(id)}`);
 }
 
 /**

@@ -1,26 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { CommandRunner } from '../exec/command.ts';
-import { digestChainPrefix } from '../network/nft-table.ts';
-
-/** As `ip -json -details addr show` has it. */
-export interface Link {
-  readonly ifindex: number;
-  readonly ifname: string;
-  readonly mtu: number;
-  readonly flags: readonly string[];
-  readonly master?: string;
-  readonly linkinfo?: { readonly info_kind?: string };
-  readonly addr_info?: readonly { readonly local?: string; readonly scope?: string }[];
-}
-
-export async function listLinks(
-  commands: CommandRunner,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, Link>> {
-  const args = ['-json', '-details', 'addr', 'show'];
-  const text = await commands.run({ program: 'ip', args, outputLimitBytes: 64 * 2 ** 20 }, signal);
-  return new Map((JSON.parse(text) as readonly Link[]).map((link) => [link.ifname, link])); // iproute2's own form
-}
+import { digestChainPrefix, dropTable } from '../network/nft-table.ts';
 
 /** Lines for the shell that keep the host itself from speaking on an interface, and from listening. */
 export function silenceLines(name: string): readonly string[] {
@@ -57,10 +37,6 @@ export function buildTable(name: string, chains: readonly string[], salt = ''): 
   return { name, digest, text: `${dropTable(name)}table ${name} {\n${all.join('\n')}\n}\n` };
 }
 
-export function dropTable(name: string): string {
-  return `table ${name}\ndelete table ${name}\n`;
-}
-
 /** On ingress the rules come before the host sees anything. */
 export function buildChain(
   chain: string,
@@ -92,8 +68,4 @@ export async function listTables(
         : [],
     ),
   );
-}
-
-export async function loadRules(commands: CommandRunner, text: string, signal: AbortSignal): Promise<void> {
-  await commands.run({ program: 'nft', args: ['-f', '-'], input: { kind: 'text', text } }, signal);
 }

@@ -6,10 +6,12 @@ import { readOnce } from '../../base/read-once.ts';
 import { Turns } from '../../base/turns.ts';
 import { HostError } from '../exec/host-error.ts';
 import { isThere } from '../is-there.ts';
+import { dropTable, loadRules } from '../network/nft-table.ts';
+import { listLinks } from '../network/list-links.ts';
 import { keepChassis, removeChassis, type ChassisWish } from './chassis.ts';
 import { findProgram, stopDaemon, type OvnTools } from './daemons.ts';
 import { removeDatabases } from './databases.ts';
-import { dropTable, listLinks, listTables, loadRules } from './host-network.ts';
+import { listTables } from './host-network.ts';
 import { findHostSwitch, keepOwnSwitch, switchDaemons, type Switch } from './open-switch.ts';
 import {
   buildDetour,

@@ -1,16 +1,9 @@
 import { HostError } from '../exec/host-error.ts';
-import { families, ofFamily, ruleFor } from '../network/bridge/policy/nft-words.ts';
+import { families, ofFamily, ruleFor } from '../network/nft-words.ts';
+import { loadRules } from '../network/nft-table.ts';
+import { listLinks, type Link } from '../network/list-links.ts';
 import { control, type OvnTools } from './daemons.ts';
-import {
-  buildChain,
-  buildTable,
-  listLinks,
-  loadRules,
-  runLines,
-  silenceLines,
-  type Link,
-  type Table,
-} from './host-network.ts';
+import { buildChain, buildTable, runLines, silenceLines, type Table } from './host-network.ts';
 import type { Switch } from './open-switch.ts';
 
 const genevePort = 6081;

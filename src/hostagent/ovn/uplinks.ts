@@ -2,16 +2,9 @@ import { createHash } from 'node:crypto';
 import { physicalName } from '../../api/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import {
-  buildChain,
-  buildTable,
-  dropTable,
-  listLinks,
-  loadRules,
-  runLines,
-  silenceLines,
-  type Link,
-} from './host-network.ts';
+import { dropTable, loadRules } from '../network/nft-table.ts';
+import { listLinks, type Link } from '../network/list-links.ts';
+import { buildChain, buildTable, runLines, silenceLines } from './host-network.ts';
 import { formatMarks, type MarkedRow, type Switch } from './open-switch.ts';
 
 export interface Uplink {

@@ -20,6 +20,7 @@ import { enableForwarding, parseForwarding } from '../forwarding.ts';
 import { networkInterfaceName } from '../names.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
+import { loadRules } from '../nft-table.ts';
 import { AddressBook, type Seat } from './address-book.ts';
 import { parseFirewallDigest } from './bridge-output.ts';
 import { hostsFolder } from './dnsmasq-config.ts';
@@ -191,7 +192,7 @@ async function putPiece(
       return;
     case pieceIds.firewall:
     case pieceIds.trunk:
-      await runNft(commands, piece.text, signal);
+      await loadRules(commands, piece.text, signal);
       return;
     case pieceIds.forwardIpv4:
       await enableForwarding(commands, 'ipv4', signal);
@@ -216,13 +217,13 @@ async function removePiece(
   if (id.startsWith(tunnelPiece)) return removeTunnel(commands, id, signal);
   switch (id) {
     case pieceIds.trunk:
-      await runNft(commands, `delete table bridge ${trunkTable(network.interface)}\n`, signal);
+      await loadRules(commands, `delete table bridge ${trunkTable(network.interface)}\n`, signal);
       return;
     case pieceIds.link:
       await commands.run({ program: 'ip', args: ['link', 'delete', 'dev', network.interface] }, signal);
       return;
     case pieceIds.firewall:
-      await runNft(commands, `delete table inet ${firewallTable(network.interface)}\n`, signal);
+      await loadRules(commands, `delete table inet ${firewallTable(network.interface)}\n`, signal);
       return;
     case pieceIds.service:
       await dnsmasq.stop(signal);
@@ -309,8 +310,4 @@ async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: Ab
   await tools.dnsmasq.stop(signal);
   await rm(tools.directory, { recursive: true, force: true });
   for (const id of [...pieces.keys()].toReversed()) await removePiece(tools, network, id, signal);
-}
-
-async function runNft(commands: CommandRunner, text: string, signal: AbortSignal): Promise<void> {
-  await commands.run({ program: 'nft', args: ['-f', '-'], input: { kind: 'text', text } }, signal);
 }

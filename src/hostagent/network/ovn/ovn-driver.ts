@@ -6,12 +6,14 @@ import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { isThere } from '../../is-there.ts';
-import { listLinks, listTables, loadRules } from '../../ovn/host-network.ts';
+import { listTables } from '../../ovn/host-network.ts';
 import { formatMarks, integrationBridge, type Switch } from '../../ovn/open-switch.ts';
 import type { OvnHost } from '../../ovn/ovn-host.ts';
 import type { NetworkDriver, NetworkHost, NetworkRef, NetworkSpec } from '../driver.ts';
 import { createPortGuard } from '../port-guard.ts';
 import { portScriptCommand, putPortScript, removePortScript } from '../port-script.ts';
+import { loadRules } from '../nft-table.ts';
+import { listLinks } from '../list-links.ts';
 import { buildSplice, buildSpliceScript, receivingChain, switchEndOf } from './port-splice.ts';
 
 export interface OvnDriverDeps {

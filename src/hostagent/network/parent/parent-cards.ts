@@ -17,6 +17,7 @@ import {
   putPortScript,
   removePortScript,
 } from '../port-script.ts';
+import { listLinks } from '../list-links.ts';
 import { wirePhysical, wireStacked } from './direct-scripts.ts';
 import { relayOf, wireRouted, wireToBridge, wireToMacvlan } from './pair-scripts.ts';
 import { ifEnded, quote, type Lines, type Wiring } from './script-parts.ts';
@@ -25,11 +26,6 @@ interface Deps {
   readonly commands: CommandRunner;
   readonly directory: string;
   readonly portsDirectory: string;
-}
-
-interface Link {
-  readonly kind: string | undefined;
-  readonly isUp: boolean;
 }
 
 /** The cards of the networks of one type: their rules and scripts, and what those have left on the host. */
@@ -85,7 +81,7 @@ export class ParentCards {
     for (const { id, undo } of plugged) {
       const { link, table } = relayOf(id);
       if (!(await isInUse(undo, links.has(id)))) await this.#undo(id, signal);
-      else if (links.get(id)?.isUp !== true) continue;
+      else if (links.get(id)?.flags.includes('UP') !== true) continue;
       else if (this.#type === 'routed') proxies.push(...listProxies(undo));
       else if (this.#type === 'macvlan' && !(links.has(link) && tables.includes(table)))
         await commands.run(portScriptCommand(portsDirectory, id), signal).catch(ignoreFailure);
@@ -186,24 +182,4 @@ function valueIn(undo: string, variable: string): string | undefined {
 /** It costs that card alone, and is tried again with the next pass. */
 function ignoreFailure(error: unknown): void {
   if (!isHostError(error, 'CommandFailed')) throw error;
-}
-
-interface IpLink {
-  readonly ifname: string;
-  readonly flags?: readonly string[];
-  readonly linkinfo?: { readonly info_kind?: string };
-}
-
-export async function listLinks(
-  commands: CommandRunner,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, Link>> {
-  const text = await commands.run({ program: 'ip', args: ['-json', '-details', 'link', 'show'] }, signal);
-  const links = JSON.parse(text) as readonly IpLink[]; // iproute2's own form
-  return new Map(
-    links.map(({ ifname, flags = [], linkinfo }) => [
-      ifname,
-      { kind: linkinfo?.info_kind, isUp: flags.includes('UP') },
-    ]),
-  );
 }

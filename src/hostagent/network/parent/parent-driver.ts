@@ -15,7 +15,8 @@ import {
   type Piece,
 } from '../driver.ts';
 import { enableForwarding, parseForwarding } from '../forwarding.ts';
-import { listLinks, ParentCards } from './parent-cards.ts';
+import { listLinks } from '../list-links.ts';
+import { ParentCards } from './parent-cards.ts';
 
 export interface ParentDriverDeps {
   readonly commands: CommandRunner;
@@ -62,8 +63,11 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
     const pieces = new Map<string, string>(ownerUid === '' ? [] : [[pieceIds.owner, ownerUid]]);
     for (const name of [...lent, ...(await cards.listLent(network))])
       pieces.set(pieceIds.parent + name, isThere);
-    for (const [name, { kind }] of links)
-      pieces.set(pieceIds.parent + name, type === 'host-bridge' && kind === 'bridge' ? isBridge : isThere);
+    for (const [name, { linkinfo }] of links)
+      pieces.set(
+        pieceIds.parent + name,
+        type === 'host-bridge' && linkinfo?.info_kind === 'bridge' ? isBridge : isThere,
+      );
     if (type === 'routed') {
       const text = await commands.run({ program: 'ip', args: ['-json', 'netconf', 'show'] }, signal);
       const { forwardsIpv4, forwardsIpv6 } = parseForwarding(text);

@@ -9,6 +9,7 @@ import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import type { NetworkRef, NetworkSpec } from '../../driver.ts';
 import type { CardOwner, LocalCard, NetworkPolicies, PlanPolicies } from '../../policies.ts';
 import type { AddressBook } from '../address-book.ts';
+import { loadRules } from '../../nft-table.ts';
 import { allowHairpins, forgetFlows, hideBridged, showBridged, type Flow } from './bridge-switches.ts';
 import {
   buildScript,
@@ -148,8 +149,7 @@ export class BridgePolicies {
     const commands = this.#commands;
     const present = parseContents(await commands.run({ program: 'nft', args: listContents }, signal), bridge);
     const text = buildScript(bridge, tables, present);
-    if (text !== '')
-      await commands.run({ program: 'nft', args: ['-f', '-'], input: { kind: 'text', text } }, signal);
+    if (text !== '') await loadRules(commands, text, signal);
     if (text.includes('delete table bridge ')) await hideBridged(commands, bridge, signal);
   }
 

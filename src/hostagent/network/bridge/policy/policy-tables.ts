@@ -3,7 +3,7 @@ import { digestChainPrefix } from '../../nft-table.ts';
 import type { LocalCard, NetworkPolicies } from '../../policies.ts';
 import { firewallTable } from '../firewall.ts';
 import { digestOf } from '../render-bridge.ts';
-import type { Chains } from './nft-words.ts';
+import type { Chains } from '../../nft-words.ts';
 import { renderAclHooks } from './render-acls.ts';
 import { renderForwards } from './render-forwards.ts';
 import { renderTiers } from './render-tiers.ts';

@@ -2,7 +2,7 @@ import type { CardGroup, Direction } from '../../../../api/policy/compiled-polic
 import { canonicalSubnet } from '../../../../base/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import type { LocalCard, NetworkPolicies } from '../../policies.ts';
-import { families, familyOf, hook, matchPorts, ofFamily, ruleFor, type Chains } from './nft-words.ts';
+import { families, familyOf, hook, matchPorts, ofFamily, ruleFor, type Chains } from '../../nft-words.ts';
 import { groupChain } from './render-tiers.ts';
 
 interface Guarded extends LocalCard {

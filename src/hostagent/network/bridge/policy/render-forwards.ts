@@ -2,7 +2,7 @@ import type { CompiledForward } from '../../../../api/policy/forwards.ts';
 import { canonicalSubnet } from '../../../../base/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import type { NetworkPolicies } from '../../policies.ts';
-import { familyOf, hook, matchPorts, ruleFor, type Chains } from './nft-words.ts';
+import { familyOf, hook, matchPorts, ruleFor, type Chains } from '../../nft-words.ts';
 
 /** A target sees its client's address, unless the answer would then not come back by this member. */
 export function renderForwards(

@@ -6,7 +6,7 @@ import type {
 } from '../../../../api/policy/compiled-policy.ts';
 import type { NetworkRef } from '../../driver.ts';
 import { digestOf } from '../render-bridge.ts';
-import { families, matchPorts, ofFamily, type Chains, type Family } from './nft-words.ts';
+import { families, matchPorts, ofFamily, type Chains, type Family } from '../../nft-words.ts';
 
 export interface RenderedTiers {
   readonly chains: Chains;

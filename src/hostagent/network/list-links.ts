@@ -1,0 +1,21 @@
+import type { CommandRunner } from '../exec/command.ts';
+
+/** As `ip -json -details addr show` has it. */
+export interface Link {
+  readonly ifindex: number;
+  readonly ifname: string;
+  readonly mtu: number;
+  readonly flags: readonly string[];
+  readonly master?: string;
+  readonly linkinfo?: { readonly info_kind?: string };
+  readonly addr_info?: readonly { readonly local?: string; readonly scope?: string }[];
+}
+
+export async function listLinks(
+  commands: CommandRunner,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, Link>> {
+  const args = ['-json', '-details', 'addr', 'show'];
+  const text = await commands.run({ program: 'ip', args, outputLimitBytes: 64 * 2 ** 20 }, signal);
+  return new Map((JSON.parse(text) as readonly Link[]).map((link) => [link.ifname, link])); // iproute2's own form
+}
