@@ -4,7 +4,8 @@ import type { Network } from '../generated/network.ts';
 import { selects } from '../label-selector.ts';
 import { systemNamespace } from '../names.ts';
 import { keyOf } from '../resource.ts';
-import { closedTier, compileTier, listRules } from './compile-tier.ts';
+import { allowed } from './allowance.ts';
+import { closedTier, compileTier, listRules, type TierTools } from './compile-tier.ts';
 import type { CardGroup, CompiledPolicy, Direction, PolicyCard, Tier } from './compiled-policy.ts';
 import { nameAfter, PeerSets, type PeerSources } from './peer-sets.ts';
 
@@ -87,8 +88,9 @@ function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSe
       if (missing[0] !== undefined) return [closedTier(`${missing[0]} is missing`)];
       const speaking = acls.filter(({ spec }) => spec[direction] !== undefined);
       if (speaking.length === 0) return [];
-      if (countMatches(speaking, direction) <= mostMatches)
-        return [compileTier(speaking, direction, { namespace, peers, problems })];
+      const count = countMatches(speaking, direction);
+      if (count <= mostMatches)
+        return [compileAllowed(speaking, count, direction, { namespace, peers, problems })];
       const names = speaking.slice(0, 3).map(keyOf).join(', ');
       problems.push(
         `the ACLs of a card (${names}) have more than ${mostMatches} pairs of peers and ports for ${direction}, so nothing passes; address sets take fewer`,
@@ -96,6 +98,27 @@ function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSe
       return [closedTier('too many rules')];
     });
   return { ingress: compile('ingress'), egress: compile('egress'), problems };
+}
+
+function compileAllowed(
+  acls: readonly NetworkACL[],
+  count: number,
+  direction: Direction,
+  tools: TierTools,
+): Tier {
+  const { allowance } = tools.peers;
+  const payer = acls[0]?.metadata.namespace ?? '';
+  allowance.spend(payer, 'pairs', count);
+  const problems: string[] = [];
+  const tier = allowance.isExceeded(payer) ? [] : compileTier(acls, direction, { ...tools, problems });
+  if (!allowance.isExceeded(payer)) {
+    tools.problems.push(...problems);
+    return tier;
+  }
+  tools.problems.push(
+    `the ACLs of namespace ${payer} come to more than ${allowed.pairs} pairs of peers and ports or ${allowed.addresses} addresses on one network, so nothing passes some of its cards`,
+  );
+  return closedTier('too many rules');
 }
 
 export function countMatches(acls: readonly NetworkACL[], direction: Direction): number {

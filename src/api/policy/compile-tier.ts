@@ -8,7 +8,7 @@ import { keyOf } from '../resource.ts';
 import type { Action, CompiledRule, Direction, Service, Tier } from './compiled-policy.ts';
 import type { Peer, PeerSets } from './peer-sets.ts';
 
-interface TierTools {
+export interface TierTools {
   /** Of the cards that are guarded. */
   readonly namespace: string;
   readonly peers: PeerSets;
@@ -26,9 +26,10 @@ export function compileTier(acls: readonly NetworkACL[], direction: Direction, t
       compileRule(acl, rule, `${keyOf(acl)} ${direction} ${index + 1}`, tools),
     ),
   );
+  const isLogged = acls.some(({ spec }) => spec[direction]?.logDefault === true);
   const defaults = acls.map((acl) => ({
     action: acl.spec[direction]?.defaultAction ?? 'Reject',
-    isLogged: acls.some(({ spec }) => spec[direction]?.logDefault === true),
+    isLogged,
     origin: `${keyOf(acl)} ${direction} default`,
   }));
   const rank = ({ action }: CompiledRule): number => strictestFirst.indexOf(action);

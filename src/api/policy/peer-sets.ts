@@ -3,6 +3,7 @@ import { mergeSubnets, parseRange } from '../../base/address-ranges.ts';
 import type { NetworkACLIngressRuleFrom } from '../generated/network-acl.ts';
 import type { NetworkAddressSet } from '../generated/network-address-set.ts';
 import { selects, type Labels } from '../label-selector.ts';
+import { Allowance } from './allowance.ts';
 import type { PolicyCard } from './compiled-policy.ts';
 
 export type Peer = NetworkACLIngressRuleFrom;
@@ -18,6 +19,7 @@ export interface PeerSources {
 /** Works out the addresses of each peer once, however many rules name it. */
 export class PeerSets {
   readonly sets = new Map<string, readonly string[]>();
+  readonly allowance = new Allowance();
   readonly #sources: PeerSources;
   readonly #cardsIn: ReadonlyMap<string, readonly PolicyCard[]>;
   readonly #missing = new Set<string>();
@@ -27,24 +29,30 @@ export class PeerSets {
     this.#cardsIn = Map.groupBy(sources.cards, ({ namespace }) => namespace);
   }
 
-  /** The name of its set; undefined where it names an address set that cannot be used. */
+  /** The name of its set; undefined where it names an address set that cannot be used, or its namespace has had enough. */
   add(peer: Peer, namespaces: { readonly ofAcl: string; readonly ofCard: string }): string | undefined {
     const scope = peer.addressSet === undefined ? namespaces.ofCard : namespaces.ofAcl;
     const isEverywhere = peer.ipBlock !== undefined || peer.namespaceSelector !== undefined;
     const name = nameAfter([isEverywhere ? '' : scope, peer]);
     if (this.sets.has(name)) return name;
-    const subnets = this.#missing.has(name) ? undefined : this.#resolve(peer, scope);
+    if (this.allowance.isExceeded(namespaces.ofAcl)) return undefined;
+    const subnets = this.#missing.has(name) ? undefined : this.#resolve(peer, scope, namespaces.ofAcl);
     if (subnets === undefined) this.#missing.add(name);
     else this.sets.set(name, subnets);
     return subnets && name;
   }
 
-  #resolve(peer: Peer, namespace: string): readonly string[] | undefined {
+  #resolve(peer: Peer, namespace: string, payer: string): readonly string[] | undefined {
     const { addressSet, ipBlock, instanceSelector = {}, namespaceSelector } = peer;
-    if (ipBlock !== undefined) return mergeSubnets([ipBlock.cidr], ipBlock.except);
+    const paid = (addresses: readonly string[]): readonly string[] => {
+      this.allowance.spend(payer, 'addresses', addresses.length);
+      return addresses;
+    };
+    if (ipBlock !== undefined) return paid(subnetsOfBlock(ipBlock));
     if (addressSet !== undefined) {
       const set = this.#sources.getAddressSet(namespace, addressSet);
-      return set && subnetsOf(set);
+      const subnets = set && subnetsOf(set);
+      return subnets && paid(subnets);
     }
     const isChosen = (name: string): boolean => {
       if (namespaceSelector === undefined) return name === namespace;
@@ -52,16 +60,28 @@ export class PeerSets {
       return selects(namespaceSelector, { ...labels, 'kubernetes.io/metadata.name': name });
     };
     return mergeSubnets(
-      [...this.#cardsIn]
-        .flatMap(([name, cards]) => (isChosen(name) ? cards : []))
-        .filter(({ labels }) => selects(instanceSelector, labels))
-        .flatMap(({ addresses, otherAddresses }) => [...addresses, ...otherAddresses]),
+      paid(
+        [...this.#cardsIn]
+          .flatMap(([name, cards]) => (isChosen(name) ? cards : []))
+          .filter(({ labels }) => selects(instanceSelector, labels))
+          .flatMap(({ addresses, otherAddresses }) => [...addresses, ...otherAddresses]),
+      ),
     );
   }
 }
 
 /** A large set takes a tenth of a second, and is asked for at each launch. Objects of a cache never change. */
 const merged = new WeakMap<NetworkAddressSet, readonly string[] | undefined>();
+
+type IpBlock = NonNullable<Peer['ipBlock']>;
+/** Each exception can cut a block into a hundred more. */
+const cut = new WeakMap<IpBlock, readonly string[]>();
+
+function subnetsOfBlock(block: IpBlock): readonly string[] {
+  const subnets = cut.get(block) ?? mergeSubnets([block.cidr], block.except);
+  cut.set(block, subnets);
+  return subnets;
+}
 
 /** None where an entry is wrong: to leave that out could let through whom it was meant to stop. */
 function subnetsOf(set: NetworkAddressSet): readonly string[] | undefined {

@@ -76,6 +76,43 @@ describe('api/policy/compile-policy', () => {
     assert.match(problems.join(), /more than 1000 pairs/);
   });
 
+  describe('with a tenant that wants too much', () => {
+    const modest = buildAcl('shop/a', { instanceSelector: {}, ingress: { defaultAction: 'Allow' } });
+    const listClosed = ({ groups }: CompiledPolicy) =>
+      groups.flatMap(({ cards, ingress }) => (ingress.at(-1)?.[0]?.origin === 'too many rules' ? cards : []));
+    const times = <T>(length: number, build: (index: number) => T) =>
+      Array.from({ length }, (_, index) => build(index));
+
+    it('stops working out its addresses', () => {
+      const from = (rule: number) =>
+        times(20, (peer) => ({
+          ipBlock: { cidr: '::/0', except: times(20, (hole) => `${hole + 1}00::${rule}:${peer}/128`) },
+        }));
+      const rules = times(3, (rule) => ({ action: 'Allow' as const, from: from(rule) }));
+      const greedy = buildAcl('other/a', { instanceSelector: {}, ingress: { rules } });
+      const compiled = compilePolicy(castSources({ acls: [modest, greedy] }));
+      assert.deepEqual(listClosed(compiled), ['rival']);
+      assert([...compiled.sets.values()].flat().length < 53_000);
+      assert.match(compiled.problems.join(), /^the ACLs of namespace other come to more than[^,]*,[^,]*$/);
+    }).timeout(60_000);
+
+    it('does not multiply its rules by its cards', () => {
+      const rules = times(50, () => ({
+        action: 'Allow' as const,
+        ports: times(20, (port) => ({ port: port + 1 })),
+      }));
+      const own = times(99, (index) => buildAcl(`other/c${index}`, { ingress: {} }));
+      const large = buildAcl('other/all', { instanceSelector: {}, ingress: { rules } });
+      const sources = castSources({ acls: [modest, large, ...own] });
+      const cards = own.map(({ metadata: { name } }) => ({
+        ...{ id: name, instance: 'many', namespace: 'other', labels: {}, acls: [name] },
+        ...{ addresses: [], otherAddresses: [] },
+      }));
+      const closed = listClosed(compilePolicy(sources, [...cards, ...sources.cards]));
+      assert.deepEqual([closed.length, closed.includes('web')], [90, false]);
+    });
+  });
+
   it('makes one list of two tiers', () => {
     const rule = (action: 'Allow' | 'Drop', origin: string) => ({
       action,
