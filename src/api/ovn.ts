@@ -6,6 +6,8 @@ export const ovnAuthoritySecret = 'ovn-authority';
 /** In the system namespace: what lets the members into an OVN that somebody else runs. */
 export const ovnClientSecret = 'ovn-client';
 
+export const genevePort = 6081;
+
 export const ovnDatabases = {
   northbound: { schema: 'OVN_Northbound', port: 6641, raftPort: 6643 },
   southbound: { schema: 'OVN_Southbound', port: 6642, raftPort: 6644 },

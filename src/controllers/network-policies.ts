@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { clusterSettings } from '../api/defaults.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { NetworkForward } from '../api/generated/network-forward.ts';
 import { networkACLs, networkAddressSets, networkForwards } from '../api/generated/resources.ts';
@@ -70,6 +71,7 @@ function depsFor(forward: NetworkForward, { indexes, informers }: World): Accept
     listNetworks: () => informers.networks.list(),
     listWithSameAddress: (one) => informers.forwards.list().filter((other) => hasAddressOf(one, other)),
     listClusterAddresses: () => listClusterAddresses(informers),
+    getZonePort: () => clusterSettings(informers.clusters.get(clusterName)).zonePort,
     listInstances: () => indexes.instancesByNamespace.of(forward.metadata.namespace ?? ''),
     addressesOf: (instance) =>
       network !== undefined && spansMembers(network)

@@ -1,7 +1,7 @@
 import { canonicalIp } from '../../base/canonical-ip.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { containsSubnet } from '../../base/subnets.ts';
-import { isTrue } from '../conditions.ts';
+import { findCondition } from '../conditions.ts';
 import type { NetworkForward } from '../generated/network-forward.ts';
 import type { Network } from '../generated/network.ts';
 import { namesInstance } from '../host-access.ts';
@@ -30,6 +30,8 @@ export interface ForwardedPorts {
 }
 
 export const acceptedCondition = 'Accepted';
+/** Its reason, where the listen address is a member's or the virtual one. */
+export const clusterAddressReason = 'ClusterAddress';
 const healthCheckDefaults = { intervalSeconds: 10, timeoutSeconds: 5, successCount: 3, failureCount: 3 };
 
 /**
@@ -50,10 +52,15 @@ export function compileForwards(
 
 /** The grant is looked at again: what is taken back ends also while no controller runs. */
 export function isServed(forward: NetworkForward, network: Network): boolean {
+  return forward.spec.network === network.metadata.name && isAccepted(forward) && isGranted(forward, network);
+}
+
+/** On an address of the cluster, other ports wait for their verdict: they may be those by which it would have to come. */
+function isAccepted({ metadata, status }: NetworkForward): boolean {
+  const accepted = findCondition(status, acceptedCondition);
   return (
-    forward.spec.network === network.metadata.name &&
-    isTrue(forward.status, acceptedCondition) &&
-    isGranted(forward, network)
+    accepted?.status === 'True' &&
+    (accepted.reason !== clusterAddressReason || accepted.observedGeneration === metadata.generation)
   );
 }
 

@@ -1,3 +1,4 @@
+import { genevePort } from '../../api/ovn.ts';
 import { HostError } from '../exec/host-error.ts';
 import { families, ofFamily, ruleFor } from '../network/nft-words.ts';
 import { loadRules } from '../network/nft-table.ts';
@@ -6,7 +7,6 @@ import { control, type OvnTools } from './daemons.ts';
 import { buildChain, buildTable, runLines, silenceLines, type Table } from './host-network.ts';
 import type { Switch } from './open-switch.ts';
 
-const genevePort = 6081;
 // The names of networks hold no underscore, so none of them can be in the way.
 export const guardTable = 'inet muster_ovn';
 export const detourTable = 'netdev muster_ovn';

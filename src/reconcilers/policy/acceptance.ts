@@ -1,10 +1,13 @@
 import { isTrue } from '../../api/conditions.ts';
+import { networkSettings } from '../../api/defaults.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { admitsNamespace, sayNotAdmitted } from '../../api/network.ts';
+import { genevePort, ovnDatabases } from '../../api/ovn.ts';
 import {
   acceptedCondition,
+  clusterAddressReason,
   isGranted,
   listForwardedPorts,
   type ForwardedPorts,
@@ -22,6 +25,7 @@ export interface AcceptanceDeps {
   readonly listWithSameAddress: (forward: NetworkForward) => readonly NetworkForward[];
   /** Of members and the virtual one, each with the port of the API. */
   readonly listClusterAddresses: () => readonly { readonly address: string; readonly port: number }[];
+  readonly getZonePort: () => number;
 }
 
 /** Gives a forward its listen address. Who has one keeps it; of two that want it at once the older gets it. */
@@ -30,7 +34,8 @@ export const acceptance: Step<Draft<NetworkForward>, AcceptanceDeps> = {
   run(draft, deps) {
     const refusal = findRefusal(draft, deps) ?? findRival(draft, deps);
     if (refusal !== undefined) draft.status.targets = undefined;
-    return refusal ?? settled;
+    const isClusters = findApiPort(draft, deps) !== undefined;
+    return refusal ?? (isClusters ? { kind: 'settled', reason: clusterAddressReason } : settled);
   },
 };
 
@@ -81,17 +86,32 @@ function findHolder(forward: NetworkForward, own: Network, deps: AcceptanceDeps)
     .find(({ spec }) => spec.grants?.some(({ routes }) => routes?.some(hasIt)));
   if (router !== undefined)
     return `is in a subnet that network ${router.metadata.name} grants for routes; choose another`;
-  const api = deps.listClusterAddresses().find(({ address }) => hasIt(address))?.port;
+  const api = findApiPort(forward, deps);
   if (api === undefined) return undefined;
   const isMeant = own.spec.grants?.some(({ listenAddresses }) =>
     listenAddresses?.some((one) => containsSubnet(listenAddress, one)),
   );
-  const sparesApi = listForwardedPorts(forward)?.every(
-    (one) => !overlap(one, { protocol: 'tcp', first: api, last: api }),
-  );
-  return isMeant === true && sparesApi === true
+  const kept = listClusterPorts(api, deps);
+  const sparesThem = listForwardedPorts(forward)?.every((one) => !kept.some((port) => overlap(one, port)));
+  return isMeant === true && sparesThem === true
     ? undefined
-    : `is the cluster's own: it has to be granted by itself, and the forward to name ports other than ${api}`;
+    : `is the cluster's own: it has to be granted by itself, and the forward to name ports other than ${kept.map(({ first, protocol }) => `${first}/${protocol}`).join(', ')}`;
+}
+
+function findApiPort({ spec }: NetworkForward, deps: AcceptanceDeps): number | undefined {
+  return deps.listClusterAddresses().find(({ address }) => containsSubnet(address, spec.listenAddress))?.port;
+}
+
+/** Who got the port of a tunnel would get the packets of all networks in it. Also those that no network uses yet. */
+function listClusterPorts(api: number, deps: AcceptanceDeps): readonly ForwardedPorts[] {
+  const tunnels = deps.listNetworks().map((network) => networkSettings(network).bridge.tunnelPort);
+  const databases = Object.values(ovnDatabases).flatMap(({ port, raftPort }) => [port, raftPort]);
+  const of = (protocol: ForwardedPorts['protocol'], ports: readonly number[]) =>
+    [...new Set(ports)].map((port) => ({ protocol, first: port, last: port }));
+  return [
+    ...of('tcp', [api, ...databases.toSorted(), deps.getZonePort()]),
+    ...of('udp', [...tunnels, genevePort, deps.getZonePort()]),
+  ];
 }
 
 function findRival(forward: NetworkForward, deps: AcceptanceDeps): Outcome | undefined {

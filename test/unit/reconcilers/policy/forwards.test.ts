@@ -4,7 +4,13 @@ import type { Network } from '../../../../src/api/generated/network.ts';
 import { compileForwards } from '../../../../src/api/policy/forwards.ts';
 import { acceptance } from '../../../../src/reconcilers/policy/acceptance.ts';
 import { targets } from '../../../../src/reconcilers/policy/targets.ts';
-import { buildCondition, buildInstance, buildNetwork, runStep } from '../../../support/build-objects.ts';
+import {
+  buildCondition,
+  buildInstance,
+  buildNetwork,
+  neverAborted,
+  runStep,
+} from '../../../support/build-objects.ts';
 import { buildForward, castCards } from '../../../support/policy/cast.ts';
 
 type Spec = Partial<NetworkForward['spec']>;
@@ -62,6 +68,14 @@ describe('reconcilers/policy/acceptance', () => {
     ['takes ports of a member that is granted', { ...web, listenAddress: '192.0.2.2' }, /^settled/],
     ['does not take all of them', { listenAddress: '192.0.2.2' }, /other than 8443/],
     ['nor that of the API', { listenAddress: '192.0.2.2', ports: [{ port: 8443 }] }, /other than 8443/],
+    ...[4789, 6081].map(
+      (port) =>
+        [
+          `nor ${port}, of the tunnels`,
+          { listenAddress: '192.0.2.2', ports: [{ port, protocol: 'UDP' as const }] },
+          /other than .*4789\/udp/,
+        ] as [string, Spec, RegExp],
+    ),
     ['shares by ports', web, /^settled/, [forward('shop/a', dns, accepted)]],
     ['shares no port', web, /taken by forward a/, [forward('shop/a', { ports: [{ port: 85 }] })]],
     ['shares nothing with one that has all', web, /taken by forward a/, [forward('shop/a')]],
@@ -87,6 +101,7 @@ describe('reconcilers/policy/acceptance', () => {
       const draft = forward('shop/m', spec, { targets: [] });
       const outcome = await runStep(acceptance, draft, {
         listNetworks: () => networks,
+        getZonePort: () => 8853,
         listWithSameAddress: () => [draft, ...others],
         listClusterAddresses: () => ['192.0.2.1', '192.0.2.2'].map((address) => ({ address, port: 8443 })),
       });
@@ -94,6 +109,26 @@ describe('reconcilers/policy/acceptance', () => {
       assert.equal(draft.status.targets === undefined, outcome.startsWith('blocked'));
     });
   }
+
+  it('serves other ports on an address of a member only once they are judged', async () => {
+    const countServed = async (listenAddress: string, generation: number) => {
+      const draft = forward('shop/m', { ...web, listenAddress });
+      const { reason = 'Accepted' } = await acceptance.run(
+        draft,
+        {
+          ...{ listNetworks: () => networks, listWithSameAddress: () => [], getZonePort: () => 8853 },
+          listClusterAddresses: () => [{ address: '192.0.2.2', port: 8443 }],
+        },
+        neverAborted,
+      );
+      const conditions = [buildCondition('Accepted', { reason, observedGeneration: 1 })];
+      const stored = { ...draft, metadata: { ...draft.metadata, generation }, status: { conditions } };
+      return compileForwards(net('lan'), [stored], []).length;
+    };
+    assert.equal(await countServed('192.0.2.2', 1), 1);
+    assert.equal(await countServed('192.0.2.2', 2), 0);
+    assert.equal(await countServed('203.0.113.1', 2), 1);
+  });
 });
 
 describe('reconcilers/policy/targets', () => {
