@@ -1,6 +1,6 @@
 import { networkSettings } from '../../api/defaults.ts';
 import { logicalPortName } from '../../api/ovn.ts';
-import { deriveIpv6 } from '../../base/eui64.ts';
+import { deriveIpv6, linkLocalAddress } from '../../base/eui64.ts';
 import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
 import { reverseNameOf } from '../../base/reverse-name.ts';
 import { nameserversOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
@@ -24,10 +24,12 @@ function renderPort({ network }: LogicalNetwork, port: LogicalPort, dhcp: Row['c
   const own = [
     ...new Set([...addresses, ...present(!dhcpStateful && deriveIpv6(network.status?.ipv6Address, hwaddr))]),
   ];
+  // With a MAC address alone it could send with any other.
+  const bound = own.length === 0 ? [linkLocalAddress(hwaddr)] : own;
   return row('Logical_Switch_Port', id, {
     name: logicalPortName(network.metadata, id),
     addresses: present([hwaddr, ...own].join(' '), isUnfiltered && 'unknown'),
-    port_security: present(!isUnfiltered && [hwaddr, ...own, ...routes].join(' ')),
+    port_security: present(!isUnfiltered && [hwaddr, ...bound, ...routes].join(' ')),
     // No chassis has this name: without the option any could claim the port.
     options: pairs({ 'requested-chassis': chassis.join() || 'nowhere' }),
     ...dhcp,

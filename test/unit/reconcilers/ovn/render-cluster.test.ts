@@ -111,6 +111,12 @@ describe('reconcilers/ovn/render-cluster', () => {
       /fe00/,
     ],
     [
+      'binds one that has no address in the subnets, too',
+      'Logical_Switch_Port',
+      { spec: { ipv6: { dhcpStateful: true } }, held: { ipv4Address: '10.9.0.5', ipv6Address: 'fd09::5' } },
+      /port_security:set,02:00:00:00:00:05 fe80::ff:fe00:5,/,
+    ],
+    [
       'binds none that is unfiltered',
       'Logical_Switch_Port',
       { port: { unfiltered: true } },
