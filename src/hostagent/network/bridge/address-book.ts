@@ -1,5 +1,5 @@
 import { canonicalIp } from '../../../base/canonical-ip.ts';
-import { hostOfCidr } from '../../../base/subnets.ts';
+import { containsSubnet, hostOfCidr } from '../../../base/subnets.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Ipv4Spec, NetworkHost, NetworkSpec } from '../driver.ts';
 import { deriveIpv6 } from '../../../base/eui64.ts';
@@ -43,6 +43,7 @@ export class AddressBook {
   /** Throws `InUse` when the host wants what is somebody else's, `NoSpace` when nothing is left to lend. */
   take(spec: NetworkSpec, host: NetworkHost, leases: Leases): Seat {
     const hwaddr = host.hwaddr.toLowerCase();
+    if (host.ipv6Address !== undefined) refuseForeignIpv6(spec, canonicalIp(host.ipv6Address));
     const ipv6Addresses = listIpv6(spec, hwaddr, host.ipv6Address);
     for (const address of [hwaddr, ...ipv6Addresses]) this.#refuseTaken(spec, host.id, address);
     const ipv4Address = this.#chooseIpv4(spec, host, leases);
@@ -131,6 +132,14 @@ function listIpv6({ ipv6 }: NetworkSpec, hwaddr: string, reserved: string | unde
     isHandedOut ? undefined : deriveIpv6(ipv6?.address, hwaddr),
   ];
   return [...new Set(found.filter((address) => address !== undefined))];
+}
+
+/** The card may send with what it reserves, and answer for it: nobody here holds those outside, or the link-local ones. */
+function refuseForeignIpv6({ name, ipv6 }: NetworkSpec, address: string): void {
+  const isLinkLocal = containsSubnet('fe80::/10', address);
+  if (!isLinkLocal && (ipv6 === undefined || containsSubnet(ipv6.address, address))) return;
+  const why = isLinkLocal ? 'a link-local one follows from the MAC address' : `it has ${ipv6?.address ?? ''}`;
+  throw new HostError('InUse', `taking address ${address} on network ${name}: ${why}`);
 }
 
 function isForRouters(ipv4: Ipv4Spec | undefined, address: string): boolean {

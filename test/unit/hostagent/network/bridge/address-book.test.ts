@@ -61,6 +61,8 @@ describe('hostagent/network/bridge/address-book', () => {
     ['another’s hardware address', { hwaddr: '00:16:3E:00:01:01' }],
     ['the gateway’s hardware address', { hwaddr: network.hwaddr }],
     ['the IPv6 address that follows from another’s', { ipv6Address: 'FD42:5:0:0:216:3eff:fe00:101' }],
+    ['an IPv6 address outside the subnet', { ipv6Address: '2001:db8::53' }],
+    ['the gateway’s link-local address', { ipv6Address: 'fe80::216:3eff:fe00:1' }],
     ['the gateway’s IPv6 address', { ipv6Address: 'fd42:5::1' }],
   ];
   for (const [name, wish] of foreign) {
