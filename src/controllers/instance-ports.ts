@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../api/api-error.ts';
+import { expandInstance } from '../api/expand-instance.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { NetworkPort } from '../api/generated/network-port.ts';
 import { networkPorts as resource, networks as networkResource } from '../api/generated/resources.ts';
-import { controllerComponent } from '../api/names.ts';
-import { spansMembers } from '../api/network.ts';
+import { controllerComponent, defaultNamespace } from '../api/names.ts';
+import { admitsNamespace, spansMembers } from '../api/network.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
-import { listPortWishes } from '../reconcilers/network/port-wishes.ts';
+import { hasLeftItsAddresses, listPortWishes } from '../reconcilers/network/port-wishes.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
 import type { InformerChange } from '../runtime/informer.ts';
@@ -41,7 +42,15 @@ export function createInstancePortsController(
     onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isBeside }),
     relatedKeys(networks, (change) =>
       isOtherSpec(change) && [change.before, change.after].some((one) => one && spansMembers(one))
-        ? references.instancesOf(networkResource, { name: change.key }).map(keyOf)
+        ? [
+            ...references.instancesOf(networkResource, { name: change.key }).map(keyOf),
+            // Those whose profile is missing no longer refer to it.
+            ...networkPorts
+              .list()
+              .flatMap((port) =>
+                port.spec.network === change.key ? keyBeside(port, port.spec.instance) : [],
+              ),
+          ]
         : [],
     ),
   );
@@ -55,17 +64,18 @@ export function createInstancePortsController(
 function concernsPorts(change: InformerChange<Instance>): boolean {
   const [before, after] = [change.before, change.after].map((one) => [
     one?.metadata.labels,
-    one?.status?.renamedTo,
+    one !== undefined && hasLeftItsAddresses(one),
   ]);
   return isReferenceChange(change) || !isDeepStrictEqual(before, after);
 }
 
 async function keepPorts(
-  { indexes, informers, references }: World,
+  world: World,
   clusterApi: PortWriter,
   key: string,
   signal: AbortSignal,
 ): Promise<undefined> {
+  const { indexes, informers, references } = world;
   const instance = informers.instances.get(key);
   const wishes =
     instance &&
@@ -74,6 +84,7 @@ async function keepPorts(
   for (const stored of indexes.portsByInstance.of(key)) {
     const wish = missing.get(stored.metadata.name);
     missing.delete(stored.metadata.name);
+    if (wish === undefined && instance !== undefined && outlastsProfile(stored, instance, world)) continue;
     // One of another network is made anew when this one is seen to be gone.
     await ignoreRace(
       wish?.spec.network === stored.spec.network
@@ -85,6 +96,23 @@ async function keepPorts(
   if (instance?.metadata.deletionTimestamp !== undefined) return undefined;
   for (const wish of missing.values()) await ignoreRace(clusterApi.create(resource, wish, signal));
   return undefined;
+}
+
+/** The card may be of a profile that is missing, and goes on running. What was granted to it cannot be judged anew. */
+function outlastsProfile(port: NetworkPort, instance: Instance, { informers }: World): boolean {
+  const { namespace = defaultNamespace, ownerReferences } = port.metadata;
+  const { member, network: name, routes, unfiltered } = port.spec;
+  const network = informers.networks.get(name);
+  return (
+    expandInstance(instance, (profile) => informers.profiles.get(keyBeside(port, profile))).kind ===
+      'missing' &&
+    ownerReferences?.[0]?.uid === instance.metadata.uid &&
+    member === instance.status?.member &&
+    network !== undefined &&
+    spansMembers(network) &&
+    admitsNamespace(network, namespace) &&
+    (routes ?? unfiltered) === undefined
+  );
 }
 
 function update(clusterApi: PortWriter, stored: NetworkPort, wish: NetworkPort, signal: AbortSignal) {

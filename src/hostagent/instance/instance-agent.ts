@@ -13,7 +13,7 @@ import { giveBack } from '../move/give-back.ts';
 import { holdStill } from '../move/hold-still.ts';
 import { leave } from '../move/leave.ts';
 import { settleCopy } from '../move/settle-copy.ts';
-import { unplugStale } from './unplug-stale.ts';
+import { endStaleNat } from './end-stale-nat.ts';
 import { takeUpDisk } from '../move/take-up-disk.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import { lookAfterStrays, lookAfterUnknown } from './look-after-strays.ts';
@@ -27,6 +27,7 @@ import { resolveInstance } from './resolve-instance.ts';
 import { takeSteps } from './take-steps.ts';
 import { tellStatus } from './tell-status.ts';
 import { withHostNodes } from './with-host-nodes.ts';
+import { unplugWithdrawnCards } from './withdrawn-cards.ts';
 import { worldOf } from './world-of.ts';
 
 // Define, start, and one more to see that it stands.
@@ -99,7 +100,7 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
   let failure: unknown;
   try {
     if (await findOwn(deps, pass, signal)) {
-      await unplugStale(deps, pass, world, signal);
+      await endStaleNat(deps, pass, world, signal);
       await act(deps, pass, signal);
     }
   } catch (error) {
@@ -109,6 +110,8 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
     // It may be just this look that fails.
     pass.observed = await driver.observe(hostName, signal).catch(() => pass.observed);
   }
+  if (await unplugWithdrawnCards(deps, stored, pass.observed, signal))
+    pass.observed = await driver.observe(hostName, signal);
   if (pass.plan.wait?.reason !== 'Queued') deps.bootOrder.note(uidOf(stored), false);
   const recheckMs = await tellStatus(deps, pass, failure, signal);
   // The queue's own backoff decides when a failure is tried again.

@@ -1,22 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
-import { instanceProfiles, wantsRunning } from '../../api/defaults.ts';
-import { deviceId } from '../../api/device-names.ts';
+import { wantsRunning } from '../../api/defaults.ts';
 import { expandPresent } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { defaultNamespace } from '../../api/names.ts';
-import { admitsNamespace, spansMembers } from '../../api/network.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
-import type { DeviceSpec } from '../device/driver.ts';
 import { buildNetworkHost } from '../device/nic.ts';
 import { withPort } from '../device/with-port.ts';
 import type { NetworkHost } from '../network/driver.ts';
-import { networkInterfaceName } from '../network/names.ts';
 import type { InstanceDriver } from './driver.ts';
 import type { InstanceInformers } from './instance-agent-deps.ts';
-import type { InstanceWorld } from './resolve-instance.ts';
 import type { StrayList } from './stray-list.ts';
 
 /** What DHCP and DNS of a network have to know of the instances on this host, strays that run included. */
@@ -33,38 +27,13 @@ export function listNetworkHosts(
 ): readonly NetworkHost[] {
   return [...instances.list(), ...strays.listRunning()].flatMap((instance) => {
     const { namespace = 'default' } = instance.metadata;
-    const getProfile = (name: string) => profiles.get(formatKey({ namespace, name }));
-    // A tenant could name a profile that is not there, and keep a card from following its port or from being barred.
-    const mayRest = !spansMembers(network) && admitsNamespace(network, namespace);
-    if (mayRest && instanceProfiles(instance.spec).some((name) => getProfile(name) === undefined)) return [];
-    return [...expandPresent(instance, getProfile).devices].flatMap(([device, { nic }]) => {
+    // Also while a profile is missing: what the network takes back has to reach the card.
+    const { devices } = expandPresent(instance, (name) => profiles.get(formatKey({ namespace, name })));
+    return [...devices].flatMap(([device, { nic }]) => {
       if (nic?.network !== network.metadata.name) return [];
       const wish = buildNetworkHost(instance, device, nic, network);
       return withPort(wish, network, ports.get(formatKey({ namespace, name: wish.id }))) ?? [];
     });
-  });
-}
-
-/**
- * Of the plugged devices, the cards that their network no longer hears of and that must not stay on it: their addresses are free
- * for others, or it is not for their namespace any more.
- */
-export function listLostCards(
-  instance: Instance,
-  plugged: readonly DeviceSpec[],
-  networks: readonly Network[],
-  { getPort, getProfile }: Pick<InstanceWorld, 'getPort' | 'getProfile'>,
-): readonly DeviceSpec[] {
-  const { namespace = defaultNamespace, uid = '' } = instance.metadata;
-  const { devices } = expandPresent(instance, getProfile);
-  const asked = new Map([...devices].map(([name, { nic }]) => [deviceId(uid, name), nic?.network]));
-  return plugged.filter((card) => {
-    if (card.type !== 'nic') return false;
-    const on = card.network ?? card.bridge;
-    const network = networks.find(({ metadata }) => networkInterfaceName(metadata.name) === on);
-    if (network === undefined || asked.get(card.id) === network.metadata.name) return false;
-    const hasPort = getPort(card.id)?.spec.network === network.metadata.name;
-    return !admitsNamespace(network, namespace) || (spansMembers(network) && !hasPort);
   });
 }
 

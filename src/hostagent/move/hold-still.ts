@@ -15,6 +15,7 @@ import { planEnd } from '../instance/plan.ts';
 import { stopGraceOf } from '../instance/plan-with-restarts.ts';
 import { resolveInstance } from '../instance/resolve-instance.ts';
 import { sayCarriedOut } from '../instance/say-carried-out.ts';
+import { unplugWithdrawnCards } from '../instance/withdrawn-cards.ts';
 import { worldOf } from '../instance/world-of.ts';
 import { areVolumesStill } from './carried-volumes.ts';
 
@@ -102,6 +103,8 @@ async function stop(
     ? 0
     : stopGraceOf(resolveInstance(stored, worldOf(deps, stored.metadata)));
   const { steps, wait } = planEnd(own, graceMs, clock.now());
+  // It may take an hour.
+  if (steps.length === 0) await unplugWithdrawnCards(deps, stored, own, signal);
   for (const step of steps) {
     await driver.apply(step, signal);
     if (step.action === 'kill')

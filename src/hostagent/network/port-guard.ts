@@ -10,8 +10,11 @@ import { parsePortDigests, removePortRules } from './port-rules.ts';
 /** Keeps what each instance may send. The rules are in files, for the moment at which an interface appears. */
 export interface PortGuard {
   put(id: string, rules: RenderedText): Promise<void>;
-  /** Interfaces that are there get rules that they lack: after an upgrade, or when somebody flushed them. */
-  enforce(ids: readonly string[], signal: AbortSignal): Promise<void>;
+  /**
+   * Interfaces that are there get rules that they lack: after an upgrade, or when somebody flushed them. With
+   * `bridge`, only its ports: a card that is still on its former network must not get the rules of the next.
+   */
+  enforce(ids: readonly string[], signal: AbortSignal, bridge?: string): Promise<void>;
   /** False, and nothing happens, while the interface is there: without its rules it could do anything. */
   remove(id: string, signal: AbortSignal): Promise<boolean>;
   /** Throws `NotSupported` where the kernel cannot hold rules for one interface. */
@@ -31,10 +34,11 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
     commands.run({ program: 'nft', args: [...options, '-f', '-'], input: { kind: 'text', text } }, signal);
   const kernel = { isKnownGood: false };
 
-  async function listLinks(signal: AbortSignal): Promise<ReadonlySet<string>> {
+  /** Each with the bridge that it is a port of. */
+  async function listLinks(signal: AbortSignal): Promise<ReadonlyMap<string, string | undefined>> {
     const text = await commands.run({ program: 'ip', args: ['-json', 'link', 'show'] }, signal);
-    const links = JSON.parse(text) as readonly { readonly ifname?: string }[]; // iproute2's own form
-    return new Set(links.map(({ ifname = '' }) => ifname));
+    const links = JSON.parse(text) as readonly { readonly ifname?: string; readonly master?: string }[]; // iproute2's own form
+    return new Map(links.map(({ ifname = '', master }) => [ifname, master]));
   }
 
   async function listDigests(signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
@@ -49,10 +53,12 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
       await writeFileAtomic(pathOf(id), text, 0o600);
     },
 
-    async enforce(ids, signal) {
+    async enforce(ids, signal, bridge) {
       if (ids.length === 0) return;
       const [links, digests] = await Promise.all([listLinks(signal), listDigests(signal)]);
-      for (const id of ids.filter((one) => links.has(one))) {
+      for (const id of ids.filter((one) =>
+        bridge === undefined ? links.has(one) : links.get(one) === bridge,
+      )) {
         const text = await readText(pathOf(id));
         const wanted = /chain rules_(\w+) /.exec(text)?.[1];
         if (text === '' || wanted === digests.get(id)) continue;

@@ -9,15 +9,21 @@ import { judgeNicWishes } from '../../api/nic-grants.ts';
 import { canonicalIp } from '../../base/canonical-ip.ts';
 import type { Devices } from '../instance/devices.ts';
 
-/** One for each card on a network that spans the members. An instance that is renamed leaves its addresses to its heir. */
+/** To its heir, when it is renamed. Not while it runs with them: they could be a stranger's next. */
+export function hasLeftItsAddresses({ status }: Pick<Instance, 'status'>): boolean {
+  return status?.renamedTo !== undefined && (status.state ?? 'Stopped') === 'Stopped';
+}
+
+/** One for each card on a network that spans the members. */
 export function listPortWishes(
-  { metadata, status }: Instance,
+  instance: Instance,
   devices: Devices,
   getNetwork: (name: string) => Network | undefined,
 ): readonly NetworkPort[] {
+  const { metadata, status } = instance;
   const { name, namespace = defaultNamespace, uid = '', labels } = metadata;
-  const { member, renamedTo } = status ?? {};
-  if (member === undefined || renamedTo !== undefined) return [];
+  const member = status?.member;
+  if (member === undefined || hasLeftItsAddresses(instance)) return [];
   const owner = { apiVersion: musterApiVersion, kind: 'Instance', name, uid, controller: true };
   return [...devices].flatMap(([device, { nic }]) => {
     const network = nic && getNetwork(nic.network);

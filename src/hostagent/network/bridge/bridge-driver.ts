@@ -169,7 +169,7 @@ async function apply(
       await putHost(tools, step.network, step.host, signal);
       return;
     case 'guardPorts':
-      await tools.ports.enforce(step.ids, signal);
+      await tools.ports.enforce(step.ids, signal, network.interface);
       return;
     case 'removeHost':
       await removeHost(tools, network, step.id, signal);
@@ -245,13 +245,21 @@ async function putHost(
   if (!isUnfiltered) await ports.checkKernel(signal);
   const book = await openBook();
   const leases = book.get(id) === undefined ? await dnsmasq.readLeases() : new Map<string, string>();
-  const seat = book.take(spec, host, leases);
+  const guard = (held: Seat, routes: readonly string[]): Promise<void> => {
+    policies.note(id, host.owner, routes);
+    const addresses = { ...addressesOf(spec, held), routes };
+    return ports.put(id, isUnfiltered ? buildOpenPort(id, host) : buildPortRules(id, addresses, host));
+  };
+  let seat = book.get(id);
+  try {
+    seat = book.take(spec, host, leases);
+  } catch (error) {
+    // It goes on with the addresses that it has, but not with what it is no longer granted.
+    if (seat !== undefined) await guard(seat, await routing.keep(id, host.routes ?? [], signal));
+    throw error;
+  }
   const { routes, refusal } = await routing.put({ id, network: spec, seat }, host.routes ?? [], signal);
-  policies.note(id, host.owner, routes);
-  const rules = isUnfiltered
-    ? buildOpenPort(id, host)
-    : buildPortRules(id, { ...addressesOf(spec, seat), routes }, host);
-  await ports.put(id, rules);
+  await guard(seat, routes);
   const domain = `${name?.namespace ?? ''}.${spec.dns.domain}`;
   await dnsmasq.putHost(
     {

@@ -15,6 +15,7 @@ export function buildFirewall(spec: NetworkSpec, digest: string): string {
     input: [
       'type filter hook input priority filter; policy accept;',
       ...tunnel.input,
+      ...dropUnknownSenders(spec),
       `iifname ${name} udp dport { 53, 67, 547 } accept`,
       `iifname ${name} tcp dport 53 accept`,
       // dnsmasq would tell its names to whoever can send to its address.
@@ -41,12 +42,22 @@ function forwardRules(spec: NetworkSpec): readonly string[] {
   const unrouted = listSubnets(spec).filter(([, subnet]) => subnet.isUnrouted === true);
   return [
     // Where br_netfilter is loaded, what stays within the bridge comes by here too.
+    `iifname ${name} oifname ${name} accept`,
+    ...dropUnknownSenders(spec),
     ...bothWays((side) => `${side}name ${setOf(directInterfaces(spec))} accept`),
     // A forward or a proxy. It also has the kernel put fragments together before any rule looks at them.
     ...bothWays(() => 'ct status dnat accept'),
     ...(spec.isPrivate === true ? bothWays((side) => `${side}group ${bridgeGroup} reject`) : []),
     ...unrouted.flatMap(([family]) => bothWays(() => `meta protocol ${family} reject`)),
     ...bothWays(() => 'accept'),
+  ];
+}
+
+/** In a family that the network has no subnet of, cards send with any address. That stays on their link. */
+function dropUnknownSenders({ interface: name, ipv4, ipv6 }: NetworkSpec): readonly string[] {
+  return [
+    ...(ipv4 === undefined ? [`iifname "${name}" meta protocol ip drop`] : []),
+    ...(ipv6 === undefined ? [`iifname "${name}" ip6 saddr != { ::, fe80::/10 } drop`] : []),
   ];
 }
 

@@ -47,6 +47,15 @@ export class PortRoutes {
     if ((await this.#read(id + suffix)).length > 0) await this.#inTurn(() => this.#hold(id, [], signal));
   }
 
+  /** Gives up those that are not among `wanted`, and answers the others. */
+  keep(id: string, wanted: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
+    return this.#inTurn(async () => {
+      const kept = (await this.#read(id + suffix)).filter((subnet) => wanted.includes(subnet));
+      await this.#hold(id, kept, signal);
+      return kept;
+    });
+  }
+
   async #route(
     { id, network, seat }: RoutedPort,
     wanted: readonly string[],

@@ -4,12 +4,9 @@ import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Informer } from '../../../../src/runtime/informer.ts';
-import {
-  concernsNetworks,
-  listLostCards,
-  listNetworkHosts,
-} from '../../../../src/hostagent/instance/network-ports.ts';
-import { buildInstance, buildNetwork } from '../../../support/build-objects.ts';
+import { concernsNetworks, listNetworkHosts } from '../../../../src/hostagent/instance/network-ports.ts';
+import { isWithdrawn } from '../../../../src/hostagent/instance/withdrawn-cards.ts';
+import { buildCondition, buildInstance, buildNetwork } from '../../../support/build-objects.ts';
 
 describe('hostagent/instance/network-ports concernsNetworks', () => {
   const before = buildInstance('web');
@@ -43,12 +40,16 @@ describe('hostagent/instance/network-ports of an instance that names a missing p
   const lan = (spec: Partial<Network['spec']>) => buildNetwork('lan', { spec });
   const [closed, joined] = [lan({ namespaces: ['others'] }), lan({ bridge: { mode: 'vxlan' } })];
   const port = { spec: { network: 'lan' } } as NetworkPort; // no more of it is read
+  const refused = { ...port, status: { conditions: [buildCondition('Allocated', { status: 'False' })] } };
 
   it('still bars its card from a network that is not for its namespace', () => {
     const empty = { get: () => undefined } as unknown as Informer<never>; // no more of it is called
     const caches = { instances: { list: () => [on('lan')] }, ports: empty, profiles: empty };
     const list = (network: Network) => listNetworkHosts(network, caches, { listRunning: () => [] });
-    assert.deepEqual([list(closed).map(({ isBarred }) => isBarred), list(lan({}))], [[true], []]);
+    assert.deepEqual(
+      [closed, lan({})].map((network) => list(network).map(({ isBarred }) => isBarred)),
+      [[true], [undefined]],
+    );
   });
 
   const cases = [
@@ -57,12 +58,20 @@ describe('hostagent/instance/network-ports of an instance that names a missing p
     ['keeps one that still has its port', on(), joined, port, false],
     ['loses one whose addresses are free for others', on(), joined, undefined, true],
     ['loses one on a network that is not for it', on('other'), closed, undefined, true],
+    ['loses one that the next network would give its rules', on('other'), lan({}), undefined, true],
+    ['keeps one whose port is on its way', on('lan'), joined, undefined, false],
+    ['loses one whose port gets no addresses', on('lan'), joined, refused, true],
+    ['loses one on a parent, whose grants cannot be judged', on(), lan({ type: 'macvlan' }), undefined, true],
+    ['loses one that a parent is not granted for', on('lan'), lan({ type: 'ipvlan' }), undefined, true],
   ] as const;
   for (const [name, instance, network, held, isLost] of cases) {
     it(name, () => {
       const card = { type: 'nic', id, name: 'eth0', hwaddr: '', bridge: 'lan' } as const;
-      const world = { getPort: () => held, getProfile: () => undefined };
-      assert.deepEqual(listLostCards(instance, [card], [network], world), isLost ? [card] : []);
+      const world = { getNetwork: () => network, getPort: () => held, getProfile: () => undefined };
+      assert.equal(
+        isWithdrawn(card, instance, world, () => [network]),
+        isLost,
+      );
     });
   }
 });

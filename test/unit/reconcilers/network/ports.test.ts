@@ -67,6 +67,11 @@ describe('reconcilers/network/port-wishes', () => {
   };
   for (const [name, list] of Object.entries(without))
     it(`asks for none ${name}`, () => assert.deepEqual(list(), []));
+
+  it('keeps it for one that is being renamed and still runs', () => {
+    const status = { member: 'a', state: 'Stopping' as const, renamedTo: { name: 'www', uid: 'u' } };
+    assert.equal(wish('web', buildFabric(), {}, status).length, 1);
+  });
 });
 
 describe('reconcilers/network/port-allocation', () => {
