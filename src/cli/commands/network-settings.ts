@@ -1,7 +1,19 @@
 import type { Network } from '../../api/generated/network.ts';
-import { networkKeys, readKey, setByPath } from '../init/key-tables.ts';
+import { list, networkKeys, readKey, setByPath } from '../init/key-tables.ts';
 import { nameKnown } from '../name-known.ts';
 import { UsageError } from '../usage-error.ts';
+
+// Not for a preseed: that brings no ACLs, and a network that names a missing one passes nothing.
+const keys: typeof networkKeys.keys = { ...networkKeys.keys, 'security.acls': list('acls') };
+
+/** LXD's keys for what has another shape here. */
+const otherWays: readonly (readonly [RegExp, string])[] = [
+  [/^tunnel\./, 'bridge.mode=vxlan or gre joins all members, and no tunnel leads elsewhere'],
+  [/^fan\./, 'bridge.mode=fan needs at most ipv4.address'],
+  [/^bgp\.peers\./, '"kubectl edit network NAME" sets spec.bgp'],
+  [/^ipv[46]\.routes$/, 'a card has routes, within spec.grants of the Network'],
+  [/^dns\.zone\./, 'a NetworkZone names its networks'],
+];
 
 /** The spec with LXD's keys set; one without a value gets its default. `target` is the member whose own settings are meant. */
 export function withSettings(
@@ -11,7 +23,10 @@ export function withSettings(
 ): Network['spec'] {
   const { members = [], ...shared } = structuredClone(spec);
   const draft = { ...shared, member: members.find(({ name }) => name === target) ?? { name: target ?? '' } };
-  const settings = [...values].map(([key, text]) => ({ key, ...readSetting(key, text, target) }));
+  const settings = [...values].map(([key, text]) => ({
+    key,
+    ...readSetting(key, text === '' ? undefined : text, target),
+  }));
   if (target !== undefined && settings.every(({ path }) => path[0] !== 'member')) {
     const what = settings.map(({ key }) => key).join(', ') || 'a network';
     throw new UsageError(
@@ -50,11 +65,13 @@ function readSetting(
   // The one setting of a member that has a default for all.
   if (key === 'parent' && target === undefined) return { path: [key], value: text };
   if (key.startsWith('user.')) return { path: ['config', key], value: text };
-  const rule = Object.hasOwn(networkKeys.keys, key) ? networkKeys.keys[key] : undefined;
-  if (rule === undefined)
+  const rule = Object.hasOwn(keys, key) ? keys[key] : undefined;
+  if (rule === undefined) {
+    const way = otherWays.find(([pattern]) => pattern.test(key))?.[1];
     throw new UsageError(
-      `a network has no setting "${key}"; ${nameKnown(key, Object.keys(networkKeys.keys))}`,
+      `a network has no setting "${key}"; ${way ?? nameKnown(key, Object.keys(keys).toSorted())}`,
     );
+  }
   const read = text === undefined ? { path: rule.path, value: undefined } : readKey(rule, text);
   if (read === undefined) throw new UsageError(`${key}: "${text ?? ''}" is not ${rule.expects}`);
   return read;

@@ -1,4 +1,4 @@
-import { findCondition } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { instances, members, networks, profiles } from '../../api/generated/resources.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -133,11 +133,19 @@ async function change(
     const {
       metadata: { resourceVersion },
       spec,
+      status: before,
     } = await getNetwork(connection, name);
     const patch = { metadata: { resourceVersion }, spec: mergeDiff(spec, edit(spec)) };
     try {
       const changed = await clusterApi.mergePatch(networks, { name }, patch, {}, signal);
-      await untilWorks(connection, changed, 'and the change stays until you take it back');
+      const { status } = await untilWorks(connection, changed, 'and the change stays until you take it back');
+      const hasLeftSubnet = (['ipv4Address', 'ipv6Address'] as const).some(
+        (field) => before?.[field] !== undefined && before[field] !== status?.[field],
+      );
+      if (hasLeftSubnet && isTrue(status, 'InUse'))
+        console.error(
+          `What runs on ${name} still has addresses of the former subnet, and is cut off: restart it`,
+        );
       return;
     } catch (error) {
       if (!isApiError(error, 'Conflict') || tries === triesMax) throw error;

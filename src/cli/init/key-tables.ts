@@ -66,9 +66,19 @@ export const clusterKeys: KeyTable = {
 
 export const poolKeys: KeyTable = { takesUserKeys: true, keys: { source: text('member', 'source') } };
 
+const leaseUnits: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 };
+
+/** As dnsmasq has it, in seconds. */
+function readLeaseTime(value: string): number | undefined {
+  const [, amount, unit = 's'] = /^(\d+)([smhdw])?$/.exec(value) ?? [];
+  return amount === undefined ? undefined : Number(amount) * (leaseUnits[unit] ?? 1);
+}
+
 export const networkKeys: KeyTable = {
   takesUserKeys: true,
   keys: {
+    'bgp.ipv4.nexthop': text('member', 'bgp', 'ipv4NextHop'),
+    'bgp.ipv6.nexthop': text('member', 'bgp', 'ipv6NextHop'),
     'bridge.driver': text('bridge', 'driver'),
     'bridge.external_interfaces': list('member', 'externalInterfaces'),
     'bridge.hwaddr': text('bridge', 'hwaddr'),
@@ -84,6 +94,11 @@ export const networkKeys: KeyTable = {
     'dns.search': list('dns', 'search'),
     'ipv4.address': { path: ['ipv4', 'address'], read: readIPv4Subnet, expects: ipv4SubnetForm },
     'ipv4.dhcp': flag('ipv4', 'dhcp'),
+    'ipv4.dhcp.expiry': {
+      path: ['ipv4', 'dhcpExpirySeconds'],
+      read: readLeaseTime,
+      expects: 'a time, such as 45m or 2h',
+    },
     'ipv4.dhcp.ranges': list('ipv4', 'dhcpRanges'),
     'ipv4.gateway': text('uplink', 'ipv4Gateway'),
     'ipv4.nat': flag('ipv4', 'nat'),

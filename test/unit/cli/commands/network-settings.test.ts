@@ -5,6 +5,9 @@ describe('cli/commands/network-settings', () => {
   const cases: readonly (readonly [key: string, text: string, target?: string])[] = [
     ['ipv4.nat', 'false'],
     ['peers', 'red,blue'],
+    ['security.acls', 'apart'],
+    ['ipv4.dhcp.expiry', '600'],
+    ['bgp.ipv4.nexthop', '192.0.2.7', 'n1'],
     ['parent', 'eth0'],
     ['parent', 'eth1', 'n1'],
     ['user.note', 'ours'],
@@ -18,6 +21,12 @@ describe('cli/commands/network-settings', () => {
       );
     });
   }
+
+  it('takes a time with a unit, and no value for the default', () => {
+    const values = new Map(Object.entries({ 'ipv4.dhcp.expiry': '2h', peers: '' }));
+    const { ipv4, peers } = withSettings({ type: 'bridge', peers: ['red'] }, values, undefined);
+    assert.deepEqual([ipv4?.dhcpExpirySeconds, peers], [7_200, undefined]);
+  });
 
   it('refuses a member for whom nothing is set', () => {
     for (const values of [{}, { 'bridge.mtu': '1400', 'ipv4.nat': 'true' }])
