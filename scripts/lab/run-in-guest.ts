@@ -22,6 +22,8 @@ export interface GuestRun {
   readonly files?: Readonly<Record<string, string>>;
   /** By default 2. */
   readonly memoryGib?: number;
+  /** By default 1. */
+  readonly processors?: number | undefined;
   readonly onOutput: (text: string) => void;
 }
 
@@ -113,7 +115,10 @@ exec switch_root . /bin/sh -c 'cd /mnt/${path.relative(root, work)}
 `;
 }
 
-function describeMachine(socket: string, { tap, memoryGib = 2 }: GuestRun): readonly string[] {
+function describeMachine(
+  socket: string,
+  { tap, memoryGib = 2, processors = 1 }: GuestRun,
+): readonly string[] {
   const drive = (file: string, how: string) => [
     '-drive',
     `file=${file},format=raw,cache=unsafe,discard=on,${how}`,
@@ -127,7 +132,8 @@ function describeMachine(socket: string, { tap, memoryGib = 2 }: GuestRun): read
     ],
     ...['-m', `${memoryGib}G`, '-nodefaults', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
     // While the guest works, its clock counts instructions, each as a nanosecond: no deadline in it depends on this machine's load.
-    ...['-icount', 'shift=0'],
+    // That does not go with processors that work at the same time.
+    ...(processors === 1 ? ['-icount', 'shift=0'] : ['-smp', `${processors}`]),
     ...['-kernel', 'vmlinuz', '-initrd', 'initrd', '-append', kernelFlags],
     ...['-chardev', `socket,id=files,path=${socket}`, '-device', 'vhost-user-fs-pci,chardev=files,tag=host'],
     ...['scratch', 'first', 'second'].flatMap((file) => drive(file, 'if=virtio')),
