@@ -27,17 +27,8 @@ export function withSettings(
     key,
     ...readSetting(key, text === '' ? undefined : text, target),
   }));
-  if (target !== undefined && settings.every(({ path }) => path[0] !== 'member')) {
-    const what = settings.map(({ key }) => key).join(', ') || 'a network';
-    throw new UsageError(
-      `${what} ${values.size > 1 ? 'are' : 'is'} the same on all members: leave --target out`,
-    );
-  }
-  for (const { key, path, value } of settings) {
-    if (path[0] === 'member' && target === undefined)
-      throw new UsageError(`${key} is what one member has: name it with --target MEMBER`);
-    setByPath(draft, path, value);
-  }
+  checkTarget(settings, target);
+  for (const { path, value } of settings) setByPath(draft, path, value);
   const { member, ...changed } = draft;
   const isSaid = Object.values(member).filter((value: unknown) => value !== undefined).length > 1;
   const parts = [...members.filter(({ name }) => name !== target), ...(isSaid ? [member] : [])];
@@ -47,14 +38,24 @@ export function withSettings(
 /** As `withSettings` takes it; empty where the default holds. */
 export function formatSetting(spec: Network['spec'], key: string, target: string | undefined): string {
   const { path } = readSetting(key, undefined, target);
-  if (path[0] === 'member' && target === undefined)
-    throw new UsageError(`${key} is what one member has: name it with --target MEMBER`);
+  if (target === undefined) checkTarget([{ key, path }], target);
   const member = { parent: spec.parent, ...spec.members?.find(({ name }) => name === target) };
   const value = path.reduce<unknown>(
     (within, field) => (within as Record<string, unknown> | undefined)?.[field], // the paths lead through objects
     { ...spec, member },
   );
   return [value].flat().join(',');
+}
+
+function checkTarget(
+  settings: readonly { readonly key: string; readonly path: readonly string[] }[],
+  target: string | undefined,
+): void {
+  const own = settings.find(({ path }) => path[0] === 'member');
+  if (own !== undefined && target === undefined)
+    throw new UsageError(`${own.key} is what one member has: name it with --target MEMBER`);
+  if (own === undefined && target !== undefined)
+    throw new UsageError(`${settings[0]?.key ?? 'a network'} is the same on all members: leave --target out`);
 }
 
 function readSetting(
