@@ -1,13 +1,17 @@
 import { logicalName, logicalPortName } from '../../api/ovn.ts';
 import type { CompiledForward, ForwardedPorts } from '../../api/policy/forwards.ts';
+import { parseKey } from '../../api/resource.ts';
 import { gatewaysOf, proberOf, type LogicalNetwork } from './logical-network.ts';
 import { familyOf, pairs, row, type Row } from './rows.ts';
 
 /** OVN knows no ranges: each port is an entry with all targets. */
 const mostEntries = 10_000;
+/** Forwards that share an address could bring a hundred thousand more for each. */
+const mostOfNamespace = 50_000;
 
 /** One for each forward and protocol. */
 export function renderBalancers(logical: LogicalNetwork, problems: string[]): readonly Row[] {
+  const spent = new Map<string | undefined, number>();
   return logical.forwards.flatMap((forward) => {
     const { key, listenAddress, ports, targets } = forward;
     if (ports === undefined)
@@ -18,12 +22,22 @@ export function renderBalancers(logical: LogicalNetwork, problems: string[]): re
         new Map([[listenAddress, targets.map(({ address }) => address).join()]]),
       );
     const count = ports.reduce((sum, { first, last }) => sum + last - first + 1, 0);
-    if (count * Math.max(1, targets.length) > mostEntries) {
+    const entries = count * Math.max(1, targets.length);
+    if (entries > mostEntries) {
       problems.push(
         `NetworkForward ${key} is left out: its ports times its targets are more than ${mostEntries}; forward all ports instead`,
       );
       return [];
     }
+    const { namespace } = parseKey(key);
+    const total = (spent.get(namespace) ?? 0) + entries;
+    if (total > mostOfNamespace) {
+      problems.push(
+        `NetworkForward ${key} is left out: ports times targets are more than ${mostOfNamespace} in its namespace; forward all ports instead`,
+      );
+      return [];
+    }
+    spent.set(namespace, total);
     return [...Map.groupBy(ports, ({ protocol }) => protocol)].map(([protocol, ranges]) =>
       renderBalancer(
         logical,
