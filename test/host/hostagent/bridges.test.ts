@@ -139,7 +139,8 @@ describe('host: bridges', () => {
       const expectCounts = (...want: readonly number[]) =>
         eventually('packets', 5_000, () => {
           const found = lab.run('m2', 'nft list table inet tunnel').match(/(?<=packets )\d+/g);
-          return Promise.resolve(assert.deepEqual(found?.map(Number), want));
+          assert.deepEqual(found?.map(Number), want);
+          return Promise.resolve();
         });
       send('c1', '{6081,6080}');
       await expectCounts(2, 0);
