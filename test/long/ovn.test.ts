@@ -332,7 +332,8 @@ describe('long: networks of type ovn on three members', function () {
         `${directory}/old.ovsschema`,
         JSON.stringify({ ...schema, version: '1.0.0', cksum: undefined }),
       );
-      await client('convert', `${directory}/old.ovsschema`);
+      // It may be the server that the case before has killed.
+      await eventually('the old schema', 60_000, () => client('convert', `${directory}/old.ovsschema`));
       await cluster().kill(member);
       await lab.start(member);
       await eventually('the new schema', 60_000, async () => {
@@ -364,10 +365,13 @@ describe('long: networks of type ovn on three members', function () {
       await eventually('the gateway leading', 90_000, async () => {
         const leader = await findLeader('southbound');
         if (leader === gateway) return;
+        // Left to themselves, two may hand it back and forth.
+        await control(6 - leader - gateway, 'southbound', 'cluster/failure-test', 'dont-send-vote-request');
         await control(leader, 'southbound', 'cluster/failure-test', 'transfer-leadership');
         await delay(2_000);
         assert.fail(`n${leader} has led`);
       });
+      for (const number of [1, 2, 3]) await control(number, 'southbound', 'cluster/failure-test', 'clear');
       await delay(3_000);
       await untilReaches(`c${other}`, world.ipv4);
       const pinging = runIn(
