@@ -129,7 +129,8 @@ describe('long: a tenant that holds on to its cards', function () {
     const count = (hook: string) =>
       `chain ${hook} { type filter hook ${hook} priority 100; ip6 saddr 2001:db8::53 counter; };`;
     await onHost(`nft 'table inet seen { ${['prerouting', 'input', 'forward'].map(count).join(' ')} }'`);
-    const gateway = (await onHost('cat /sys/class/net/musterbr0/address')).trim();
+    const gateway =
+      /(?<=ether )\S+/.exec(await onHost('ip link show musterbr0'))?.[0] ?? assert.fail('no bridge');
     await stranger.runOurs(
       ...['sh', '-c'],
       `ip addr add 2001:db8::53/64 dev eth0 nodad; ip neigh replace fe80::1 lladdr ${gateway} dev eth0
