@@ -84,7 +84,7 @@ async function keepPorts(
   for (const stored of indexes.portsByInstance.of(key)) {
     const wish = missing.get(stored.metadata.name);
     missing.delete(stored.metadata.name);
-    if (wish === undefined && instance !== undefined && outlastsProfile(stored, instance, world)) continue;
+    if (wish === undefined && outlastsProfile(stored, instance, world)) continue;
     // One of another network is made anew when this one is seen to be gone.
     await ignoreRace(
       wish?.spec.network === stored.spec.network
@@ -99,20 +99,25 @@ async function keepPorts(
 }
 
 /** The card may be of a profile that is missing, and goes on running. What was granted to it cannot be judged anew. */
-function outlastsProfile(port: NetworkPort, instance: Instance, { informers }: World): boolean {
-  const { namespace = defaultNamespace, ownerReferences } = port.metadata;
+function outlastsProfile(port: NetworkPort, instance: Instance | undefined, { informers }: World): boolean {
+  if (instance === undefined) return false;
+  const { namespace = defaultNamespace } = port.metadata;
   const { member, network: name, routes, unfiltered } = port.spec;
   const network = informers.networks.get(name);
   return (
     expandInstance(instance, (profile) => informers.profiles.get(keyBeside(port, profile))).kind ===
       'missing' &&
-    ownerReferences?.[0]?.uid === instance.metadata.uid &&
+    isOwner(instance, port) &&
     member === instance.status?.member &&
     network !== undefined &&
     spansMembers(network) &&
     admitsNamespace(network, namespace) &&
     (routes ?? unfiltered) === undefined
   );
+}
+
+function isOwner({ metadata }: Instance, port: NetworkPort): boolean {
+  return port.metadata.ownerReferences?.[0]?.uid === metadata.uid;
 }
 
 function update(clusterApi: PortWriter, stored: NetworkPort, wish: NetworkPort, signal: AbortSignal) {

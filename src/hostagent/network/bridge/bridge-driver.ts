@@ -236,7 +236,7 @@ async function putHost(
   host: NetworkHost,
   signal: AbortSignal,
 ): Promise<void> {
-  const { id, isUnfiltered, name } = host;
+  const { id, isUnfiltered, routes: wanted = [] } = host;
   policies.note(id, host.owner);
   if (host.isBarred === true) {
     await routing.remove(id, signal);
@@ -255,22 +255,22 @@ async function putHost(
     seat = book.take(spec, host, leases);
   } catch (error) {
     // It goes on with the addresses that it has, but not with what it is no longer granted.
-    if (seat !== undefined) await guard(seat, await routing.keep(id, host.routes ?? [], signal));
+    if (seat !== undefined) await guard(seat, await routing.keep(id, wanted, signal));
     throw error;
   }
-  const { routes, refusal } = await routing.put({ id, network: spec, seat }, host.routes ?? [], signal);
+  const { routes, refusal } = await routing.put({ id, network: spec, seat }, wanted, signal);
   await guard(seat, routes);
-  const domain = `${name?.namespace ?? ''}.${spec.dns.domain}`;
-  await dnsmasq.putHost(
-    {
-      ...{ id, seat },
-      // The names of a joined bridge are in its directory.
-      name: name === undefined || spec.isJoined === true ? undefined : `${name.name}.${domain}`,
-      domains: [...(name === undefined ? [] : [domain]), ...(spec.dns.search ?? [])],
-    },
-    signal,
-  );
+  await dnsmasq.putHost({ id, seat, ...namesOf(spec, host) }, signal);
   if (refusal !== undefined) throw refusal;
+}
+
+function namesOf({ dns, isJoined }: NetworkSpec, { name }: NetworkHost) {
+  const domain = `${name?.namespace ?? ''}.${dns.domain}`;
+  return {
+    // The names of a joined bridge are in its directory.
+    name: name === undefined || isJoined === true ? undefined : `${name.name}.${domain}`,
+    domains: [...(name === undefined ? [] : [domain]), ...(dns.search ?? [])],
+  };
 }
 
 function addressesOf(
