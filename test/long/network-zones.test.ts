@@ -126,7 +126,10 @@ zone:
     const [program, ...args] = onHostOf(n2, ['knotd', '-c', path.join(folder, 'knot.conf')]);
     const server = spawn(program, args, { stdio: 'ignore' });
     const ended = once(server, 'exit');
-    cleanUp.defer(async () => void (server.kill() && (await ended)));
+    cleanUp.defer(async () => {
+      server.kill();
+      await ended;
+    });
     const untilKnows = (name: string, { address }: Guest) =>
       eventually(`${name} at the secondary`, 20_000, async () => {
         assert((await dig(secondary, `+short ${name}`)).includes(address));

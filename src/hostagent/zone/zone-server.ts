@@ -99,7 +99,7 @@ export class ZoneServer {
 
   /** It goes into the background before it listens. */
   async #untilAnswers(port: number, signal: AbortSignal): Promise<void> {
-    for (const untilMs = this.#clock.monotonicMs() + startMs; ; await this.#clock.sleep(100, signal)) {
+    for (const untilMs = this.#clock.monotonicMs() + startMs; ;) {
       try {
         await this.#control(['status'], signal);
         return;
@@ -108,6 +108,7 @@ export class ZoneServer {
         const message = `starting Knot DNS: is port ${port} taken? Then set another spec.zonePort in the Cluster`;
         if (this.#clock.monotonicMs() > untilMs) throw new HostError('InUse', message, { cause });
       }
+      await this.#clock.sleep(100, signal);
     }
   }
 
