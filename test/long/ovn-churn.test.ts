@@ -27,7 +27,10 @@ describe('long: OVN leaves nothing behind', function () {
     (await Promise.all(members().map(readHostState))).map(
       ({ processes, links, firewall, files }: HostState) => ({
         ...{ links, firewall: firewall.split(/^(?=table)/m).toSorted() },
-        programs: processes.map((line) => line.split(' ')[0]),
+        // A musterd starts that one with its first container.
+        programs: processes
+          .map((line) => line.split(' ')[0])
+          .filter((program) => !program?.endsWith('muster-watch')),
         files: files.filter((file) => /^(networks|ovn$|ports|records\/networks)/.test(file)),
       }),
     );
