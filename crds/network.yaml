@@ -204,6 +204,9 @@ spec:
                 ipv4:
                   description: The IPv4 subnet.
                   type: object
+                  x-kubernetes-validations:
+                    - rule: '!has(self.natAddress) || !has(self.nat) || self.nat'
+                      message: natAddress has no effect without nat; remove one of the two
                   properties:
                     address:
                       description: >-
@@ -250,6 +253,9 @@ spec:
                 ipv6:
                   description: The IPv6 subnet.
                   type: object
+                  x-kubernetes-validations:
+                    - rule: '!has(self.natAddress) || !has(self.nat) || self.nat'
+                      message: natAddress has no effect without nat; remove one of the two
                   properties:
                     address:
                       description: >-

@@ -238,6 +238,7 @@ const cases: Record<string, readonly Case[]> = {
     { spec: { type: 'bridge' }, name: 'a-name-of-16-let', refused: ['metadata.name'] },
     { spec: { type: 'ovn', ovn: { uplink: 'out' } } },
     { spec: { type: 'bridge', bridge: { mode: 'fan' } } },
+    { spec: { type: 'bridge', ipv4: { nat: false, natAddress: '192.0.2.9' } }, refused: ['spec.ipv4'] },
     { spec: { type: 'bridge', bridge: { mode: 'geneve' } }, refused: ['spec.bridge.mode'] },
     { spec: { type: 'bridge', bridge: { mtu: 100 } }, refused: ['spec.bridge.mtu'] },
     { spec: { type: 'bridge', ipv4: { address: '10.5.0.1' } }, refused: ['spec.ipv4.address'] },
