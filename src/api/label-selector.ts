@@ -1,12 +1,24 @@
 import type { DisruptionBudgetSelector } from './generated/disruption-budget.ts';
 import type { InstancePlacement } from './generated/instance.ts';
+import type {
+  NetworkACLEgressRuleTo,
+  NetworkACLIngressRuleFrom,
+  NetworkACLInstanceSelector,
+} from './generated/network-acl.ts';
+import type { NetworkForwardTargetInstanceSelector } from './generated/network-forward.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 export type AffinityTerm = NonNullable<InstancePlacement['affinity' | 'antiAffinity']>[number];
 type Selecting =
   AffinityTerm | NonNullable<InstancePlacement['memberAffinity' | 'topologySpreadConstraints']>[number];
+export type AclPeer = NetworkACLEgressRuleTo | NetworkACLIngressRuleFrom;
 /** Each place that has one gets a type of its own from the generator. */
-export type LabelSelector = DisruptionBudgetSelector | Selecting['labelSelector'];
+export type LabelSelector =
+  | DisruptionBudgetSelector
+  | NetworkACLInstanceSelector
+  | NetworkForwardTargetInstanceSelector
+  | NonNullable<AclPeer['instanceSelector' | 'namespaceSelector']>
+  | Selecting['labelSelector'];
 type Requirement = NonNullable<LabelSelector['matchExpressions']>[number];
 
 export const hostnameLabel = 'kubernetes.io/hostname';

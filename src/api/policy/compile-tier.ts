@@ -1,8 +1,4 @@
-import type {
-  NetworkACL,
-  NetworkACLIngressRule,
-  NetworkACLIngressRulePort,
-} from '../generated/network-acl.ts';
+import type { NetworkACL, NetworkACLEgressRule, NetworkACLIngressRule } from '../generated/network-acl.ts';
 import { defaultNamespace } from '../names.ts';
 import { keyOf } from '../resource.ts';
 import type { Action, CompiledRule, Direction, Service, Tier } from './compiled-policy.ts';
@@ -15,7 +11,7 @@ export interface TierTools {
   readonly problems: string[];
 }
 
-type Rule = Omit<NetworkACLIngressRule, 'from'> & { readonly peers: readonly Peer[] | undefined };
+type Rule = (NetworkACLEgressRule | NetworkACLIngressRule) & { readonly peers: readonly Peer[] | undefined };
 
 const strictestFirst: readonly Action[] = ['Drop', 'Reject', 'Allow'];
 
@@ -42,8 +38,8 @@ export function closedTier(origin: string): Tier {
 
 export function listRules({ spec }: NetworkACL, direction: Direction): readonly Rule[] {
   return direction === 'ingress'
-    ? (spec.ingress?.rules ?? []).map(({ from, ...rule }) => ({ ...rule, peers: from }))
-    : (spec.egress?.rules ?? []).map(({ to, ...rule }) => ({ ...rule, peers: to }));
+    ? (spec.ingress?.rules ?? []).map((rule) => ({ ...rule, peers: rule.from }))
+    : (spec.egress?.rules ?? []).map((rule) => ({ ...rule, peers: rule.to }));
 }
 
 /** A set that is missing holds nobody for a rule that allows, and everybody for one that forbids. */
@@ -70,7 +66,13 @@ function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierToo
   ];
 }
 
-function toService({ protocol, port, endPort, icmpType, icmpCode }: NetworkACLIngressRulePort): Service {
+function toService({
+  protocol,
+  port,
+  endPort,
+  icmpType,
+  icmpCode,
+}: NonNullable<Rule['ports']>[number]): Service {
   if (protocol !== 'ICMP' && protocol !== 'ICMPv6')
     return {
       protocol: protocol === 'UDP' ? 'udp' : 'tcp',

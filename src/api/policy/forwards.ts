@@ -2,7 +2,7 @@ import { canonicalIp } from '../../base/canonical-ip.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { containsSubnet } from '../../base/subnets.ts';
 import { findCondition } from '../conditions.ts';
-import type { NetworkForward } from '../generated/network-forward.ts';
+import type { NetworkForwardHealthCheck, NetworkForward } from '../generated/network-forward.ts';
 import type { Network } from '../generated/network.ts';
 import { namesInstance } from '../host-access.ts';
 import { selects } from '../label-selector.ts';
@@ -18,7 +18,7 @@ export interface CompiledForward {
   readonly ports?: readonly ForwardedPorts[];
   /** Ready, and of the listen address's family. Without any, connections are rejected. */
   readonly targets: readonly { readonly card: string; readonly address: string }[];
-  readonly healthCheck?: Readonly<Record<keyof typeof healthCheckDefaults, number>>;
+  readonly healthCheck?: Readonly<ReturnType<typeof withDefaults>>;
 }
 
 export interface ForwardedPorts {
@@ -32,7 +32,6 @@ export interface ForwardedPorts {
 export const acceptedCondition = 'Accepted';
 /** Its reason, where the listen address is a member's or the virtual one. */
 export const clusterAddressReason = 'ClusterAddress';
-const healthCheckDefaults = { intervalSeconds: 10, timeoutSeconds: 5, successCount: 3, failureCount: 3 };
 
 /**
  * Those of the forwards that the network serves. Their status says which instances are ready; their addresses are taken
@@ -103,20 +102,20 @@ function compileForward(forward: NetworkForward, cards: readonly PolicyCard[] = 
     const address = ready.has(card.instance) ? findTargetAddress(forward, card) : undefined;
     return address === undefined ? [] : [{ card: card.id, address }];
   });
-  const setting = (name: keyof typeof healthCheckDefaults) =>
-    healthCheck?.[name] ?? healthCheckDefaults[name];
   return {
     key: keyOf(forward),
     listenAddress: canonicalIp(listenAddress),
     targets: targets.toSorted((one, other) => compareText(one.card, other.card)),
     ...(ports && { ports }),
-    ...(healthCheck && {
-      healthCheck: {
-        intervalSeconds: setting('intervalSeconds'),
-        timeoutSeconds: setting('timeoutSeconds'),
-        successCount: setting('successCount'),
-        failureCount: setting('failureCount'),
-      },
-    }),
+    ...(healthCheck && { healthCheck: withDefaults(healthCheck) }),
   };
+}
+
+function withDefaults({
+  intervalSeconds = 10,
+  timeoutSeconds = 5,
+  successCount = 3,
+  failureCount = 3,
+}: NetworkForwardHealthCheck) {
+  return { intervalSeconds, timeoutSeconds, successCount, failureCount };
 }

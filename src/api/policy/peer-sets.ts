@@ -1,12 +1,11 @@
 import { createHash } from 'node:crypto';
 import { mergeSubnets, parseRange } from '../../base/address-ranges.ts';
-import type { NetworkACLIngressRuleFrom } from '../generated/network-acl.ts';
 import type { NetworkAddressSet } from '../generated/network-address-set.ts';
-import { selects, type Labels } from '../label-selector.ts';
+import { selects, type Labels, type AclPeer } from '../label-selector.ts';
 import { Allowance } from './allowance.ts';
 import type { PolicyCard } from './compiled-policy.ts';
 
-export type Peer = NetworkACLIngressRuleFrom;
+export type Peer = AclPeer;
 
 export interface PeerSources {
   /** All that selectors can match. */

@@ -48,7 +48,10 @@ export const portAllocation: Step<Draft<NetworkPort>, PortAllocationDeps> = {
       if (!isFree(status[field] ?? '')) status[field] = undefined;
     const refusal = takeAddresses(port, asking, deps.listSeenAddresses());
     claims.add(keyOf(port), claimsOfPort(port));
-    return refusal ?? findLostRoute(port) ?? { kind: 'settled', message: addressesOfPort(port).join(', ') };
+    const trouble = refusal ?? findLostRoute(port);
+    if (trouble === undefined) return { kind: 'settled', message: addressesOfPort(port).join(', ') };
+    // The instance repeats it, and may have several cards.
+    return { ...trouble, message: `card ${spec.device}: ${trouble.message ?? ''}` };
   },
 };
 

@@ -19,6 +19,7 @@ const clusterDefaults = {
   imagesAutoUpdateHours: 6,
   imagesCacheExpiryDays: 10,
   joinTokenExpiry: '3H',
+  zonePort: 8_853,
 };
 
 describe('api/defaults', () => {
