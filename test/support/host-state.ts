@@ -76,7 +76,7 @@ export async function assertNothingLeft(spec: LabSpec, members: readonly LabMemb
     {
       processes: (await Promise.all(commands)).filter((command) => command !== ''),
       namespaces: (await listNamespaces()).filter((name) => name.startsWith(describeNamespacePrefix(spec))),
-      links: links.split('\n').filter((line) => line.includes(` ${hub.hostLink}`)),
+      links: links.split('\n').filter((line) => line.includes(` ${hub.hostLink}@`)),
       routes,
       mounts: await listMounts(spec.directory),
       cgroups: cgroups.flat(),
