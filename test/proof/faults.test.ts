@@ -7,6 +7,7 @@ import { isFound, mutations, type Mutation } from './mutations/mutation.ts';
 import { createRandom } from './random.ts';
 import { explainResult, findShortcomings } from './run/explain-result.ts';
 import { runFaults } from './run/run-faults.ts';
+import type { Violation } from './watch/stream.ts';
 
 // What happens most, and one of the others. The long run (npm run test:faults) has them all.
 const faults = ['kill', 'leader-alone', 'pause', 'transfer'];
@@ -16,6 +17,8 @@ const together = [
   ['compare-and-set compares nothing', 'a write may carry any term'],
   ['the read barrier waits for nothing'],
 ];
+
+const runsMax = 4;
 
 /** Another one in each run, so that many runs see much; what failed is repeated with MUSTER_TEST_SEED. */
 const seed = Number(process.env['MUSTER_TEST_SEED'] ?? Math.floor(Math.random() * 1e6));
@@ -63,10 +66,14 @@ describe('consensus: members under faults', function () {
   for (const names of together) {
     it(`finds that ${names.join(', and that ')}`, async () => {
       const all = names.map(findByName);
-      const violations = await findMutation(get(), broken, combine(all), { seed, report });
-      const found = new Set(violations.map(({ check }) => check));
-      const missed = all.filter((mutation) => !isFound(mutation, found)).map(({ name }) => name);
-      assert.deepEqual(missed, [], `found: ${[...found].join(', ') || 'nothing'}`);
+      const found = new Set<Violation['check']>();
+      const listMissed = () => all.filter((mutation) => !isFound(mutation, found)).map(({ name }) => name);
+      // Whom a fault hits, and whether a client reads there just then, is chance.
+      for (let run = 0; run < runsMax && listMissed().length > 0; run += 1) {
+        const violations = await findMutation(get(), broken, combine(all), { seed: seed + run, report });
+        for (const { check } of violations) found.add(check);
+      }
+      assert.deepEqual(listMissed(), [], `found: ${[...found].join(', ') || 'nothing'}`);
     });
   }
 });

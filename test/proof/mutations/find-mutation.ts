@@ -22,7 +22,7 @@ export async function findMutation(
 ): Promise<readonly Violation[]> {
   broken.mutation = mutation;
   await restart(cluster);
-  const prefix = `${mutation.name.replaceAll(/\W/g, '')}.`.toLowerCase();
+  const prefix = `${mutation.name.replaceAll(/\W/g, '')}${options.seed}.`.toLowerCase();
   // Without a fault there is only work; it counts as a calm before the first one that never comes.
   const { violations } = await runFaults({
     ...{ cluster, prefix, durationMs: 0, clientsPerMember: 3, report: options.report },
