@@ -362,16 +362,15 @@ describe('long: networks of type ovn on three members', function () {
       const { lab } = cluster();
       const gateway = Number((await wayOf('fabric'))?.gateways?.[0]?.slice(1));
       const other = (gateway % 3) + 1;
-      await eventually('the gateway leading', 90_000, async () => {
+      await eventually('the gateway leading', 150_000, async () => {
         const leader = await findLeader('southbound');
         if (leader === gateway) return;
-        // Left to themselves, two may hand it back and forth.
-        await control(6 - leader - gateway, 'southbound', 'cluster/failure-test', 'dont-send-vote-request');
-        await control(leader, 'southbound', 'cluster/failure-test', 'transfer-leadership');
-        await delay(2_000);
+        // Asked to hand it on, two would do so back and forth. An election is won by chance.
+        if (leader !== 0) process.kill(await pidOf(leader, 'southbound'), 'SIGKILL');
+        await delay(8_000);
         assert.fail(`n${leader} has led`);
       });
-      for (const number of [1, 2, 3]) await control(number, 'southbound', 'cluster/failure-test', 'clear');
+      await waitForDatabases(cluster(), 3);
       await delay(3_000);
       await untilReaches(`c${other}`, world.ipv4);
       const pinging = runIn(
