@@ -36,6 +36,12 @@ const kinds: readonly Kind[] = [
   { title: 'bridge, vxlan', network: 'fabric', spec: vxlan },
   { title: 'bridge, vxlan, an ACL', network: 'guarded', spec: { ...vxlan, acls: ['some'] } },
   { title: 'macvlan', network: 'direct', spec: { type: 'macvlan', parent: 'eth0' }, own: '198.18.1' },
+  {
+    title: 'host-bridge',
+    network: 'theirs',
+    spec: { type: 'host-bridge', parent: 'their0' },
+    own: '198.18.2',
+  },
   { title: 'ovn', network: 'virtual', spec: { type: 'ovn' } },
 ];
 
@@ -73,6 +79,44 @@ for (const { title, network, spec, own } of kinds) {
   paths.set(`within: ${title}`, [first, near]);
   if (network !== 'plain') paths.set(`between: ${title}`, [first, far]);
 }
+
+// These two have no row of a hundred cards: each card takes an address that it names, or a whole interface.
+const labSubnet = cluster.lab.member(1).ipAddress.replace(/\.\d+$/, '');
+await applyNetwork(cluster, 'behind', {
+  type: 'routed',
+  parent: 'eth0',
+  grants: [{ instances: ['*'], routes: [`${labSubnet}.128/28`] }],
+});
+await applyNetwork(cluster, 'lent', { type: 'physical', parent: 'spare0', unfilteredInstances: ['*'] });
+const routed = (member: string, last: number) => {
+  const ipv4Address = `${labSubnet}.${last}`;
+  return {
+    name: `routed-${last}`,
+    member,
+    nic: { network: 'behind', ipv4Address },
+    ownAddress: `${ipv4Address}/32`,
+  };
+};
+const lent = (number: number) => ({
+  name: `lent-${number}`,
+  member: `n${number}`,
+  nic: { network: 'lent' },
+  ownAddress: `198.18.3.${number}/24`,
+});
+const [here, beside, there, left, right] = await launchGuests(cluster, [
+  routed('n1', 129),
+  routed('n1', 130),
+  routed('n2', 131),
+  lent(1),
+  lent(2),
+]);
+// The image's DHCP client has cleared it.
+for (const guest of [here, beside, there])
+  await guest.run('ip route replace default via 169.254.0.1 dev eth0 onlink');
+paths
+  .set('within: routed', [here, beside])
+  .set('between: routed', [here, there])
+  .set('between: physical, on a wire of its own', [left, right]);
 
 // In turns, so that whatever else the machine does hits all alike.
 const samples = new Map<string, PathSample[]>();
@@ -141,7 +185,7 @@ for (const { title, network } of kinds) {
 const report = `# Networks, beside plain links
 
 Written by \`npm run bench:network\`. Two members in network namespaces of one machine, so a processor is the limit of every path, and no wire.
-One TCP stream for ${seconds} s and a hundred pings between two containers; the median of ${rounds} rounds, taken in turns. Each port is bound to its addresses.
+One TCP stream for ${seconds} s and a hundred pings between two containers; the median of ${rounds} rounds, taken in turns. Ports of bridges and of OVN are bound to their addresses.
 OVN runs on the userspace datapath where the kernel lacks Open vSwitch, which says nothing about its speed with one that has it.
 
 ## Within a member

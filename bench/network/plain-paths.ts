@@ -13,6 +13,11 @@ export async function buildPlainPaths(cluster: TestCluster) {
     for name in c d; do ip -n $0switch link add to-$name up master br0 type veth peer name eth0 netns $0$name; done
     n=0; for name in a b c d; do ip -n $0$name addr add 198.18.0.$((n += 1))/24 dev eth0; ip -n $0$name link set eth0 up; done`;
   await runCommand('sh', ['-ec', script, prefix]);
+  // Parents of the members: `spare0`, and the bridge `their0`, each with a wire to the other member.
+  const parents = `
+    for wire in spare0 port0; do ip -n $0 link add $wire type veth peer name $wire netns $1; done
+    for host in $0 $1; do ip -n $host link add their0 up type bridge; ip -n $host link set port0 master their0 up; done`;
+  await runCommand('sh', ['-ec', parents, cluster.lab.member(1).namespace, cluster.lab.member(2).namespace]);
   const endIn = (namespace: string, address: string): End => ({
     address,
     runOurs: (...command) => tryCommand('nsenter', [`--net=/run/netns/${namespace}`, ...command]),
