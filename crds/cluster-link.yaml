@@ -21,24 +21,33 @@ spec:
       additionalPrinterColumns:
         - name: Type
           type: string
-          description: bidirectional, unidirectional or public.
-          jsonPath: .spec.type
+          description: bidirectional, unidirectional, inbound or public.
+          jsonPath: .status.type
         - name: Identity
           type: string
-          description: Whether the other cluster has accepted the link.
+          description: Whether both sides know each other.
           jsonPath: .status.identityStatus
-        - name: Addresses
-          type: string
-          description: Where the other cluster is reached.
-          jsonPath: .status.addresses[*]
         - name: Ready
           type: string
           description: Whether at least one remote member answers and trusts us.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-        - name: Fingerprint
+        - name: Reason
           type: string
-          description: The other cluster's certificate.
-          jsonPath: .status.fingerprint
+          description: Why it is ready, or is not.
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Members
+          type: string
+          description: How many members of the other cluster are Active, of how many.
+          jsonPath: .status.activeMembers
+        - name: Addresses
+          type: string
+          description: Where the other cluster is reached.
+          jsonPath: .status.addresses
+          priority: 1
+        - name: Message
+          type: string
+          description: Which members are not Active, or what is missing.
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
           priority: 1
         - name: Description
           type: string
@@ -51,8 +60,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Trust between this cluster and another one, over which instances are copied and replicated. Not served by this
-            release, which refuses it.
+            Trust between this cluster and another one. One side issues a token, the other takes it; then each knows the
+            other by a key that serves this link alone. Deleting it revokes it.
           type: object
           required: [spec]
           properties:
@@ -63,28 +72,54 @@ spec:
               description: Always ClusterLink.
               type: string
             metadata:
-              description: The name is what this cluster calls the other one.
+              description: The name is what this cluster calls the other one, which logs in here as system:link:NAME.
               type: object
+              properties:
+                name:
+                  description: At most 63 lower-case letters, digits and hyphens.
+                  type: string
+                  maxLength: 63
+                  pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
             spec:
               description: The trust that you want.
               type: object
-              x-muster-served: []
+              x-kubernetes-validations:
+                - rule: "(has(self.type) ? self.type : 'bidirectional') == (has(oldSelf.type) ? oldSelf.type : 'bidirectional')"
+                  message: the type of a link cannot be changed; make a new link
+                - rule: "(has(self.tokenSecret) ? self.tokenSecret : '') == (has(oldSelf.tokenSecret) ? oldSelf.tokenSecret : '')"
+                  message: tokenSecret cannot be changed; put another token into that Secret, or make a new link
+                - rule: "!has(self.type) || self.type != 'unidirectional' || has(self.tokenSecret)"
+                  message: a unidirectional link needs tokenSecret, with the token of an inbound link of the other cluster
+                - rule: "!has(self.type) || !(self.type in ['inbound', 'public']) || !has(self.tokenSecret)"
+                  message: tokenSecret is for the types bidirectional and unidirectional
+                - rule: "!has(self.type) || !(self.type in ['unidirectional', 'public']) || !has(self.groups)"
+                  message: groups are for the types bidirectional and inbound; by the others nobody logs in here
+                - rule: "!has(self.type) || self.type != 'public' || has(self.addresses)"
+                  message: a public link needs addresses
+                - rule: "!has(self.type) || self.type != 'inbound' || !has(self.addresses)"
+                  message: an inbound link has no addresses, since it never asks the other cluster
+                - rule: "!has(self.fingerprint) || has(self.type) && self.type == 'public'"
+                  message: fingerprint is for the type public; the others have it from the token
+                - rule: "!has(self.tokenExpiry) || !has(self.tokenSecret) && !(has(self.type) && self.type == 'public')"
+                  message: tokenExpiry is for the side that issues the token
               properties:
                 type:
                   description: >-
                     bidirectional: each side may log in to the other. unidirectional: we may log in there, they may not
-                    here. public: we know their certificate and use what they offer to everybody. Default bidirectional.
+                    here. inbound: the other end of that, which issues the token. public: we know their authority and use
+                    what they offer to everybody. Default bidirectional.
                   type: string
-                  enum: [bidirectional, unidirectional, public]
+                  enum: [bidirectional, unidirectional, inbound, public]
                 description:
                   description: A note for people.
                   type: string
                   maxLength: 1024
                 addresses:
                   description: >-
-                    Where to reach the other cluster at first, each host:port. Left out when a token is used, since the
-                    token has them. Afterwards status.addresses follows the other cluster's members.
+                    Where to reach the other cluster, each host:port. Needed for the type public. Otherwise only where the
+                    addresses that the other cluster tells are of no use here, as behind NAT: then these alone count.
                   type: array
+                  minItems: 1
                   maxItems: 100
                   x-kubernetes-list-type: set
                   items:
@@ -95,26 +130,35 @@ spec:
                     pattern: ^(\[[0-9A-Fa-f:.%]+\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[0-9]{1,5}$
                 fingerprint:
                   description: >-
-                    The SHA-256 of the other cluster's certificate in hex, by which it is recognized. For type public,
-                    writing it here is the confirmation that the certificate is the right one.
+                    For the type public: the SHA-256 of the certificate of the other cluster's authority, in hex. Writing it
+                    here confirms what status.fingerprint shows. Later authorities are learnt from the other cluster.
                   type: string
                   pattern: ^[0-9a-f]{64}$
                 tokenSecret:
                   description: >-
-                    The name of a Secret in namespace muster-system with the key "token": the trust token that the other
-                    cluster issued for this link. Left out on the side that issues the token.
+                    The name of a Secret in namespace muster-system with the key "token": the token that the other cluster
+                    issued for this link. Left out on the side that issues it. It may go once the link is active.
                   type: string
-                  minLength: 1
                   maxLength: 253
+                  pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                tokenExpiry:
+                  description: >-
+                    How long after the making of the link its token is good: a number and one of the units S, M, H, d
+                    and w. Default 15d.
+                  type: string
+                  pattern: ^[1-9][0-9]{0,3}[SMHdw]$
                 groups:
                   description: >-
-                    The groups, as RBAC bindings name them, that the other cluster's identity belongs to here. None by
-                    default, so it may do nothing. Not for type unidirectional or public.
+                    The groups, as RBAC bindings name them, that the other cluster belongs to here. None by default, so it
+                    may do nothing. Only who may impersonate a group may name it. Not for type unidirectional or public.
                   type: array
-                  maxItems: 100
+                  maxItems: 64
                   x-kubernetes-list-type: set
+                  x-kubernetes-validations:
+                    - rule: self.all(group, !group.startsWith('system:'))
+                      message: groups that begin with "system:" are this cluster's own; bind roles to a group of another name
                   items:
-                    description: The name of a group.
+                    description: The name of a group, which does not begin with "system:".
                     type: string
                     minLength: 1
                     maxLength: 253
@@ -122,6 +166,9 @@ spec:
                   description: Free-form keys for your own use; each starts with "user.".
                   type: object
                   maxProperties: 200
+                  x-kubernetes-validations:
+                    - rule: self.all(key, key.startsWith('user.'))
+                      message: each key has to begin with "user."
                   additionalProperties:
                     description: The value of the key.
                     type: string
@@ -130,9 +177,20 @@ spec:
               description: What the controllers report.
               type: object
               properties:
+                type:
+                  description: The type that counts, also where spec names none.
+                  type: string
+                tokenSecret:
+                  description: >-
+                    While the link waits for the other cluster: the Secret in namespace muster-system whose key "token"
+                    is to be given to it.
+                  type: string
+                activeMembers:
+                  description: How many of the members are Active, of how many, as in 2/3.
+                  type: string
                 identityStatus:
                   description: >-
-                    pending: the token was issued and not used yet. active: both sides know each other.
+                    pending: the token is not used yet, or the fingerprint not confirmed. active: both sides know each other.
                   type: string
                   enum: [pending, active]
                 addresses:
@@ -144,7 +202,7 @@ spec:
                     description: host:port of a remote member.
                     type: string
                 fingerprint:
-                  description: The SHA-256 of the certificate that the other cluster shows, in hex.
+                  description: The SHA-256 in hex of the other cluster's key for this link; for the type public, of its authority.
                   type: string
                 members:
                   description: What each member of the other cluster answered when last asked.

@@ -14,7 +14,7 @@ import { readPeerCertificate } from '../base/read-peer-certificate.ts';
 
 /** How to reach an API server, and who is calling. Everything is in memory; nothing is read again later. */
 export interface ApiEndpoint {
-  /** `https://host:port`. */
+  /** `https://host:port`, and behind it the path below which the API is, if there is one. */
   readonly server: string;
   /** The authorities that are trusted, and no others. */
   readonly caPem: string;
@@ -59,11 +59,21 @@ const keepAliveMs = 20_000;
 export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): ApiConnection {
   const agent = chooseAgent(endpoint, maxSockets);
   const protocol = endpoint.connectInside === undefined ? 'https:' : 'http:';
-  const { hostname, port } = new URL(endpoint.server);
+  const { hostname, port, pathname } = new URL(endpoint.server);
+  const root = pathname.replace(/\/$/, '');
   const host = hostname.replace(/^\[|\]$/g, '');
   const common = requestHeaders(endpoint);
   const begin: ApiConnection['begin'] = ({ method, path, headers }, signal) =>
-    request({ agent, protocol, host, port, method, path, signal, headers: { ...common, ...headers } });
+    request({
+      agent,
+      protocol,
+      host,
+      port,
+      method,
+      path: root + path,
+      signal,
+      headers: { ...common, ...headers },
+    });
   return {
     begin,
     async send({ body, headers, ...head }, signal) {

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Trust between this cluster and another one, over which instances are copied and replicated. Not served by this release, which refuses it.
+ * Trust between this cluster and another one. One side issues a token, the other takes it; then each knows the other by a key that serves this link alone. Deleting it revokes it.
  */
 export interface ClusterLink {
   apiVersion: string;
@@ -16,31 +16,36 @@ export interface ClusterLink {
  */
 export interface ClusterLinkSpec {
   /**
-   * bidirectional: each side may log in to the other. unidirectional: we may log in there, they may not here. public: we know their certificate and use what they offer to everybody. Default bidirectional.
+   * bidirectional: each side may log in to the other. unidirectional: we may log in there, they may not here. inbound: the other end of that, which issues the token. public: we know their authority and use what they offer to everybody. Default bidirectional.
    */
-  type?: ('bidirectional' | 'unidirectional' | 'public') | undefined;
+  type?: ('bidirectional' | 'unidirectional' | 'inbound' | 'public') | undefined;
   /**
    * A note for people.
    */
   description?: string | undefined;
   /**
-   * Where to reach the other cluster at first, each host:port. Left out when a token is used, since the token has them. Afterwards status.addresses follows the other cluster's members.
+   * Where to reach the other cluster, each host:port. Needed for the type public. Otherwise only where the addresses that the other cluster tells are of no use here, as behind NAT: then these alone count.
    *
+   * @minItems 1
    * @maxItems 100
    */
   addresses?: string[] | undefined;
   /**
-   * The SHA-256 of the other cluster's certificate in hex, by which it is recognized. For type public, writing it here is the confirmation that the certificate is the right one.
+   * For the type public: the SHA-256 of the certificate of the other cluster's authority, in hex. Writing it here confirms what status.fingerprint shows. Later authorities are learnt from the other cluster.
    */
   fingerprint?: string | undefined;
   /**
-   * The name of a Secret in namespace muster-system with the key "token": the trust token that the other cluster issued for this link. Left out on the side that issues the token.
+   * The name of a Secret in namespace muster-system with the key "token": the token that the other cluster issued for this link. Left out on the side that issues it. It may go once the link is active.
    */
   tokenSecret?: string | undefined;
   /**
-   * The groups, as RBAC bindings name them, that the other cluster's identity belongs to here. None by default, so it may do nothing. Not for type unidirectional or public.
+   * How long after the making of the link its token is good: a number and one of the units S, M, H, d and w. Default 15d.
+   */
+  tokenExpiry?: string | undefined;
+  /**
+   * The groups, as RBAC bindings name them, that the other cluster belongs to here. None by default, so it may do nothing. Only who may impersonate a group may name it. Not for type unidirectional or public.
    *
-   * @maxItems 100
+   * @maxItems 64
    */
   groups?: string[] | undefined;
   /**
@@ -57,7 +62,19 @@ export interface ClusterLinkSpec {
  */
 export interface ClusterLinkStatus {
   /**
-   * pending: the token was issued and not used yet. active: both sides know each other.
+   * The type that counts, also where spec names none.
+   */
+  type?: string | undefined;
+  /**
+   * While the link waits for the other cluster: the Secret in namespace muster-system whose key "token" is to be given to it.
+   */
+  tokenSecret?: string | undefined;
+  /**
+   * How many of the members are Active, of how many, as in 2/3.
+   */
+  activeMembers?: string | undefined;
+  /**
+   * pending: the token is not used yet, or the fingerprint not confirmed. active: both sides know each other.
    */
   identityStatus?: ('pending' | 'active') | undefined;
   /**
@@ -65,7 +82,7 @@ export interface ClusterLinkStatus {
    */
   addresses?: string[] | undefined;
   /**
-   * The SHA-256 of the certificate that the other cluster shows, in hex.
+   * The SHA-256 in hex of the other cluster's key for this link; for the type public, of its authority.
    */
   fingerprint?: string | undefined;
   /**
