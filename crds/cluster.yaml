@@ -274,7 +274,7 @@ spec:
                   description: >-
                     What instances may have of their members beyond their own disk, addresses and share. Without an entry
                     here nobody gets any of it, whatever an Instance or Profile says. What is taken back stays with what
-                    runs until its next start. LXD: restricted.* of a project.
+                    runs until its next start. A Restriction can forbid a namespace more. LXD: restricted.devices.disk.paths.
                   type: array
                   maxItems: 500
                   items:
@@ -508,6 +508,37 @@ spec:
                       description: Put before each group. Default none.
                       type: string
                       maxLength: 253
+                    groupMappings:
+                      description: >-
+                        Puts those who are in a group of the provider into groups of the cluster too, from their next
+                        request on. LXD: lxc auth identity-provider-group.
+                      type: array
+                      maxItems: 500
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [providerGroup]
+                      items:
+                        description: One group of the provider.
+                        type: object
+                        required: [providerGroup, groups]
+                        properties:
+                          providerGroup:
+                            description: As it stands in the claim, without groupsPrefix.
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                          groups:
+                            description: The groups that its users are in.
+                            type: array
+                            maxItems: 64
+                            x-kubernetes-list-type: set
+                            items:
+                              description: The name of a group, which does not begin with "system:".
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: "!self.startsWith('system:')"
+                                  message: groups that begin with "system:" are the cluster's own
                     caBundle:
                       description: The authorities in PEM that vouch for the provider. Default those of the host.
                       type: string

@@ -172,6 +172,7 @@ rules:
       - networkzones
       - placementgroups
       - profiles
+      - restrictions
       - snapshots
       - storagepools
       - storagevolumes

@@ -23,6 +23,8 @@ export const cordonAnnotation = 'muster.dev/scheduling-before-cordon';
 export const discardAnnotation = 'muster.dev/discard-strays';
 /** `true` on an object that is created: it was lost, and comes back under the uid and with the status that it had. */
 export const restoreAnnotation = 'muster.dev/restore';
+/** On a limit, a Namespace or the Cluster: whom those should ask who run into a limit. */
+export const contactAnnotation = 'muster.dev/contact';
 
 /** Says on an object of ours which manifest file it comes from. */
 export const manifestAnnotation = 'muster.dev/manifest';
@@ -37,6 +39,8 @@ export const systemNamespace = 'muster-system';
 
 /** The one Cluster object. */
 export const clusterName = 'cluster';
+/** The one Restriction of a namespace. */
+export const restrictionName = 'default';
 /** The ClusterGroup of members that name none. */
 export const defaultClusterGroup = 'default';
 /** The Profile of instances that name none. */

@@ -16,10 +16,11 @@ export async function makeVolume(
   { clusterApi, namespace, signal }: ClusterConnection,
   name: string,
   spec: StorageVolume['spec'],
+  member = spec.member,
 ): Promise<StorageVolume> {
   const { items } = await clusterApi.list(storageVolumes, { namespace }, signal);
   const mayMeet = (other: StorageVolume): boolean =>
-    spec.member === undefined || (memberOf(other) ?? spec.member) === spec.member;
+    member === undefined || (memberOf(other) ?? member) === member;
   if (items.some((other) => nameInPool(other) === name && other.spec.pool === spec.pool && mayMeet(other))) {
     throw new UsageError(
       `pool ${spec.pool} has a volume "${name}" already; only another member can have a second one`,

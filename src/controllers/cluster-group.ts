@@ -1,7 +1,9 @@
 import { memberSettings } from '../api/defaults.ts';
 import type { ClusterGroup } from '../api/generated/cluster-group.ts';
 import { clusterGroups as resource } from '../api/generated/resources.ts';
+import { keyOf } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { nameInstance } from './views/references.ts';
 import { onChange, onReference } from './views/wakers.ts';
@@ -9,7 +11,7 @@ import type { World } from './views/world.ts';
 
 export function createClusterGroupController(world: World, tools: ControllerTools): Controller {
   const { informers, references } = world;
-  const { clusterGroups, members } = informers;
+  const { clusterGroups, members, restrictions } = informers;
   const { clock } = tools;
   const membersOf = ({ metadata }: ClusterGroup): readonly string[] =>
     members
@@ -20,6 +22,10 @@ export function createClusterGroupController(world: World, tools: ControllerTool
     listUsers: () => [
       ...membersOf(group),
       ...references.instancesOf(resource, group.metadata).map(nameInstance),
+      ...restrictions
+        .list()
+        .filter(({ spec }) => spec.clusterGroups?.includes(group.metadata.name) === true)
+        .map((restriction) => `restriction ${keyOf(restriction)}`),
     ],
     listHolders: () => [],
   });
@@ -33,6 +39,7 @@ export function createClusterGroupController(world: World, tools: ControllerTool
       depsFor,
       alsoOn: [
         onReference(world, resource, clock),
+        onChange(restrictions, clusterGroups, clock, { when: isOtherSpec }),
         onChange(members, clusterGroups, clock, {
           when: ({ before, after }) => before?.metadata.generation !== after?.metadata.generation,
         }),

@@ -34,6 +34,7 @@ import { createPolicyControllers } from './network-policies.ts';
 import { createPlacementGroupController } from './placement-group.ts';
 import { createProfileController } from './profile.ts';
 import { createRenameController } from './rename.ts';
+import { createRestrictionController } from './restriction.ts';
 import { createSnapshotController } from './snapshot.ts';
 import { createSnapshotScheduleController } from './snapshot-schedule.ts';
 import { createStoragePoolController } from './storage-pool.ts';
@@ -103,6 +104,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     ),
     createClusterGroupController(world, tools),
     createPlacementGroupController(world, tools),
+    createRestrictionController(world, tools),
     createInstanceController(world, tools),
     createInstanceSetController(world, clusterApi, tools),
     createRenameController(world, clusterApi, tools),

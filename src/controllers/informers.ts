@@ -16,6 +16,7 @@ import type { NetworkZone } from '../api/generated/network-zone.ts';
 import type { Network } from '../api/generated/network.ts';
 import type { PlacementGroup } from '../api/generated/placement-group.ts';
 import type { Profile } from '../api/generated/profile.ts';
+import type { Restriction } from '../api/generated/restriction.ts';
 import {
   clusterGroups,
   clusters,
@@ -31,6 +32,7 @@ import {
   networkZones,
   placementGroups,
   profiles,
+  restrictions,
   snapshots,
   storagePools,
   storageVolumes,
@@ -57,6 +59,7 @@ export interface ControllerInformers {
   readonly disruptionBudgets: Informer<DisruptionBudget>;
   readonly images: Informer<Image>;
   readonly profiles: Informer<Profile>;
+  readonly restrictions: Informer<Restriction>;
   readonly snapshots: Informer<Snapshot>;
   readonly storagePools: Informer<StoragePool>;
   readonly storageVolumes: Informer<StorageVolume>;
@@ -82,6 +85,7 @@ export function createControllerInformers(options: InformerOptions): ControllerI
     disruptionBudgets: createInformer(disruptionBudgets, options),
     images: createInformer(images, options),
     profiles: createInformer(profiles, options),
+    restrictions: createInformer(restrictions, options),
     snapshots: createInformer(snapshots, options),
     storagePools: createInformer(storagePools, options),
     storageVolumes: createInformer(storageVolumes, options),

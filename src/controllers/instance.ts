@@ -78,6 +78,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           waits: (instance) => isUnsettled(instance) || instance.status?.move?.volumes !== undefined,
         }),
         onRelief(placementGroups, instances, clock, { when: isOtherSpec, waits: isUnsettled }),
+        onRelief(informers.restrictions, instances, clock, { when: isOtherSpec, waits: isUnsettled }),
         onRelief(clusterGroups, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
         // Of those that run, their members see for themselves what they may have.
         onRelief(clusters, instances, clock, { when: isOtherSpec, waits: isUnsettled }),

@@ -5,6 +5,7 @@ import type { Member } from '../../src/api/generated/member.ts';
 import type { Network } from '../../src/api/generated/network.ts';
 import type { PlacementGroup } from '../../src/api/generated/placement-group.ts';
 import type { Profile } from '../../src/api/generated/profile.ts';
+import type { Restriction } from '../../src/api/generated/restriction.ts';
 import type { StoragePool } from '../../src/api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../src/api/generated/storage-volume.ts';
 import { musterApiVersion as apiVersion } from '../../src/api/meta.ts';
@@ -59,6 +60,7 @@ export function createPlacementWorld(members: readonly Member[], placement: Clus
     images: new InformerCache<Image>(),
     profiles: new InformerCache<Profile>(),
     placementGroups: new InformerCache<PlacementGroup>(),
+    restrictions: new InformerCache<Restriction>(),
     storagePools: new InformerCache<StoragePool>(),
     storageVolumes: new InformerCache<StorageVolume>(),
     networks: new InformerCache<Network>(),

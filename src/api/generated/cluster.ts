@@ -55,7 +55,7 @@ export interface ClusterSpec {
   joinTokenExpiry?: string | undefined;
   placement?: ClusterPlacement | undefined;
   /**
-   * What instances may have of their members beyond their own disk, addresses and share. Without an entry here nobody gets any of it, whatever an Instance or Profile says. What is taken back stays with what runs until its next start. LXD: restricted.* of a project.
+   * What instances may have of their members beyond their own disk, addresses and share. Without an entry here nobody gets any of it, whatever an Instance or Profile says. What is taken back stays with what runs until its next start. A Restriction can forbid a namespace more. LXD: restricted.devices.disk.paths.
    *
    * @maxItems 500
    */
@@ -323,9 +323,30 @@ export interface ClusterOidc {
    */
   groupsPrefix?: string | undefined;
   /**
+   * Puts those who are in a group of the provider into groups of the cluster too, from their next request on. LXD: lxc auth identity-provider-group.
+   *
+   * @maxItems 500
+   */
+  groupMappings?: ClusterOidcGroupMapping[] | undefined;
+  /**
    * The authorities in PEM that vouch for the provider. Default those of the host.
    */
   caBundle?: string | undefined;
+}
+/**
+ * One group of the provider.
+ */
+export interface ClusterOidcGroupMapping {
+  /**
+   * As it stands in the claim, without groupsPrefix.
+   */
+  providerGroup: string;
+  /**
+   * The groups that its users are in.
+   *
+   * @maxItems 64
+   */
+  groups: string[];
 }
 /**
  * What the cluster's controllers and members report.

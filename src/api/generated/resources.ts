@@ -20,6 +20,7 @@ import type { NetworkZone } from './network-zone.ts';
 import type { Network } from './network.ts';
 import type { PlacementGroup } from './placement-group.ts';
 import type { Profile } from './profile.ts';
+import type { Restriction } from './restriction.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { StoragePool } from './storage-pool.ts';
 import type { StorageVolume } from './storage-volume.ts';
@@ -161,6 +162,13 @@ export const profiles: Resource<Profile> = {
   apiVersion: 'muster.dev/v1alpha1',
   kind: 'Profile',
   plural: 'profiles',
+  namespaced: true,
+};
+
+export const restrictions: Resource<Restriction> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'Restriction',
+  plural: 'restrictions',
   namespaced: true,
 };
 

@@ -18,6 +18,7 @@ import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
 import { admitRename } from './rename.ts';
 import { admitReports } from './reports.ts';
+import { admitRestriction } from './restriction.ts';
 import { admitRoom } from './room.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 
@@ -47,6 +48,7 @@ const rules: readonly AdmissionRule[] = [
   admitInstanceSet,
   admitVolumeSchedule,
   admitVolumeSize,
+  admitRestriction,
   admitLimitRange,
   admitQuota,
   admitRoom,

@@ -3,6 +3,7 @@ import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { formatBytes, parseBytes } from '../../api/quantity.ts';
 import { resourcesOf, type ProfileClaim } from '../quota/compute-ledger.ts';
 import { instancePrefix, limitRangePrefix, profilePrefix } from '../quota/prefixes.ts';
+import { sayWhomToAsk } from '../quota/whom-to-ask.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
@@ -13,6 +14,12 @@ type ResourceName = 'cpu' | 'memory';
 type Resources = NonNullable<InstanceSpec['resources']>;
 /** By bound, such as `max`, and resource. */
 type Limits = Readonly<Record<string, Readonly<Partial<Record<ResourceName, string>>> | undefined>>;
+
+interface Range {
+  readonly name: string;
+  readonly limits: Limits;
+  readonly whomToAsk: () => string;
+}
 
 /**
  * What an instance is allowed has to lie within the LimitRanges of its namespace; a new one that says nothing, also not
@@ -45,10 +52,12 @@ export const admitLimitRange: AdmissionRule = (request, deps) => {
   return { object: { ...object, spec: { ...spec, resources: { ...spec.resources, ...missing } } } };
 };
 
-function readRanges({ store }: WriteDeps, namespace: string): readonly Limits[] {
-  return store.range(`${limitRangePrefix}${namespace}/`).entries.flatMap(({ value }) => {
+function readRanges({ store }: WriteDeps, namespace: string): readonly Range[] {
+  return store.range(`${limitRangePrefix}${namespace}/`).entries.flatMap(({ key, value }) => {
     const { spec } = decodeStoredJson(value) as { spec?: { limits?: Limits[] } }; // -- validated when written
-    return spec?.limits ?? [];
+    const name = key.slice(key.lastIndexOf('/') + 1);
+    const whomToAsk = (): string => sayWhomToAsk(store, key, namespace);
+    return (spec?.limits ?? []).map((limits) => ({ name, limits, whomToAsk }));
   });
 }
 
@@ -56,10 +65,10 @@ function specOf({ spec }: JsonObject): InstanceSpec {
   return isJsonObject(spec) ? spec : {}; // validated before admission
 }
 
-function defaultsOf(ranges: readonly Limits[], given: Resources): Resources {
+function defaultsOf(ranges: readonly Range[], given: Resources): Resources {
   const find = (name: ResourceName): number | undefined => {
     const text = ranges
-      .map((limits) => limits['default']?.[name] ?? limits['defaultRequest']?.[name] ?? limits['max']?.[name])
+      .map(({ limits }) => limits['default']?.[name] ?? limits['defaultRequest']?.[name] ?? limits['max']?.[name])
       .find((value) => value !== undefined);
     return text === undefined ? undefined : readQuantity(text);
   };
@@ -71,25 +80,27 @@ function defaultsOf(ranges: readonly Limits[], given: Resources): Resources {
   };
 }
 
-function checkBounds(request: AdmissionRequest, ranges: readonly Limits[], resources: Resources): void {
+function checkBounds(request: AdmissionRequest, ranges: readonly Range[], resources: Resources): void {
   const memory = resources.memory === undefined ? undefined : parseBytes(resources.memory);
-  const problems = ranges.flatMap((limits) => [
-    ...findProblems(limits, 'cpu', resources.cpus),
-    ...findProblems(limits, 'memory', memory),
-  ]);
-  if (problems.length > 0) throw forbiddenWrite(request.kind, request.place.name, problems.join(', '));
+  for (const { name, limits, whomToAsk } of ranges) {
+    const problems = [...findProblems(limits, 'cpu', resources.cpus), ...findProblems(limits, 'memory', memory)];
+    if (problems.length === 0) continue;
+    const problem = `limit range ${name}: ${problems.join(', ')}; ${whomToAsk()}`;
+    throw forbiddenWrite(request.kind, request.place.name, problem);
+  }
 }
 
 function findProblems(limits: Limits, name: ResourceName, value: number | undefined): string[] {
   const [min, max] = [limits['min']?.[name], limits['max']?.[name]];
   if (value === undefined) return [];
-  const text = name === 'memory' ? formatBytes(value) : String(value);
+  const format = name === 'memory' ? formatBytes : String;
+  const is = `but limit is ${format(value)}`;
   return [
     ...(min !== undefined && value < readQuantity(min)
-      ? [`minimum ${name} usage per Container is ${min}, but limit is ${text}`]
+      ? [`minimum ${name} usage per Container is ${min}, ${is}, under by ${format(readQuantity(min) - value)}`]
       : []),
     ...(max !== undefined && value > readQuantity(max)
-      ? [`maximum ${name} usage per Container is ${max}, but limit is ${text}`]
+      ? [`maximum ${name} usage per Container is ${max}, ${is}, over by ${format(value - readQuantity(max))}`]
       : []),
   ];
 }

@@ -1,14 +1,16 @@
 import { checkRight } from '../authz/authorizer.ts';
-import { limitRangePrefix, quotaPrefix } from '../quota/prefixes.ts';
+import { limitRangePrefix, quotaPrefix, restrictionPrefix } from '../quota/prefixes.ts';
 import { buildStatus, type QuotaLimit, readLimits, readUse } from '../quota/quotas.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
+
+const limitPrefixes = new Set([limitRangePrefix, quotaPrefix, restrictionPrefix]);
 
 /** A quota says what is used as soon as it is there. What there is already may be more than it allows, and stays. */
 export const admitQuota: AdmissionRule = (request, deps) => {
   const { kind, place, object, subresource } = request;
   const { namespace } = place;
-  if (kind.prefix !== quotaPrefix && kind.prefix !== limitRangePrefix) return undefined;
+  if (!limitPrefixes.has(kind.prefix)) return undefined;
   checkMaySetLimits(request, deps);
   if (kind.prefix !== quotaPrefix || object === undefined || subresource !== undefined) return undefined;
   if (namespace === undefined) return undefined;

@@ -103,9 +103,12 @@ export function userOf(payload: JWTPayload, settings: OidcSettings): User {
   return { name, groups: [...groups, authenticatedGroup] };
 }
 
-function groupsOf(payload: JWTPayload, { groupsClaim, groupsPrefix = '' }: OidcSettings): readonly string[] {
+function groupsOf(payload: JWTPayload, settings: OidcSettings): readonly string[] {
+  const { groupsClaim, groupsPrefix = '', groupMappings = [] } = settings;
   if (groupsClaim === undefined) return [];
-  const groups = payload[groupsClaim];
-  const list = typeof groups === 'string' ? [groups] : Array.isArray(groups) ? groups : [];
-  return list.filter((group) => typeof group === 'string').map((group) => groupsPrefix + group);
+  const claim = payload[groupsClaim];
+  const list: readonly unknown[] = Array.isArray(claim) ? claim : [claim];
+  const claimed = new Set(list.filter((group) => typeof group === 'string'));
+  const mapped = groupMappings.flatMap(({ providerGroup, groups }) => (claimed.has(providerGroup) ? groups : []));
+  return [...new Set([...[...claimed].map((group) => groupsPrefix + group), ...mapped])];
 }

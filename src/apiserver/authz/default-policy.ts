@@ -46,6 +46,7 @@ const viewing: readonly Partial<PolicyRule>[] = [
         'instancesets',
         'disruptionbudgets',
         'profiles',
+        'restrictions',
         'snapshots',
         'storagepools',
         'storagevolumes',

@@ -10,7 +10,8 @@ import { encodeJson } from '../schema/encode-json.ts';
 import type { JsonObject } from '../schema/json-object.ts';
 import { compareUse, type CountedWrite, type Difference } from './judge-write.ts';
 import { buildStatus, formatUse, type Quota, type QuotaLimit, type Quotas } from './quotas.ts';
-import { quotaPrefix } from './prefixes.ts';
+import { quotaPrefix, restrictionPrefix } from './prefixes.ts';
+import { sayWhomToAsk } from './whom-to-ask.ts';
 
 interface QuotaDeps {
   readonly store: WritableStore;
@@ -73,7 +74,9 @@ async function commitCounted(
 function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite): CountedWrite | undefined {
   const { namespace, name } = place;
   const { operation } = write;
-  if (namespace === undefined || operation.kind !== 'put' || kind.prefix === quotaPrefix) return undefined;
+  if (namespace === undefined || operation.kind !== 'put') return undefined;
+  // A tenant that fills its quota must not keep limits from being set.
+  if (kind.prefix === quotaPrefix || kind.prefix === restrictionPrefix) return undefined;
   const isSystem = user.groups.includes(membersGroup) || user.groups.includes(controllersGroup);
   if (isSystem && (stored !== undefined || kind.prefix === eventPrefix)) return undefined;
   return { kind, operation, object, place: { namespace, name }, ...(stored === undefined ? {} : { stored }) };
@@ -90,7 +93,7 @@ interface Finding extends Difference {
   readonly limit: QuotaLimit;
 }
 
-function judge({ quotas }: QuotaDeps, write: CountedWrite): Judgement {
+function judge({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement {
   const judgement: Judgement = { companions: [], conditions: [] };
   for (const quota of quotas.of(write.place.namespace)) {
     const findings = quota.limits.map((limit) => ({
@@ -98,9 +101,12 @@ function judge({ quotas }: QuotaDeps, write: CountedWrite): Judgement {
       ...compareUse(limit.measure, write, quotas.usage),
     }));
     if (!findings.some(({ isCounted }) => isCounted)) continue;
-    const refusal = refuse(quota, write, findings);
-    if (refusal !== undefined) return { ...judgement, refusal };
     const { key, revision } = quota.entry;
+    const problem = findProblem(quota, write, findings);
+    if (problem !== undefined) {
+      const whole = `${problem}; ${sayWhomToAsk(store, key, quota.namespace)}`;
+      return { ...judgement, refusal: forbiddenWrite(write.kind, write.place.name, whole) };
+    }
     const useAfter = new Map(findings.map(({ limit, after }) => [limit, after]));
     const status = buildStatus(quota.limits, (limit) => useAfter.get(limit) ?? 0);
     judgement.companions.push({
@@ -113,26 +119,21 @@ function judge({ quotas }: QuotaDeps, write: CountedWrite): Judgement {
   return judgement;
 }
 
-function refuse(
-  quota: Quota,
-  { kind, place }: CountedWrite,
-  findings: readonly Finding[],
-): Error | undefined {
+function findProblem(quota: Quota, { place }: CountedWrite, findings: readonly Finding[]): string | undefined {
   const unlimited = findings.filter(({ isUnlimited }) => isUnlimited);
   const exceeded = findings.filter(({ after, before, limit }) => after > before && after > limit.hard);
   if (unlimited.length + exceeded.length === 0) return undefined;
   const names = unlimited.map(({ limit }) => limit.name).join(',');
   const say = (textOf: (finding: Finding) => string): string =>
     exceeded.map((finding) => `${finding.limit.name}=${textOf(finding)}`).join(',');
-  const problem =
-    unlimited.length > 0
+  return unlimited.length > 0
       ? `failed quota: ${quota.name}: must specify ${names} for: ${place.name}: say spec.resources, in it or in a ` +
         'profile, or let a LimitRange say it'
       : `exceeded quota: ${quota.name}, ` +
         `requested: ${say(({ limit, after, before }) => formatUse(limit.measure, after - before))}, ` +
         `used: ${say(({ limit, before }) => formatUse(limit.measure, before))}, ` +
-        `limited: ${say(({ limit }) => limit.text)}`;
-  return forbiddenWrite(kind, place.name, problem);
+        `limited: ${say(({ limit }) => limit.text)}, ` +
+        `over by: ${say(({ limit, after }) => formatUse(limit.measure, after - limit.hard))}`;
 }
 
 function crowded({ kind, place }: CountedWrite): Error {

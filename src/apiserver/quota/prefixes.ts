@@ -6,4 +6,5 @@ export const instancePrefix = storagePrefix(musterGroup, 'instances');
 export const instanceSetPrefix = storagePrefix(musterGroup, 'instancesets');
 export const profilePrefix = storagePrefix(musterGroup, 'profiles');
 export const limitRangePrefix = storagePrefix('', 'limitranges');
+export const restrictionPrefix = storagePrefix(musterGroup, 'restrictions');
 export const quotaPrefix = storagePrefix('', 'resourcequotas');

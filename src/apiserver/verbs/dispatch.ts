@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { apiError } from '../../api/api-error.ts';
 import type { WriteDeps } from '../admission/admission-rule.ts';
+import { checkMayExport } from '../admission/restriction.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import type { ResourceVerb } from '../http/request-info.ts';
 import { notFound, resourceDetails } from '../registry/refusals.ts';
@@ -118,6 +119,7 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
   if (found === undefined) throw notFound(kind, info.name ?? '');
   if (!found.verbs.includes(info.verb)) throw notSupported(context);
   const { object } = await getObject(deps, behind);
+  checkMayExport(deps, context);
   const forbidden = new AbortController();
   const stopLooking = endWhenForbidden(deps.clock, context, () => {
     forbidden.abort(apiError('Forbidden', 'the right to this was taken away'));

@@ -37,7 +37,9 @@ export async function copyVolume(
     : getSnapshot(connection, volume, snapshot.join('/')));
   const from = { kind: 'Snapshot', name: taken.metadata.name } as const;
   const { contentType, size } = volume.spec;
-  const created = await makeVolume(connection, name, { pool, member, from, contentType, size });
+  // It goes to its snapshot by itself, and a Restriction may forbid naming a member.
+  const spec = { pool, member: flags.destinationTarget, from, contentType, size };
+  const created = await makeVolume(connection, name, spec, member);
   await waitUntilReady(connection, storageVolumes, created);
   if (isPassing) await removeSnapshot(connection, taken);
   console.error(`${target} holds what ${source} does`);

@@ -17,6 +17,7 @@ import { listCarriedVolumes } from '../views/carried-volumes.ts';
 import { keyOfStandby } from '../views/indexes.ts';
 import { findSharedPool } from '../views/shared-storage.ts';
 import type { World } from '../views/world.ts';
+import { findAllowedGroups } from '../views/place-finder.ts';
 
 type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
 
@@ -70,6 +71,7 @@ async function keepStatus(
     nowMs,
     volumes,
     localPool: findSharedPool(informers, pool) === undefined ? pool : undefined,
+    allowedGroups: findAllowedGroups(informers, stored),
     getMember: (member) => informers.members.get(member),
     listMembers: () => informers.members.list(),
   });

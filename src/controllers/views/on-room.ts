@@ -26,6 +26,7 @@ export function onRoom({ informers, listUnplaced }: World, clock: Clock): KeyStr
     on(informers.clusters, isOtherSpec),
     on(informers.profiles, isOtherSpec),
     on(informers.placementGroups, isOtherSpec),
+    on(informers.restrictions, isOtherSpec),
     on(informers.storageVolumes, isNewsToUsers),
     on(informers.storagePools, isNewsToUsers),
     on(informers.networks, isNewsToUsers),

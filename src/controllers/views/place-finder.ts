@@ -3,7 +3,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes as volumeResource } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { findHostAccess } from '../../api/host-access.ts';
-import { clusterName } from '../../api/names.ts';
+import { clusterName, restrictionName } from '../../api/names.ts';
 import type { CompileExpression } from '../../api/placement-program.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
 import { networksOf, poolsOf, volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
@@ -72,6 +72,14 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
   };
 }
 
+/** The cluster groups that its namespace is kept to, if it is. */
+export function findAllowedGroups(
+  { restrictions }: ControllerInformers,
+  instance: Instance,
+): readonly string[] | undefined {
+  return restrictions.get(keyBeside(instance, restrictionName))?.spec.clusterGroups;
+}
+
 function findNeed(
   instance: Instance,
   devices: Devices,
@@ -84,6 +92,7 @@ function findNeed(
   return {
     isNamed: false,
     clusterGroup: placement?.clusterGroup,
+    allowedGroups: findAllowedGroups(sources.informers, instance),
     architectures: [architecture, madeFor].filter((name) => name !== undefined),
     isMachine: instance.spec.type === 'virtual-machine',
     pools: [

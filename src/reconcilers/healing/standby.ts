@@ -5,6 +5,7 @@ import type { Member } from '../../api/generated/member.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isUnheard } from '../../api/is-unheard.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
+import { isInGroups } from '../../api/restriction.ts';
 import {
   findFreshUntilMs,
   findPromoted,
@@ -22,6 +23,8 @@ export interface StandbyFacts {
   readonly localPool: string | undefined;
   /** The local ones that it alone uses. */
   readonly volumes: readonly StorageVolume[];
+  /** Those of its namespace's Restriction. */
+  readonly allowedGroups?: readonly string[] | undefined;
   readonly getMember: (name: string) => Member | undefined;
   readonly listMembers: () => readonly Member[];
   readonly findPlace: FindPlace;
@@ -85,7 +88,8 @@ function chooseMember(instance: Instance, wish: InstanceStandby, facts: StandbyF
   if (keeper === undefined) return chooseAnew(instance, named, facts);
   const { name } = keeper.metadata;
   const away = unavailability(keeper);
-  if ((named ?? name) === name) {
+  // It would not be healed on a member that its namespace may not use.
+  if ((named ?? name) === name && isInGroups(keeper, facts.allowedGroups)) {
     if (away === undefined) return { standby };
     // A restart of that member is not worth a whole new copy.
     if (facts.nowMs <= (findFreshUntilMs(instance) ?? 0))

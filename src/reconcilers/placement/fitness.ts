@@ -4,12 +4,15 @@ import type { Member } from '../../api/generated/member.ts';
 import { grantsGpu, grantsUsb, type HostAccess } from '../../api/host-access.ts';
 import { matchesHardware, type HardwareMarks } from '../../api/matches-hardware.ts';
 import { unavailability } from '../member/availability.ts';
+import { isInGroups } from '../../api/restriction.ts';
 
 /** What an instance needs of a member, whoever else is there. Plain data: instances with equal needs share the answer. */
 export interface Need {
   /** Somebody has named the member, so that its scheduling mode and groups do not count. */
   readonly isNamed: boolean;
   readonly clusterGroup: string | undefined;
+  /** Those of its namespace's Restriction. They hold also for a member that is named. */
+  readonly allowedGroups?: readonly string[] | undefined;
   /** That of its image, and the one that it asks for. */
   readonly architectures: readonly string[];
   readonly isMachine?: boolean;
@@ -36,6 +39,7 @@ export type PartsOf = (
 export function unfitness(member: Member, need: Need, partsOf: PartsOf): string | undefined {
   return (
     unavailability(member) ??
+    restrictionTrouble(member, need) ??
     schedulingTrouble(member, need) ??
     architectureTrouble(member, need) ??
     machineTrouble(member, need) ??
@@ -44,13 +48,19 @@ export function unfitness(member: Member, need: Need, partsOf: PartsOf): string 
   );
 }
 
-function schedulingTrouble({ spec }: Member, { isNamed, clusterGroup }: Need): string | undefined {
+function restrictionTrouble(member: Member, { allowedGroups }: Need): string | undefined {
+  return isInGroups(member, allowedGroups)
+    ? undefined
+    : 'is in none of the clusterGroups that the Restriction of the namespace allows';
+}
+
+function schedulingTrouble({ spec }: Member, { isNamed, clusterGroup, allowedGroups }: Need): string | undefined {
   if (isNamed) return undefined;
   const { scheduling, groups } = memberSettings(spec);
   if (scheduling === 'manual') return 'takes instances only by name';
   if (clusterGroup !== undefined)
     return groups.includes(clusterGroup) ? undefined : `is not in group ${clusterGroup}`;
-  return scheduling === 'group' ? 'takes instances only by its groups' : undefined;
+  return scheduling === 'group' && allowedGroups === undefined ? 'takes instances only by its groups' : undefined;
 }
 
 function architectureTrouble({ status }: Member, { architectures }: Need): string | undefined {

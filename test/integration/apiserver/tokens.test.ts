@@ -264,6 +264,7 @@ describe('apiserver: bearer tokens', function () {
       const oidc = {
         ...{ issuerURL: issuer, clientID: 'muster', caBundle: server.pki.caPem },
         ...{ usernameClaim: 'email', groupsClaim: 'groups', groupsPrefix: 'idp:' },
+        groupMappings: [{ providerGroup: 'Web Team', groups: ['web', 'staff'] }],
       };
       const cluster = { apiVersion: 'muster.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'cluster' } };
       const { code, text } = await admin.send('POST', '/apis/muster.dev/v1alpha1/clusters', {
@@ -294,6 +295,27 @@ describe('apiserver: bearer tokens', function () {
         });
       }
       assert.deepEqual(pathsAsked, ['/.well-known/openid-configuration', '/keys']);
+    });
+
+    it('puts the groups of the provider into those of the cluster, and into none of its own', async () => {
+      assert.deepEqual(await whoIs(await issue({ groups: ['Web Team', 7, 'web'] })), {
+        username: 'ann@example.org',
+        groups: ['idp:Web Team', 'idp:web', 'web', 'staff', 'system:authenticated'],
+      });
+      const map = (groups: readonly string[]) =>
+        admin.send(
+          'PATCH',
+          '/apis/muster.dev/v1alpha1/clusters/cluster',
+          { spec: { oidc: { groupMappings: [{ providerGroup: 'Web Team', groups }] } } },
+          { 'content-type': 'application/merge-patch+json' },
+        );
+      assert.equal((await map(['system:masters'])).code, 422);
+      const token = await issue({ groups: 'Web Team' });
+      assert.equal((await map([])).code, 200);
+      assert.deepEqual(await whoIs(token), {
+        username: 'ann@example.org',
+        groups: ['idp:Web Team', 'system:authenticated'],
+      });
     });
 
     it('refuses what the provider did not say, or not to us', async () => {

@@ -40,6 +40,7 @@ function createInformers() {
     addressSets: new InformerCache<never>(),
     forwards: new InformerCache<never>(),
     networkPorts: new InformerCache<never>(),
+    restrictions: new InformerCache<never>(),
     networkZones: new InformerCache<never>(),
     clusterGroups: new InformerCache<ClusterGroup>(),
     placementGroups: new InformerCache<PlacementGroup>(),

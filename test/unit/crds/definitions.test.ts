@@ -31,6 +31,7 @@ describe('crds', () => {
       'NetworkZone',
       'PlacementGroup',
       'Profile',
+      'Restriction',
       'Snapshot',
       'StoragePool',
       'StorageVolume',

@@ -1,0 +1,114 @@
+import { isDeepStrictEqual } from 'node:util';
+import { members, profiles, restrictions, snapshots } from '../../api/generated/resources.ts';
+import type { RestrictionSpec } from '../../api/generated/restriction.ts';
+import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
+import { controllersGroup, membersGroup, restrictionName } from '../../api/names.ts';
+import {
+  findViolations,
+  isRestrictedKind,
+  sayViolation,
+  type Judge,
+  type Violation,
+} from '../../api/restriction.ts';
+import { standbyLabel } from '../../api/standby.ts';
+import type { User } from '../authn/user.ts';
+import { restrictionPrefix } from '../quota/prefixes.ts';
+import { sayWhomToAsk } from '../quota/whom-to-ask.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
+import { storageKey } from '../registry/storage-key.ts';
+import { type JsonObject, valueAt } from '../schema/json-object.ts';
+import type { ResourceContext } from '../verbs/resource-context.ts';
+import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
+
+const mostTold = 5;
+
+/**
+ * Refuses what a write adds against the Restriction of its namespace. What the object had before is let through, or one
+ * that a tightened Restriction has overtaken could not be stopped, nor mended step by step.
+ */
+export const admitRestriction: AdmissionRule = (request, deps) => {
+  const { kind, place, object, stored } = request;
+  const { namespace } = place;
+  if (kind.served.group !== musterGroup || !isRestrictedKind(kind.served.kind)) return undefined;
+  if (object === undefined || namespace === undefined) return undefined;
+  if (isDeepStrictEqual(stored?.['spec'], object['spec'])) return undefined;
+  const key = keyIn(namespace);
+  // Also where there is none: one that another member has just made holds here too.
+  const admitted = { conditions: [{ key, revision: deps.store.get(key)?.revision ?? 0 }] };
+  const judge = readJudge(deps, namespace);
+  if (judge === undefined) return admitted;
+  const find = (one: JsonObject): readonly Violation[] =>
+    findViolations({ ...one, kind: kind.served.kind } as unknown as KubernetesObject, judge); // validated before admission
+  const known = Map.groupBy(stored === undefined ? [] : find(stored), ({ asked }) => asked);
+  const added = find(object).filter(
+    (found) => known.get(found.asked)?.some((other) => isDeepStrictEqual(other, found)) !== true,
+  );
+  const refused = added.filter((found) => !isExcused(found, request, deps));
+  if (refused.length === 0) return admitted;
+  throw forbiddenWrite(kind, place.name, sayRefusal(refused, judge.allowed, namespace, deps));
+};
+
+/** An export is a read, which admission does not see. */
+export function checkMayExport(deps: WriteDeps, { info, user, kind }: ResourceContext): void {
+  const { group, resource, subresource, namespace = '', name = '' } = info;
+  if (group !== musterGroup || resource !== snapshots.plural) return;
+  // Members fetch disks from one another; a linked cluster that does so takes one out.
+  if (subresource === 'transfer' && user.groups.includes(membersGroup)) return;
+  const allowed = readJudge(deps, namespace)?.allowed;
+  if (allowed === undefined || allowed.backups === true || maySetRestrictions(user, deps)) return;
+  const violation: Violation = { rule: 'backups', asked: 'the content of a snapshot' };
+  throw forbiddenWrite(kind, name, sayRefusal([violation], allowed, namespace, deps));
+}
+
+function readJudge({ store }: WriteDeps, namespace: string): Judge | undefined {
+  const { get } = viewStore(store);
+  const allowed = get(restrictions, { namespace, name: restrictionName })?.spec;
+  return (
+    allowed && {
+      allowed,
+      getProfile: (name) => get(profiles, { namespace, name }),
+      getMember: (name) => get(members, { name }),
+    }
+  );
+}
+
+function isExcused({ rule }: Violation, request: AdmissionRequest, deps: WriteDeps): boolean {
+  const { operation, kind, user, object = {} } = request;
+  // Only the verb "restore" creates with a status: it is on its host already.
+  if (operation === 'create' && valueAt(object, ['status', 'member']) !== undefined) return true;
+  const isSnapshot = kind.served.kind === snapshots.kind;
+  if (!user.groups.includes(controllersGroup))
+    return (rule === 'targets' || rule === 'backups' || isSnapshot) && maySetRestrictions(user, deps);
+  // Controllers may do everything, but most of what they make is a tenant's wish: a replica, a scheduled snapshot.
+  if (isSnapshot) {
+    const paths = [
+      ['spec', 'renamedFrom'],
+      ['metadata', 'labels', standbyLabel],
+    ];
+    return paths.some((path) => valueAt(object, path) !== undefined);
+  }
+  // A member that is renamed takes along what names it.
+  return operation === 'update' && (rule === 'targets' || rule === 'clusterGroups');
+}
+
+function maySetRestrictions(user: User, { authorizer }: WriteDeps): boolean {
+  return authorizer.decide(user, { verb: 'update', group: musterGroup, resource: restrictions.plural })
+    .isAllowed;
+}
+
+function sayRefusal(
+  violations: readonly Violation[],
+  allowed: RestrictionSpec,
+  namespace: string,
+  { store }: WriteDeps,
+): string {
+  const told = violations.slice(0, mostTold).map((one) => sayViolation(one, allowed));
+  const more = violations.length > mostTold ? ` and ${violations.length - mostTold} more` : '';
+  const whom = sayWhomToAsk(store, keyIn(namespace), namespace);
+  return `the Restriction of namespace ${namespace} does not allow ${told.join(', ')}${more}; ${whom}`;
+}
+
+function keyIn(namespace: string): string {
+  return storageKey(restrictionPrefix, { namespace, name: restrictionName });
+}

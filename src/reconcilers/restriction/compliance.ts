@@ -1,0 +1,47 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Restriction } from '../../api/generated/restriction.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { findViolations, isInGroups, sayViolation, type Judge, type Violation } from '../../api/restriction.ts';
+import { compareText } from '../../base/compare-text.ts';
+import type { Draft } from '../draft.ts';
+import { enumerate } from '../in-use.ts';
+import type { Step } from '../step.ts';
+
+export interface ComplianceDeps extends Omit<Judge, 'allowed'> {
+  /** Those of the namespace that go on asking for something. A snapshot that was taken asks for no more. */
+  readonly listObjects: () => readonly KubernetesObject[];
+}
+
+const mostListed = 100;
+
+/** Lists what was there before the Restriction, or before it was tightened. It changes none of that. */
+export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
+  condition: 'Compliant',
+  run({ spec: allowed, status }, { listObjects, ...lookups }) {
+    const judge = { allowed, ...lookups };
+    const found = listObjects()
+      .toSorted((a, b) => compareText(a.kind, b.kind) || compareText(a.metadata.name, b.metadata.name))
+      .flatMap((object) =>
+        [...findViolations(object, judge), ...judgePlace(object, judge)].map((violation) => ({
+          ...{ kind: object.kind, name: object.metadata.name },
+          violation,
+        })),
+      );
+    status.violationCount = found.length;
+    status.violations = found.slice(0, mostListed).map(({ kind, name, violation }) => ({
+      ...{ kind, name, rule: violation.rule },
+      message: sayViolation(violation, allowed),
+    }));
+    if (found.length === 0) return { kind: 'settled', message: 'nothing violates it' };
+    const names = new Set(found.map(({ kind, name }) => `${kind} ${name}`));
+    const message = `violated by ${enumerate([...names])}`;
+    return { kind: 'settled', status: 'False', reason: 'Violated', message };
+  },
+};
+
+function judgePlace(object: KubernetesObject, { allowed, getMember }: Judge): readonly Violation[] {
+  const member = (object as Partial<Instance>).status?.member; // a volume says it in the same way
+  return member === undefined || isInGroups(getMember(member), allowed.clusterGroups)
+    ? []
+    : [{ rule: 'clusterGroups', asked: `its place on member ${member}` }];
+}
