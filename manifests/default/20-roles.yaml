@@ -76,6 +76,9 @@ rules:
   - apiGroups: ['']
     resources: [serviceaccounts/token]
     verbs: [create]
+  - apiGroups: [muster.dev]
+    resources: [auditevents, permissions]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -115,6 +118,10 @@ rules:
   - apiGroups: [muster.dev]
     resources: [instances/log]
     verbs: [get]
+  # To start and stop: held here so that it can be given to others.
+  - apiGroups: [muster.dev]
+    resources: [instances/state]
+    verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -2,7 +2,7 @@ import { readStay } from './evacuation.ts';
 import type { Instance, InstanceStatus } from './generated/instance.ts';
 
 /** Names the run of an Instance that gets no time to shut down. It means nothing to later runs, so nobody has to remove it. */
-const forceStopAnnotation = 'muster.dev/force-stop';
+export const forceStopAnnotation = 'muster.dev/force-stop';
 
 export function forceStopAnnotations(status: InstanceStatus | undefined): Record<string, string> {
   return { [forceStopAnnotation]: nameRun(status) };

@@ -2,6 +2,8 @@ import { X509Certificate } from 'node:crypto';
 import { type Http2SecureServer, createSecureServer } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { auditEvents } from '../api/audit.ts';
+import { permissions } from '../api/permissions.ts';
 import { readPeerCertificate, type Certified } from '../base/read-peer-certificate.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
@@ -25,6 +27,8 @@ import { type HealthCheck, createHealthHandler } from './paths/health.ts';
 import { createOpenApiHandler } from './paths/open-api.ts';
 import { createIndexHandler, createMetricsHandler, createVersionHandler } from './paths/path-handler.ts';
 import { createApiMetrics } from './metrics/api-metrics.ts';
+import { createAuditQuery, type OtherMembers } from './queries/audit-events.ts';
+import { createPermissionsQuery } from './queries/permissions.ts';
 import { createQuotas } from './quota/quotas.ts';
 import { createKindRegistry } from './registry/create-kind-registry.ts';
 import { createFirstSight } from './registry/fresh-state.ts';
@@ -72,6 +76,8 @@ export interface ApiServerDeps {
   readonly signCertificate?: CertificateSigner;
   /** Where and what to write of requests; absent: nothing. */
   readonly audit?: AuditOptions;
+  /** For their audit logs. */
+  readonly otherMembers?: OtherMembers;
   /** Further conditions of `/readyz`, by name. */
   readonly healthChecks?: Readonly<Record<string, HealthCheck>>;
   /** Why this member is Blocked, if it is: then it answers the cluster's own programs, and nobody else. */
@@ -232,6 +238,8 @@ function buildShared(deps: ApiServerDeps, stopping: AbortSignal): ControllerDeps
   const { store, clock, logger, authorities, isMemberKey, subresources = [] } = deps;
   const registry = createKindRegistry(store, logger);
   const policies = createPolicyCache(store);
+  const authorizer = createAuthorizer(policies);
+  const asking = { ...deps, authorizer, registry, log: deps.audit, others: deps.otherMembers };
   const tokens = createServiceAccountTokens(deps.tokenKeys, { store, clock });
   const oidc = createOidcIssuer({ settings: createOidcSettings(store), clock, logger });
   const flow = createFlowControl();
@@ -253,7 +261,11 @@ function buildShared(deps: ApiServerDeps, stopping: AbortSignal): ControllerDeps
     quotas: createQuotas(store),
     ownerLimits: new OwnerLimits(clock),
     readUsage: deps.readUsage ?? (() => Promise.resolve(new Map())),
-    authorizer: createAuthorizer(policies),
+    authorizer,
+    queries: new Map([
+      [auditEvents.plural, createAuditQuery(asking)],
+      [permissions.plural, createPermissionsQuery(asking)],
+    ]),
     signCertificate: deps.signCertificate,
     audit: deps.audit === undefined ? noAuditLog : createAuditLog(deps.audit, { clock, logger, dropped }),
     authenticate: createCertificateAuthenticator({

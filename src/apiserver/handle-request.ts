@@ -1,22 +1,24 @@
 import { apiError } from '../api/api-error.ts';
-import { musterGroup } from '../api/meta.ts';
+import { musterGroup, musterVersion } from '../api/meta.ts';
+import { asOperation } from './admission/operation.ts';
 import type { AuditLog } from './audit/audit-log.ts';
 import { isMoreThanMetadata } from './audit/audit-policy.ts';
 import { bearerTokenOf } from './authn/bearer-token.ts';
 import type { Authenticator } from './authn/client-certificate.ts';
 import { impersonate } from './authn/impersonation.ts';
 import { type User, anonymousUser } from './authn/user.ts';
-import { forbidden } from './authz/authorizer.ts';
+import { checkRight, forbidden } from './authz/authorizer.ts';
 import { rbacGroup } from './authz/policy-rule.ts';
 import { attributesOf } from './authz/request-attributes.ts';
 import { type FlowControl, levelOf } from './flow/flow-control.ts';
 import { chooseShape } from './http/accept.ts';
-import { type Answer, unknownPath } from './http/answer.ts';
+import { type Answer, jsonAnswer, unknownPath } from './http/answer.ts';
 import { type Exchange, connectionOf, headerOf } from './http/exchange.ts';
 import type { RequestInfo, ResourceRequest } from './http/request-info.ts';
 import { checkTimeout } from './http/request-timeout.ts';
 import type { ExtraRoute } from './paths/extra-route.ts';
 import type { PathHandler } from './paths/path-handler.ts';
+import type { Query } from './queries/query.ts';
 import type { FirstSight } from './registry/fresh-state.ts';
 import type { ResourceKind } from './registry/resource-kind.ts';
 import { isReview } from './reviews/answer-review.ts';
@@ -32,6 +34,8 @@ export interface RequestDeps extends DispatchDeps {
   readonly findBlock: () => string | undefined;
   readonly pathHandlers: readonly PathHandler[];
   readonly extraRoutes: readonly ExtraRoute[];
+  /** By their plural in Muster's own group. */
+  readonly queries: ReadonlyMap<string, Query>;
 }
 
 /**
@@ -65,6 +69,8 @@ export async function handleRequest(exchange: Exchange, deps: RequestDeps): Prom
   }
   if (route !== undefined) return route.handle(exchange);
   if (!info.isResource) return answerPath(exchange, deps);
+  const query = info.group === musterGroup ? deps.queries.get(info.resource) : undefined;
+  if (query !== undefined) return answerQuery(exchange, query, { info, user, deps });
   return answerResource(exchange, { info, user, deps });
 }
 
@@ -103,6 +109,8 @@ interface Checked<T extends RequestInfo> {
 function authorizeRequest({ url, log }: Exchange, { info, user, deps }: Checked<RequestInfo>): void {
   const attributes = attributesOf(info, url.searchParams);
   log.decision = deps.authorizer.decide(user, attributes);
+  const lesser = log.decision.isAllowed ? undefined : asOperation(attributes);
+  if (lesser !== undefined) log.decision = deps.authorizer.decide(user, lesser);
   if (!log.decision.isAllowed) throw forbidden(user, attributes);
 }
 
@@ -119,6 +127,20 @@ async function answerPath(exchange: Exchange, deps: RequestDeps): Promise<Answer
     if (answer !== undefined) return answer;
   }
   return unknownPath;
+}
+
+async function answerQuery(
+  { url, signal }: Exchange,
+  query: Query,
+  { info, user, deps }: Checked<ResourceRequest>,
+): Promise<Answer> {
+  if (info.verb !== 'list' || info.version !== musterVersion) return unknownPath;
+  // Without the selector, by which a right to one name has come this far.
+  checkRight(deps.authorizer, user, attributesOf(info, new URLSearchParams()));
+  return jsonAnswer(
+    200,
+    await query({ user, namespace: info.namespace, parameters: url.searchParams, signal }),
+  );
 }
 
 async function answerResource(

@@ -11,6 +11,7 @@ import { admitLimitRange } from './limit-range.ts';
 import { admitIdentity, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
+import { admitOperation } from './operation.ts';
 import { admitOwnership } from './ownership.ts';
 import { admitPlacementProgram } from './placement-program.ts';
 import { admitPolicy } from './policy.ts';
@@ -34,6 +35,7 @@ const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
 const rules: readonly AdmissionRule[] = [
   admitMemberScope,
   admitReports,
+  admitOperation,
   admitSettings,
   admitPlacementProgram,
   admitNamespaceLifecycle,

@@ -68,7 +68,10 @@ function specOf({ spec }: JsonObject): InstanceSpec {
 function defaultsOf(ranges: readonly Range[], given: Resources): Resources {
   const find = (name: ResourceName): number | undefined => {
     const text = ranges
-      .map(({ limits }) => limits['default']?.[name] ?? limits['defaultRequest']?.[name] ?? limits['max']?.[name])
+      .map(
+        ({ limits }) =>
+          limits['default']?.[name] ?? limits['defaultRequest']?.[name] ?? limits['max']?.[name],
+      )
       .find((value) => value !== undefined);
     return text === undefined ? undefined : readQuantity(text);
   };
@@ -83,7 +86,10 @@ function defaultsOf(ranges: readonly Range[], given: Resources): Resources {
 function checkBounds(request: AdmissionRequest, ranges: readonly Range[], resources: Resources): void {
   const memory = resources.memory === undefined ? undefined : parseBytes(resources.memory);
   for (const { name, limits, whomToAsk } of ranges) {
-    const problems = [...findProblems(limits, 'cpu', resources.cpus), ...findProblems(limits, 'memory', memory)];
+    const problems = [
+      ...findProblems(limits, 'cpu', resources.cpus),
+      ...findProblems(limits, 'memory', memory),
+    ];
     if (problems.length === 0) continue;
     const problem = `limit range ${name}: ${problems.join(', ')}; ${whomToAsk()}`;
     throw forbiddenWrite(request.kind, request.place.name, problem);
@@ -97,7 +103,9 @@ function findProblems(limits: Limits, name: ResourceName, value: number | undefi
   const is = `but limit is ${format(value)}`;
   return [
     ...(min !== undefined && value < readQuantity(min)
-      ? [`minimum ${name} usage per Container is ${min}, ${is}, under by ${format(readQuantity(min) - value)}`]
+      ? [
+          `minimum ${name} usage per Container is ${min}, ${is}, under by ${format(readQuantity(min) - value)}`,
+        ]
       : []),
     ...(max !== undefined && value > readQuantity(max)
       ? [`maximum ${name} usage per Container is ${max}, ${is}, over by ${format(value - readQuantity(max))}`]

@@ -12,6 +12,9 @@ export interface AuditedAnswer {
   readonly nowMs: number;
 }
 
+export const dryRunAnnotation = 'muster.dev/dry-run';
+
+const longestMessage = 1_024;
 const maxObjectBytes = 256 * 1024; // one request must not fill the log
 
 /** An `audit.k8s.io/v1` Event, as one value of JSON. Header values are left out: some of them are credentials. */
@@ -32,7 +35,7 @@ export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): obje
     ...(address === undefined ? {} : { sourceIPs: [address] }),
     userAgent: headerOf(request, 'user-agent') ?? '',
     ...(info?.isResource === true ? { objectRef: describeObject(exchange) } : {}),
-    responseStatus: { metadata: {}, code },
+    responseStatus: { metadata: {}, code, ...(code === 403 ? explainRefusal(answer) : {}) },
     ...(isMoreThanMetadata(level) ? objectOf('requestObject', log.requestBody) : {}),
     ...(level === 'RequestResponse' && answer.contentType === 'application/json'
       ? objectOf('responseObject', answer.body)
@@ -45,6 +48,7 @@ export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): obje
           annotations: {
             'authorization.k8s.io/decision': decision.isAllowed ? 'allow' : 'forbid',
             'authorization.k8s.io/reason': decision.reason,
+            ...(log.isDryRun === true ? { [dryRunAnnotation]: 'true' } : {}),
           },
         }),
   };
@@ -61,9 +65,16 @@ function describeUser(user: User | undefined): object {
   };
 }
 
-function describeObject({ info }: Exchange): object {
+/** Which right was missing, or which limit was hit. Other refusals may repeat what was sent. */
+function explainRefusal({ body, contentType }: AuditedAnswer): object {
+  if (contentType !== 'application/json' || typeof body !== 'string') return {};
+  const { message } = JSON.parse(body) as { readonly message?: string }; // a Status of our own
+  return message === undefined ? {} : { message: message.slice(0, longestMessage) };
+}
+
+function describeObject({ info, log }: Exchange): object {
   if (info?.isResource !== true) return {};
-  const { group, version, resource, subresource, namespace, name } = info;
+  const { group, version, resource, subresource, namespace, name = log.createdName } = info;
   return {
     resource,
     ...(namespace === undefined ? {} : { namespace }),
@@ -81,7 +92,9 @@ function objectOf(field: string, body: Uint8Array | string | undefined): object 
   if (body.length > maxObjectBytes) return omitted;
   try {
     const text = typeof body === 'string' ? body : Buffer.from(body).toString();
-    return { [field]: JSON.parse(text) as unknown };
+    const value: unknown = JSON.parse(text);
+    // Written out, 1e20 is five times as long, and a line that is too long is not read.
+    return Buffer.byteLength(JSON.stringify(value)) > maxObjectBytes ? omitted : { [field]: value };
   } catch {
     return omitted;
   }

@@ -1,4 +1,4 @@
-import { appendFile, mkdir, rename, rm, stat } from 'node:fs/promises';
+import { appendFile, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { describeError } from '../../base/describe-error.ts';
@@ -31,7 +31,7 @@ const gatherMs = 50;
 
 /** Lines go to the file in batches, one at a time; what a slow or full disk does not take is counted and dropped. */
 export function createLineFile(options: LineFileOptions, { logger, dropped }: LineFileDeps): LineFile {
-  const state = { waiting: [] as string[], waitingBytes: 0, isBroken: false };
+  const state = { waiting: [] as string[], waitingBytes: 0, isBroken: false, mayBeTorn: true };
   let work: Promise<void> | undefined;
 
   const drop = (count: number, reason: string): void => {
@@ -48,7 +48,11 @@ export function createLineFile(options: LineFileOptions, { logger, dropped }: Li
       state.waiting = [];
       state.waitingBytes = 0;
       try {
-        await append(options, lines.join(''));
+        // Half a line, from a process that was killed or a disk that was full, must not take the next one along.
+        const lead = state.mayBeTorn && (await isTorn(options.path)) ? '\n' : '';
+        state.mayBeTorn = true;
+        await append(options, lead + lines.join(''));
+        state.mayBeTorn = false;
         if (state.isBroken) logger.info({ path: options.path }, 'the audit log is written again');
         state.isBroken = false;
       } catch (error) {
@@ -78,6 +82,14 @@ async function append(options: LineFileOptions, text: string): Promise<void> {
   if (size === undefined) await mkdir(dirname(path), { recursive: true, mode: 0o700 });
   else if (size + text.length > maxBytes) await rotate(options);
   await appendFile(path, text, { mode: 0o600 });
+}
+
+async function isTorn(path: string): Promise<boolean> {
+  const size = (await sizeOf(path)) ?? 0;
+  if (size === 0) return false;
+  await using file = await open(path);
+  const { buffer } = await file.read(Buffer.alloc(1), 0, 1, size - 1);
+  return buffer.toString() !== '\n';
 }
 
 async function sizeOf(path: string): Promise<number | undefined> {

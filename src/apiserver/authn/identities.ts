@@ -28,6 +28,12 @@ export function createIdentities(store: StoreReader): Identities {
   };
 }
 
+/** The groups of each login, by its name. */
+export function listLogins(store: StoreReader): ReadonlyMap<string, readonly string[]> {
+  const objects = store.range(prefix).entries.map(({ value }) => decodeStoredJson(value) as JsonObject);
+  return new Map(objects.map((object) => [metadataOf(object).name, groupsOf(object)]));
+}
+
 export function groupsOf({ spec }: JsonObject): readonly string[] {
   const { groups = [] } = (spec ?? {}) as Identity['spec']; // the schema has checked it
   const own = (group: string): boolean => group.startsWith('system:') && group !== mastersGroup;

@@ -109,6 +109,8 @@ function groupsOf(payload: JWTPayload, settings: OidcSettings): readonly string[
   const claim = payload[groupsClaim];
   const list: readonly unknown[] = Array.isArray(claim) ? claim : [claim];
   const claimed = new Set(list.filter((group) => typeof group === 'string'));
-  const mapped = groupMappings.flatMap(({ providerGroup, groups }) => (claimed.has(providerGroup) ? groups : []));
+  const mapped = groupMappings.flatMap(({ providerGroup, groups }) =>
+    claimed.has(providerGroup) ? groups : [],
+  );
   return [...new Set([...[...claimed].map((group) => groupsPrefix + group), ...mapped])];
 }

@@ -6,7 +6,7 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
-import { type User, authenticatedGroup, unauthorized } from './user.ts';
+import { type User, unauthorized, userOfAccount } from './user.ts';
 
 export const serviceAccountIssuer = 'https://kubernetes.default.svc';
 
@@ -95,11 +95,7 @@ export function createServiceAccountTokens(
       const holder = secret === undefined ? undefined : find(store, prefixes.secrets, namespace, secret);
       const isVoid = account === undefined || (secret !== undefined && holder === undefined);
       if (isVoid || (isLasting && !holds(holder, token))) throw unauthorized();
-      return {
-        name: `system:serviceaccount:${namespace}:${serviceaccount.name}`,
-        uid: serviceaccount.uid,
-        groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, authenticatedGroup],
-      };
+      return { ...userOfAccount(namespace, serviceaccount.name), uid: serviceaccount.uid };
     },
   };
 }

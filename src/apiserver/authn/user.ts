@@ -14,6 +14,13 @@ export const authenticatedGroup = 'system:authenticated';
 
 export const anonymousUser: User = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
 
+export function userOfAccount(namespace: string, name: string): User {
+  return {
+    name: `system:serviceaccount:${namespace}:${name}`,
+    groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, authenticatedGroup],
+  };
+}
+
 /** Whoever sends a login that is none hears no more than that. */
 export function unauthorized(): Error {
   return apiError('Unauthorized', 'Unauthorized');

@@ -16,24 +16,44 @@ export interface Authorizer {
   decide(user: User, attributes: Attributes): Decision;
   /** Every rule that the user has in the namespace, or in the whole cluster when it is absent. */
   rulesFor(user: User, namespace: string | undefined): readonly PolicyRule[];
+  /** Where the user's rules come from. With `everywhere`, also those of each namespace. */
+  grantsOf(user: User, namespace: string | typeof everywhere | undefined): Iterable<Grant>;
+  /** Whose subjects `decide` would allow it. */
+  grantsFor(attributes: Attributes): Iterable<Grant>;
 }
 
+export const everywhere = Symbol('all namespaces');
+
 export function createAuthorizer(policies: PolicyCache): Authorizer {
+  const grantsOf: Authorizer['grantsOf'] = (user, namespace) =>
+    grants(policies, namespace, (binding) => isBound(binding, user));
   return {
-    decide(user, asked) {
-      const attributes = behindView(asked);
+    decide(user, attributes) {
       if (user.groups.includes(mastersGroup)) return { isAllowed: true, reason: '' };
-      const namespace = isPathAttributes(attributes) ? undefined : attributes.namespace;
-      for (const { binding, kind, rules } of grants(policies, user, namespace)) {
-        if (!rules.some((rule) => ruleCovers(rule, attributes))) continue;
-        const { role } = binding;
-        const reason = `RBAC: allowed by ${kind} "${binding.name}" of ${role.kind} "${role.name}"`;
-        return { isAllowed: true, reason };
-      }
-      return { isAllowed: false, reason: '' };
+      const [grant] = covering(policies, attributes, (binding) => isBound(binding, user));
+      if (grant === undefined) return { isAllowed: false, reason: '' };
+      const { name, role } = grant.binding;
+      return {
+        isAllowed: true,
+        reason: `RBAC: allowed by ${grant.kind} "${name}" of ${role.kind} "${role.name}"`,
+      };
     },
-    rulesFor: (user, namespace) => [...grants(policies, user, namespace)].flatMap(({ rules }) => [...rules]),
+    rulesFor: (user, namespace) => [...grantsOf(user, namespace)].flatMap(({ rules }) => [...rules]),
+    grantsOf,
+    grantsFor: (attributes) => covering(policies, attributes, () => true),
   };
+}
+
+function* covering(
+  policies: PolicyCache,
+  asked: Attributes,
+  counts: (binding: Binding) => boolean,
+): Generator<Grant> {
+  const attributes = behindView(asked);
+  const namespace = isPathAttributes(attributes) ? undefined : attributes.namespace;
+  for (const grant of grants(policies, namespace, counts)) {
+    if (grant.rules.some((rule) => ruleCovers(rule, attributes))) yield grant;
+  }
 }
 
 const viewGroups = new Set(['', 'metrics.k8s.io']);
@@ -44,7 +64,7 @@ const behindSubresources: Readonly<Record<string, string>> = { attach: 'console'
  * What Kubernetes' clients see of an Instance or a Member takes the right to that, and no other: a role that was written
  * for Pods elsewhere opens nothing here, and who may see an Instance need not be given its Pod.
  */
-function behindView(attributes: Attributes): Attributes {
+export function behindView<T extends Attributes>(attributes: T): T {
   if (isPathAttributes(attributes) || !viewGroups.has(attributes.group)) return attributes;
   const { resource, subresource } = attributes;
   if (!Object.hasOwn(behindResources, resource)) return attributes;
@@ -55,21 +75,27 @@ function behindView(attributes: Attributes): Attributes {
   };
 }
 
-interface Grant {
+export interface Grant {
   readonly binding: Binding;
   readonly kind: 'ClusterRoleBinding' | 'RoleBinding';
+  /** Of a RoleBinding. */
+  readonly namespace?: string;
   readonly rules: readonly PolicyRule[];
 }
 
-function* grants(policies: PolicyCache, user: User, namespace: string | undefined): Generator<Grant> {
+function* grants(
+  policies: PolicyCache,
+  where: string | typeof everywhere | undefined,
+  counts: (binding: Binding) => boolean,
+): Generator<Grant> {
   for (const binding of policies.clusterBindings()) {
-    if (!isBound(binding, user)) continue;
+    if (!counts(binding)) continue;
     yield { binding, kind: 'ClusterRoleBinding', rules: policies.rulesOf(binding.role, undefined) ?? [] };
   }
-  if (namespace === undefined) return;
-  for (const binding of policies.namespaceBindings(namespace)) {
-    if (!isBound(binding, user)) continue;
-    yield { binding, kind: 'RoleBinding', rules: policies.rulesOf(binding.role, namespace) ?? [] };
+  if (where === undefined) return;
+  for (const [namespace, binding] of policies.namespaceBindings(where === everywhere ? undefined : where)) {
+    if (!counts(binding)) continue;
+    yield { binding, kind: 'RoleBinding', namespace, rules: policies.rulesOf(binding.role, namespace) ?? [] };
   }
 }
 
@@ -77,7 +103,7 @@ function isBound({ subjects }: Binding, user: User): boolean {
   return subjects.some((subject) => isSubject(subject, user));
 }
 
-function isSubject({ kind, name, namespace }: Subject, user: User): boolean {
+export function isSubject({ kind, name, namespace }: Subject, user: User): boolean {
   if (kind === 'User') return name === user.name;
   if (kind === 'Group') return user.groups.includes(name);
   return kind === 'ServiceAccount' && user.name === `system:serviceaccount:${namespace}:${name}`;

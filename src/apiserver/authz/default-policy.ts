@@ -78,6 +78,7 @@ const editing: readonly Partial<PolicyRule>[] = [
   },
   { verbs: ['delete', 'get', 'update'], apiGroups: ['muster.dev'], resources: ['instances/files'] },
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['instances/log'] },
+  { verbs: ['patch'], apiGroups: ['muster.dev'], resources: ['instances/state'] },
 ];
 const administering: readonly Partial<PolicyRule>[] = [
   ...editing,
@@ -85,6 +86,7 @@ const administering: readonly Partial<PolicyRule>[] = [
   // Who makes a token has the rights of its account, which a binding may have made more than those of "edit".
   { verbs: allVerbs, apiGroups: [''], resources: ['serviceaccounts'] },
   { verbs: ['create'], apiGroups: [''], resources: ['serviceaccounts/token'] },
+  { verbs: ['list'], apiGroups: ['muster.dev'], resources: ['auditevents', 'permissions'] },
 ];
 
 /**

@@ -12,7 +12,8 @@ import { type PolicyRule, rbacGroup } from './policy-rule.ts';
 export interface PolicyCache {
   /** Bindings for the whole cluster, the defaults included. */
   clusterBindings(): Iterable<Binding>;
-  namespaceBindings(namespace: string): Iterable<Binding>;
+  /** Without a namespace, those of all. */
+  namespaceBindings(namespace: string | undefined): Iterable<readonly [namespace: string, Binding]>;
   /** All rules of the role, aggregated ones included; undefined when it does not exist. */
   rulesOf(role: RoleReference, namespace: string | undefined): readonly PolicyRule[] | undefined;
   close(): void;
@@ -54,7 +55,8 @@ export function createPolicyCache(store: StoreReader): PolicyCache {
     },
     *namespaceBindings(namespace) {
       for (const [key, binding] of policies.roleBindings) {
-        if (key.startsWith(`${namespace}/`)) yield binding;
+        if (namespace === undefined || key.startsWith(`${namespace}/`))
+          yield [key.slice(0, key.indexOf('/')), binding];
       }
     },
     rulesOf(reference, namespace) {

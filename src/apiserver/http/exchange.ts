@@ -18,6 +18,10 @@ export interface RequestLog {
   sender?: User;
   actsAs?: User;
   decision?: { readonly isAllowed: boolean; readonly reason: string };
+  /** That of a new object stands in the body, not in the path. */
+  createdName?: string;
+  /** It was carried out as a dry run; a parameter that merely says so proves nothing. */
+  isDryRun?: boolean;
   /** Set where the audit policy wants bodies. */
   keepsBody?: boolean;
   requestBody?: Buffer;

@@ -119,7 +119,11 @@ function judge({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement {
   return judgement;
 }
 
-function findProblem(quota: Quota, { place }: CountedWrite, findings: readonly Finding[]): string | undefined {
+function findProblem(
+  quota: Quota,
+  { place }: CountedWrite,
+  findings: readonly Finding[],
+): string | undefined {
   const unlimited = findings.filter(({ isUnlimited }) => isUnlimited);
   const exceeded = findings.filter(({ after, before, limit }) => after > before && after > limit.hard);
   if (unlimited.length + exceeded.length === 0) return undefined;
@@ -127,9 +131,9 @@ function findProblem(quota: Quota, { place }: CountedWrite, findings: readonly F
   const say = (textOf: (finding: Finding) => string): string =>
     exceeded.map((finding) => `${finding.limit.name}=${textOf(finding)}`).join(',');
   return unlimited.length > 0
-      ? `failed quota: ${quota.name}: must specify ${names} for: ${place.name}: say spec.resources, in it or in a ` +
+    ? `failed quota: ${quota.name}: must specify ${names} for: ${place.name}: say spec.resources, in it or in a ` +
         'profile, or let a LimitRange say it'
-      : `exceeded quota: ${quota.name}, ` +
+    : `exceeded quota: ${quota.name}, ` +
         `requested: ${say(({ limit, after, before }) => formatUse(limit.measure, after - before))}, ` +
         `used: ${say(({ limit, before }) => formatUse(limit.measure, before))}, ` +
         `limited: ${say(({ limit }) => limit.text)}, ` +

@@ -23,6 +23,7 @@ import { trackUpdate } from './track-update.ts';
 import { type WriteOptions, parseWriteOptions, reportFindings } from './write-options.ts';
 
 const maxGenerateAttempts = 8;
+const longestName = 253; // it is logged before it is validated
 
 export async function createObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
   const { exchange, kind, info } = context;
@@ -79,6 +80,8 @@ async function insertOnce(
 ): Promise<JsonObject> {
   const { kind, exchange, user, term } = context;
   const place = placeOfNew(context, input);
+  exchange.log.createdName = place.name.slice(0, longestName);
+  exchange.log.isDryRun = options.isDryRun;
   const { object: created, unknownFields } = prepareCreate(kind, input, place, deps.clock.now());
   const prepared = restoreObject(deps, context, place, { input, created });
   reportFindings({ unknownFields, duplicateFields }, options.fieldValidation, {

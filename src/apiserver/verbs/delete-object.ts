@@ -16,6 +16,7 @@ export async function deleteObject(
 ): Promise<ObjectAnswer | PlainAnswer> {
   const { exchange } = context;
   const options = await readDeleteOptions(exchange);
+  exchange.log.isDryRun = options.isDryRun;
   const removal = { ...context, place: placeOf(context), options };
   const { object, isGone } = await removeObject(deps, removal, exchange.signal);
   if (!isGone) return { kind: 'object', code: 200, object };
@@ -32,6 +33,7 @@ function successStatus({ served }: ResourceKind, object: JsonObject): object {
 /** Deletes what a list with the same parameters shows; who has gone meanwhile is not missed. */
 export async function deleteCollection(deps: WriteDeps, context: ResourceContext): Promise<ListAnswer> {
   const options = await readDeleteOptions(context.exchange);
+  context.exchange.log.isDryRun = options.isDryRun;
   const list = await listObjects(deps, context);
   for (const entry of list.entries) {
     const { name, namespace } = metadataOf(context.kind.codec.decode(entry));

@@ -38,6 +38,7 @@ export async function replaceObject(
 ): Promise<ObjectAnswer> {
   const { kind, exchange, user, term } = context;
   const { subresource } = context.info;
+  exchange.log.isDryRun = options.isDryRun;
   const stored = kind.codec.decode(entry);
   checkPreconditions(context, input, stored);
   const { object: prepared, unknownFields } = prepareUpdate(kind, input, stored, subresource);

@@ -85,9 +85,13 @@ async function createIdentity(
   }
 }
 
-async function requireIdentity({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
+export async function requireIdentity(
+  { clusterApi, signal }: ClusterConnection,
+  name: string,
+): Promise<Identity> {
   const found = await clusterApi.get(identities, { name }, signal);
   if (found === undefined) throw new UsageError(`${name} has no login; "muster auth list" shows who has`);
+  return found;
 }
 
 function issueCertificate(

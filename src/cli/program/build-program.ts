@@ -1,5 +1,6 @@
 import { Command, type OutputConfiguration, Option } from 'commander';
 import { readVersion } from '../../base/release-root.ts';
+import { addAuditCommand } from './audit-commands.ts';
 import { addAuthCommands } from './auth-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import { addCompletionCommands } from './completion-commands.ts';
@@ -46,6 +47,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addConfigCommands(program);
   addProfileCommands(program);
   addAuthCommands(program);
+  addAuditCommand(program);
   addStrayCommands(program);
   addKubeconfigCommands(program);
   addDoctorCommand(program);

@@ -1,6 +1,11 @@
 /** Commands that people know from `lxc` or type for `kubectl`, and what does the same here until there is more. */
 const nearestWays: ReadonlyMap<string, string> = new Map([
   ['alias', 'aliases of your shell'],
+  ['auth group create', '"muster auth group add GROUP LOGIN", "muster auth grant group:GROUP ROLE"'],
+  ['auth group permission', '"muster auth grant group:GROUP ROLE"'],
+  ['auth identity', '"muster auth add", "muster auth list", "muster auth revoke"'],
+  ['auth identity-provider-group', '"muster auth group map GROUP PROVIDER-GROUP"'],
+  ['auth permission', '"muster auth what-can", "muster auth who-can"'],
   ['cluster enable', '"muster init"'],
   ['cluster info', '"muster cluster show MEMBER"'],
   ['file mount', '"muster file pull" and "muster file push", with --recursive'],

@@ -25,6 +25,7 @@ import { createInformer } from '../../runtime/create-informer.ts';
 import { fetchContent } from '../../hostagent/image/fetch-content.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
+import { createAskMember } from '../../subresources/ask-member.ts';
 import { createNetworkState } from '../../subresources/network-state.ts';
 import { createUsageReader, keepHistory, type UsageReader } from '../../subresources/read-usage.ts';
 import { createInstanceSubresources } from '../../subresources/instance-subresources.ts';
@@ -50,6 +51,7 @@ export interface HostAgentPart {
   /** What the API serves from this host itself. */
   readonly subresources: readonly StreamedSubresource[];
   readonly usage: UsageReader;
+  readonly askMember: ReturnType<typeof createAskMember>;
   /** As they were last heard of. */
   listPools(): readonly StoragePool[];
   /** Makes this host match its objects until the signal aborts. Instances keep running. */
@@ -100,6 +102,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
   const usage = createUsageReader(serving);
   return {
     usage,
+    askMember: createAskMember({ clock: context.clock, find: findSurroundings }),
     listPools: () => held.pools?.list() ?? [],
     subresources: [
       createImageContent({

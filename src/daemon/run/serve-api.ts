@@ -26,7 +26,7 @@ export interface ServeApiDeps {
   readonly record: StoredExchange;
   /** Speaks for the cluster. */
   readonly clusterApi: ClusterApi;
-  readonly hostAgent: Pick<HostAgentPart, 'listPools' | 'subresources' | 'usage'>;
+  readonly hostAgent: Pick<HostAgentPart, 'askMember' | 'listPools' | 'subresources' | 'usage'>;
 }
 
 /** Serves the API at this member's port, with the routes by which members and hosts that join speak to one another. */
@@ -68,6 +68,7 @@ export async function serveApi(
       ...createAuthorityRoutes(deps),
     ],
     audit: await describeAudit(context.dataDir),
+    otherMembers: { listNames: () => peers.list().map(({ name }) => name), ask: hostAgent.askMember },
     healthChecks: { disk: () => checkDisk(consensus.disk.report), release: checkRelease },
     findBlock: checkRelease,
     isMemberKey: (name, sha256) => peers.findByName(name)?.publicKeySha256 === sha256,

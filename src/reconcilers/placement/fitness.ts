@@ -54,13 +54,18 @@ function restrictionTrouble(member: Member, { allowedGroups }: Need): string | u
     : 'is in none of the clusterGroups that the Restriction of the namespace allows';
 }
 
-function schedulingTrouble({ spec }: Member, { isNamed, clusterGroup, allowedGroups }: Need): string | undefined {
+function schedulingTrouble(
+  { spec }: Member,
+  { isNamed, clusterGroup, allowedGroups }: Need,
+): string | undefined {
   if (isNamed) return undefined;
   const { scheduling, groups } = memberSettings(spec);
   if (scheduling === 'manual') return 'takes instances only by name';
   if (clusterGroup !== undefined)
     return groups.includes(clusterGroup) ? undefined : `is not in group ${clusterGroup}`;
-  return scheduling === 'group' && allowedGroups === undefined ? 'takes instances only by its groups' : undefined;
+  return scheduling === 'group' && allowedGroups === undefined
+    ? 'takes instances only by its groups'
+    : undefined;
 }
 
 function architectureTrouble({ status }: Member, { architectures }: Need): string | undefined {

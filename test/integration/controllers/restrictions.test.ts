@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { findCondition } from '../../../src/api/conditions.ts';
-import { clusterGroups, instances, members, profiles, restrictions } from '../../../src/api/generated/resources.ts';
+import {
+  clusterGroups,
+  instances,
+  members,
+  profiles,
+  restrictions,
+} from '../../../src/api/generated/resources.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { buildInstance } from '../../support/build-objects.ts';
 import { startControllerCluster, type ControllerCluster } from '../../support/controller-cluster.ts';
@@ -14,7 +20,12 @@ describe('controllers: a Restriction', function () {
   before(async () => {
     cluster = await startControllerCluster();
     await cluster.furnish();
-    await cluster.create(clusterGroups, { apiVersion, kind: 'ClusterGroup', metadata: { name: 'blue' }, spec: {} });
+    await cluster.create(clusterGroups, {
+      apiVersion,
+      kind: 'ClusterGroup',
+      metadata: { name: 'blue' },
+      spec: {},
+    });
     await cluster.create(instances, buildInstance('old', { spec: { placement: { member: 'a' } } }));
     await cluster.patch(profiles, 'default', { spec: { boot: { stopSeconds: 600 } } });
     await waitUntil(async () => assert.equal((await cluster.get(instances, 'old'))?.status?.member, 'a'));
@@ -24,13 +35,21 @@ describe('controllers: a Restriction', function () {
   const untilListed = (want: readonly string[]) =>
     waitUntil(async () => {
       const { status } = (await cluster.get(restrictions, 'default')) ?? {};
-      assert.deepEqual(status?.violations?.map(({ kind, name, rule }) => `${kind} ${name} ${rule}`) ?? [], want);
+      assert.deepEqual(
+        status?.violations?.map(({ kind, name, rule }) => `${kind} ${name} ${rule}`) ?? [],
+        want,
+      );
       assert.equal(findCondition(status, 'Compliant')?.status, want.length === 0 ? 'True' : 'False');
     });
 
   it('lists what violates it already, until that is mended', async () => {
     const metadata = { name: 'default', namespace: 'default' };
-    await cluster.create(restrictions, { apiVersion, kind: 'Restriction', metadata, spec: { clusterGroups: ['blue'] } });
+    await cluster.create(restrictions, {
+      apiVersion,
+      kind: 'Restriction',
+      metadata,
+      spec: { clusterGroups: ['blue'] },
+    });
     await untilListed([
       ...['lowLevel', 'targets', 'clusterGroups', 'clusterGroups'].map((rule) => `Instance old ${rule}`),
       'Profile default lowLevel',
@@ -50,7 +69,10 @@ describe('controllers: a Restriction', function () {
     await cluster.create(instances, buildInstance('new'));
     await waitUntil(async () => {
       const { status } = (await cluster.get(instances, 'new')) ?? {};
-      assert.match(findCondition(status, 'Placed')?.message ?? '', /none of the clusterGroups that the Restriction/);
+      assert.match(
+        findCondition(status, 'Placed')?.message ?? '',
+        /none of the clusterGroups that the Restriction/,
+      );
     });
     await cluster.patch(restrictions, 'default', { spec: { clusterGroups: ['blue'] } });
     await waitUntil(async () => assert.equal((await cluster.get(instances, 'new'))?.status?.member, 'a'));

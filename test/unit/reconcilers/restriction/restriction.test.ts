@@ -24,12 +24,21 @@ describe('reconcilers/restriction: cluster groups', () => {
   const { findPlace, members } = world;
   const status = { member: 'a', epoch: 1, imageDigest: 'd' };
 
-  for (const reason of ['new', 'move', 'evacuation', 'healing', 'rebalance'] satisfies PlaceWish['reason'][]) {
+  for (const reason of [
+    'new',
+    'move',
+    'evacuation',
+    'healing',
+    'rebalance',
+  ] satisfies PlaceWish['reason'][]) {
     it(`hold for ${reason}, also where a member is named`, () => {
       const web = buildInstance('web', reason === 'new' ? {} : { status });
       const chosen = findPlace(web, { reason });
       assert.equal(chosen.kind === 'found' && chosen.member, 'c');
-      assert.match(findPlace(web, { reason, member: 'b' }).message, /^member b is in none of the clusterGroups/);
+      assert.match(
+        findPlace(web, { reason, member: 'b' }).message,
+        /^member b is in none of the clusterGroups/,
+      );
     });
   }
 
@@ -45,7 +54,10 @@ describe('reconcilers/restriction: cluster groups', () => {
       spec: { standby: { everySeconds: 60 } },
       status: { ...status, standby: { member: 'b', pool: 'local', copy } },
     });
-    assert.equal(findRescue(web, { status: 'True', reason: 'HasStandby', message: '' }, findPlace).kind, 'none');
+    assert.equal(
+      findRescue(web, { status: 'True', reason: 'HasStandby', message: '' }, findPlace).kind,
+      'none',
+    );
     const { standby } = planStandby(web, {
       ...{ findPlace, nowMs: Date.parse(copy.at), localPool: 'local', volumes: [], allowedGroups: ['blue'] },
       listMembers: () => hosts,
@@ -63,9 +75,15 @@ describe('reconcilers/restriction/compliance', () => {
   ] as const) {
     it(`counts ${count} and lists ${listed}`, async () => {
       const draft = { ...restriction, status: {} as NonNullable<Restriction['status']> };
-      const outside = Array.from({ length: count }, (_, i) => buildInstance(`i${i}`, { status: { member: 'a' } }));
+      const outside = Array.from({ length: count }, (_, i) =>
+        buildInstance(`i${i}`, { status: { member: 'a' } }),
+      );
       const deps = {
-        listObjects: () => [...outside, buildInstance('fine', { status: { member: 'c' } }), buildInstance('new')],
+        listObjects: () => [
+          ...outside,
+          buildInstance('fine', { status: { member: 'c' } }),
+          buildInstance('new'),
+        ],
         getProfile: () => undefined,
         getMember: (name: string) => hosts.find(({ metadata }) => metadata.name === name),
       };

@@ -1,0 +1,86 @@
+import type { AuditEntry } from '../../api/audit.ts';
+import { behindView } from '../authz/authorizer.ts';
+import { asObject, type JsonObject } from '../schema/json-object.ts';
+import { dryRunAnnotation } from './audit-event.ts';
+
+export interface AuditFilter {
+  readonly namespace: string | undefined;
+  readonly sinceMs: number;
+  /** Who sent it, or for whom. */
+  readonly user: string | undefined;
+  readonly kind: { readonly group: string; readonly resource: string } | undefined;
+  readonly name: string | undefined;
+  /** Empty for all. */
+  readonly verbs: readonly string[];
+  readonly isDenied: boolean;
+}
+
+const longestText = 2_048;
+const timeForm = /^\d{4}-\d\d-\d\dT[\d:.]{8,18}Z$/;
+
+/** Undefined for a line that is no event. Nothing in it is believed to have the form that we write. */
+export function parseEntry(line: string, member: string): AuditEntry | undefined {
+  const event = parseObject(line);
+  const [time = '', verb, uri] = [event['stageTimestamp'], event['verb'], event['requestURI']].map(readText);
+  const { code, message } = asObject(event['responseStatus']);
+  const atMs = timeForm.test(time) ? Date.parse(time) : NaN;
+  if (Number.isNaN(atMs) || verb === undefined || typeof code !== 'number') return undefined;
+  const { sourceIPs } = event;
+  return {
+    at: new Date(atMs).toISOString(),
+    member,
+    id: readText(event['auditID']),
+    user: readText(asObject(event['user'])['username']),
+    as: readText(asObject(event['impersonatedUser'])['username']),
+    address: Array.isArray(sourceIPs) ? readText(sourceIPs[0]) : undefined,
+    agent: readText(event['userAgent']),
+    ...{ verb, uri, ...readObjectName(asObject(event['objectRef']), verb), code },
+    message: readText(message),
+    isBegin: event['stage'] === 'ResponseStarted' || undefined,
+    isDryRun: asObject(event['annotations'])[dryRunAnnotation] === 'true' || undefined,
+  };
+}
+
+export function passes(entry: AuditEntry, filter: AuditFilter): boolean {
+  const { namespace, sinceMs, user, kind, name, verbs, isDenied } = filter;
+  return (
+    (namespace === undefined || entry.namespace === namespace) &&
+    (user === undefined || entry.user === user || entry.as === user) &&
+    (kind === undefined || (entry.resource === kind.resource && entry.group === kind.group)) &&
+    (name === undefined || entry.name === name) &&
+    (verbs.length === 0 || verbs.includes(entry.verb)) &&
+    (!isDenied || entry.code === 401 || entry.code === 403) &&
+    Date.parse(entry.at) >= sinceMs
+  );
+}
+
+/** As RBAC sees it: a shell in a Pod is one in the Instance, and a Namespace lies in itself. */
+function readObjectName(reference: JsonObject, verb: string): Partial<AuditEntry> {
+  const [group = '', resource, subresource, namespace, name] = [
+    'apiGroup',
+    'resource',
+    'subresource',
+    'namespace',
+    'name',
+  ].map((key) => readText(reference[key]));
+  if (resource === undefined) return {};
+  return {
+    ...behindView({ verb, group, resource, ...(subresource === undefined ? {} : { subresource }) }),
+    namespace: group === '' && resource === 'namespaces' ? name : namespace,
+    name,
+  };
+}
+
+function parseObject(line: string): JsonObject {
+  // What is thrown costs far more than what is parsed, and a window can hold half a million lines of rubbish.
+  if (line.length < 64 || !line.startsWith('{')) return {};
+  try {
+    return asObject(JSON.parse(line));
+  } catch {
+    return {};
+  }
+}
+
+function readText(value: unknown): string | undefined {
+  return typeof value === 'string' && value !== '' ? value.slice(0, longestText) : undefined;
+}

@@ -1,0 +1,91 @@
+import { type FileHandle, open } from 'node:fs/promises';
+import { crc32 } from 'node:zlib';
+import type { LineFileOptions } from './line-file.ts';
+
+export interface LinePage {
+  readonly lines: readonly string[];
+  readonly cursor: string | undefined;
+  readonly hasMore: boolean;
+  /** Pieces without an end of line, which were passed over. */
+  readonly tornCount: number;
+  readonly hasGap: boolean;
+}
+
+interface Generation {
+  /** Stays when the file is renamed. The inode alone is given to the next file when this one is deleted. */
+  readonly id: string;
+  readonly file: FileHandle;
+  readonly changedMs: number;
+}
+
+// Longer than any line that is written, and all the memory that a request takes.
+const windowBytes = 1024 * 1024;
+// Shorter than any line that is written, and long enough to have its random id.
+const headBytes = 128;
+// Times of files are coarser than the clock.
+const slackMs = 2_000;
+
+/** The whole lines within one window from the cursor on; without one, from the oldest file that was written since then. */
+export async function readLines(
+  options: LineFileOptions,
+  { cursor, sinceMs }: { readonly cursor: string | undefined; readonly sinceMs: number },
+): Promise<LinePage> {
+  await using opened = new AsyncDisposableStack();
+  const files = await openGenerations(options, opened);
+  const [, id, offset] = /^([\w-]+)\.(\d{1,15})$/.exec(cursor ?? '') ?? [];
+  const known = files.findIndex((one) => one.id === id);
+  const isWanted = ({ changedMs }: Generation, at: number): boolean =>
+    changedMs + slackMs >= sinceMs || at === files.length - 1;
+  const index = known < 0 ? files.findIndex(isWanted) : known;
+  const [current, next] = [files[index], files[index + 1]];
+  if (current === undefined) return { lines: [], cursor, hasMore: false, tornCount: 0, hasGap: false };
+  const start = known < 0 ? 0 : Number(offset);
+  const bytes = await readAt(current.file, start, windowBytes);
+  const whole = bytes.lastIndexOf('\n') + 1;
+  const isFull = bytes.length === windowBytes;
+  const isOver = !isFull && next !== undefined;
+  // The end of the newest file may be a line that is being written.
+  const isTorn = isFull ? whole === 0 : isOver && whole < bytes.length;
+  return {
+    lines: bytes
+      .toString('utf8', 0, whole)
+      .split('\n')
+      .filter((line) => line !== ''),
+    cursor: isOver ? `${next.id}.0` : `${current.id}.${start + (isTorn ? bytes.length : whole)}`,
+    hasMore: isFull || isOver,
+    tornCount: Number(isTorn),
+    hasGap: cursor !== undefined && known < 0,
+  };
+}
+
+/** Oldest first. Opened from the newest on, which is the way that files move: a rotation meanwhile hides none. */
+async function openGenerations(
+  { path, maxBackups }: LineFileOptions,
+  opened: AsyncDisposableStack,
+): Promise<readonly Generation[]> {
+  const found = new Map<string, Generation>();
+  for (let age = 0; age <= maxBackups; age += 1) {
+    const file = await openIfThere(age === 0 ? path : `${path}.${age}`);
+    if (file === undefined) continue;
+    opened.use(file);
+    const { ino, mtimeMs } = await file.stat();
+    const head = await readAt(file, 0, headBytes);
+    const id = `${ino.toString(36)}-${crc32(head).toString(36)}`;
+    if (head.length === headBytes) found.set(id, { id, file, changedMs: mtimeMs });
+  }
+  return [...found.values()].toReversed();
+}
+
+async function openIfThere(path: string): Promise<FileHandle | undefined> {
+  try {
+    return await open(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+async function readAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
+  const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, position);
+  return buffer.subarray(0, bytesRead);
+}

@@ -1,0 +1,115 @@
+import { apiError } from '../../api/api-error.ts';
+import { auditEvents, type AuditPage, type AuditSources } from '../../api/audit.ts';
+import { musterGroup } from '../../api/meta.ts';
+import type { Clock } from '../../base/clock.ts';
+import { orAborted } from '../../base/or-aborted.ts';
+import { Turns } from '../../base/turns.ts';
+import type { StoreReader } from '../../consensus/store/store.ts';
+import { parseEntry, passes, type AuditFilter } from '../audit/audit-entry.ts';
+import type { LineFileOptions } from '../audit/line-file.ts';
+import { readLines } from '../audit/read-lines.ts';
+import { behindView, type Authorizer } from '../authz/authorizer.ts';
+import type { KindRegistry } from '../registry/kind-registry.ts';
+import { metadataOf } from '../registry/metadata-of.ts';
+import { namespacePrefix } from '../registry/storage-key.ts';
+import { decodeStoredJson } from '../schema/decode-json.ts';
+import type { JsonObject } from '../schema/json-object.ts';
+import { checkVerb, findResource, type Query, type Question } from './query.ts';
+
+/** The members of the cluster, asked in its own name. */
+export interface OtherMembers {
+  listNames(): readonly string[];
+  /** A GET with a deadline. */
+  ask(member: string, path: string, signal: AbortSignal): Promise<object>;
+}
+
+interface AuditQueryDeps {
+  readonly log: LineFileOptions | undefined;
+  readonly memberName: string;
+  readonly others: OtherMembers | undefined;
+  readonly authorizer: Authorizer;
+  readonly registry: KindRegistry;
+  readonly store: StoreReader;
+  readonly clock: Clock;
+}
+
+/** One page of one member's log at a time. The client merges them: nothing is kept here between requests, or read twice. */
+export function createAuditQuery(deps: AuditQueryDeps): Query {
+  const { log, memberName, others, clock } = deps;
+  // However many ask, one window is in memory, and a disk that hangs holds one thread.
+  const turns = new Turns();
+  return async (question): Promise<object> => {
+    const { parameters, signal } = question;
+    const filter = readFilter(deps, question);
+    const member = parameters.get('member');
+    if (member === null) {
+      const members = [...new Set([memberName, ...(others?.listNames() ?? [])])].toSorted();
+      return { members, now: new Date(clock.now()).toISOString() } satisfies AuditSources;
+    }
+    if (member !== memberName) return passOn(deps, question, member, filter);
+    if (log === undefined) throw apiError('NotFound', `member ${memberName} keeps no audit log`);
+    const cursor = parameters.get('cursor') ?? undefined;
+    return orAborted(
+      turns.take('', signal, () => readPage(log, memberName, filter, cursor)),
+      signal,
+    );
+  };
+}
+
+async function readPage(
+  log: LineFileOptions,
+  member: string,
+  filter: AuditFilter,
+  cursor: string | undefined,
+): Promise<AuditPage> {
+  const { lines, tornCount, ...page } = await readLines(log, { cursor, sinceMs: filter.sinceMs });
+  const entries = lines.flatMap((line) => parseEntry(line, member) ?? []);
+  const unreadableCount = tornCount + lines.length - entries.length;
+  return { ...page, unreadableCount, items: entries.filter((entry) => passes(entry, filter)) };
+}
+
+function passOn(
+  { others }: AuditQueryDeps,
+  { parameters, namespace, signal }: Question,
+  member: string,
+  { sinceMs }: AuditFilter,
+): Promise<object> {
+  // Two that disagree about a name, as during a rename, would hand it back and forth.
+  if (others?.listNames().includes(member) !== true || parameters.has('passedOn'))
+    throw apiError('NotFound', `no member is called "${member}"`);
+  const query = new URLSearchParams(parameters);
+  query.set('since', new Date(sinceMs).toISOString());
+  query.set('passedOn', 'true');
+  const scope = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
+  return others.ask(
+    member,
+    `/apis/${auditEvents.apiVersion}${scope}/${auditEvents.plural}?${query.toString()}`,
+    signal,
+  );
+}
+
+function readFilter(deps: AuditQueryDeps, question: Question): AuditFilter {
+  const { parameters, namespace } = question;
+  const [kind, since] = [parameters.get('kind'), parameters.get('since')];
+  const sinceMs = since === null ? 0 : Date.parse(since);
+  if (Number.isNaN(sinceMs))
+    throw apiError('BadRequest', 'since has to be a time such as 2027-01-31T12:00:00Z');
+  return {
+    namespace,
+    sinceMs: Math.max(sinceMs, findEarliestMs(deps, question)),
+    user: parameters.get('user') ?? undefined,
+    kind: kind === null ? undefined : behindView({ verb: '', ...findResource(deps.registry, kind) }),
+    name: parameters.get('name') ?? undefined,
+    verbs: parameters.getAll('verb').map(checkVerb),
+    isDenied: parameters.get('denied') === 'true',
+  };
+}
+
+/** An earlier namespace of the same name was somebody else's. */
+function findEarliestMs({ authorizer, store, clock }: AuditQueryDeps, { user, namespace }: Question): number {
+  const all = { verb: 'list', group: musterGroup, resource: auditEvents.plural };
+  if (authorizer.decide(user, all).isAllowed) return 0;
+  const entry = store.get(namespacePrefix + (namespace ?? ''));
+  const created = entry && metadataOf(decodeStoredJson(entry.value) as JsonObject).creationTimestamp; // validated when written
+  return created === undefined ? clock.now() : Date.parse(created);
+}

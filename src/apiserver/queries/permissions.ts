@@ -1,0 +1,100 @@
+import { musterGroup } from '../../api/meta.ts';
+import { permissions, type Permission } from '../../api/permissions.ts';
+import type { Store } from '../../consensus/store/store.ts';
+import { listLogins } from '../authn/identities.ts';
+import { authenticatedGroup, userOfAccount, type User } from '../authn/user.ts';
+import { checkRight, everywhere, isSubject, type Authorizer, type Grant } from '../authz/authorizer.ts';
+import type { Subject } from '../authz/parse-policy.ts';
+import { isPathAttributes, type Attributes } from '../authz/policy-rule.ts';
+import type { KindRegistry } from '../registry/kind-registry.ts';
+import { checkVerb, findResource, type Query, type Question } from './query.ts';
+
+interface PermissionDeps {
+  readonly authorizer: Authorizer;
+  readonly registry: KindRegistry;
+  readonly store: Store;
+}
+
+/** "Who may do this" and "what may they do", from the bindings and by the code that decide each request. */
+export function createPermissionsQuery(deps: PermissionDeps): Query {
+  return async (question) => {
+    // Who has just taken a right away through another member wants to see that it is gone.
+    await deps.store.readBarrier(question.signal);
+    const found = question.parameters.has('verb') ? findWhoCan(deps, question) : findWhatCan(deps, question);
+    // The first bindings are both built in and stored.
+    const items = new Map(
+      found.map((one) => [JSON.stringify([one.namespace, one.binding, one.subject, one.role]), one]),
+    );
+    return { items: [...items.values()] };
+  };
+}
+
+function findWhoCan(
+  { authorizer, registry, store }: PermissionDeps,
+  question: Question,
+): readonly Permission[] {
+  const attributes = readAttributes(registry, question);
+  // What lies in no namespace, or in another, is not for those who may ask about one.
+  const namespace = isPathAttributes(attributes) ? undefined : attributes.namespace;
+  checkRight(authorizer, question.user, {
+    ...{ verb: 'list', group: musterGroup, resource: permissions.plural },
+    ...(namespace === undefined ? {} : { namespace }),
+  });
+  const memberships = [...listLogins(store)].flatMap(([login, groups]) =>
+    groups.map((group) => ({ login, group })),
+  );
+  const byGroup = Map.groupBy(memberships, ({ group }) => group);
+  return [...authorizer.grantsFor(attributes)].flatMap((grant) =>
+    grant.binding.subjects.map((subject) => ({
+      ...describe(grant, subject),
+      ...(subject.kind === 'Group'
+        ? { logins: byGroup.get(subject.name)?.map(({ login }) => login) ?? [] }
+        : {}),
+    })),
+  );
+}
+
+function readAttributes(registry: KindRegistry, { parameters, namespace: asked }: Question): Attributes {
+  const verb = checkVerb(parameters.get('verb') ?? '');
+  const path = parameters.get('path');
+  if (path !== null) return { verb, path };
+  const [word = '', subresource] = (parameters.get('resource') ?? '').split('/');
+  const { group, resource, isNamespaced } = findResource(registry, word);
+  const name = parameters.get('name') ?? undefined;
+  // As for a request, a Namespace lies in itself.
+  const own = group === '' && resource === 'namespaces' ? name : undefined;
+  const namespace = isNamespaced ? asked : own;
+  return {
+    ...{ verb, group, resource },
+    ...(subresource === undefined ? {} : { subresource }),
+    ...(namespace === undefined ? {} : { namespace }),
+    ...(name === undefined ? {} : { name }),
+  };
+}
+
+function findWhatCan(
+  { authorizer, store }: PermissionDeps,
+  { parameters, namespace }: Question,
+): readonly Permission[] {
+  const known = findUser(store, parameters.get('user') ?? '');
+  const user = { ...known, groups: [...known.groups, ...parameters.getAll('group')] };
+  return [...authorizer.grantsOf(user, namespace ?? everywhere)].flatMap((grant) => {
+    const subject = grant.binding.subjects.find((one) => isSubject(one, user));
+    return subject === undefined ? [] : [{ ...describe(grant, subject), rules: grant.rules }];
+  });
+}
+
+function findUser(store: Store, name: string): User {
+  const [, namespace, account] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(name) ?? [];
+  return namespace === undefined || account === undefined
+    ? { name, groups: [...(listLogins(store).get(name) ?? []), authenticatedGroup] }
+    : userOfAccount(namespace, account);
+}
+
+function describe({ binding, namespace }: Grant, { namespace: home, ...subject }: Subject): Permission {
+  return {
+    subject: home === '' ? subject : { ...subject, namespace: home },
+    ...(namespace === undefined ? {} : { namespace }),
+    ...{ binding: binding.name, role: binding.role },
+  };
+}

@@ -1,0 +1,60 @@
+import { apiError } from '../../api/api-error.ts';
+import { auditEvents } from '../../api/audit.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { permissions } from '../../api/permissions.ts';
+import type { User } from '../authn/user.ts';
+import type { KindRegistry } from '../registry/kind-registry.ts';
+
+/** Answers a list of something that is worked out and not stored. RBAC sees it as any other list. */
+export type Query = (question: Question) => object | Promise<object>;
+
+export interface Question {
+  readonly user: User;
+  /** Absent for the whole cluster. */
+  readonly namespace: string | undefined;
+  readonly parameters: URLSearchParams;
+  readonly signal: AbortSignal;
+}
+
+interface NamedResource {
+  readonly group: string;
+  readonly resource: string;
+  readonly isNamespaced: boolean;
+}
+
+/** What rules can name though no kind is served there. */
+const unstored: readonly NamedResource[] = [
+  ...[auditEvents, permissions].map(({ plural }) => ({
+    group: musterGroup,
+    resource: plural,
+    isNamespaced: true,
+  })),
+  ...['users', 'groups'].map((resource) => ({ group: '', resource, isNamespaced: false })),
+];
+
+/** By any name that kubectl takes for it. A slip is refused: "nobody" and "nothing" would be believed. */
+export function findResource(registry: KindRegistry, word: string): NamedResource {
+  const [name = '', ...rest] = word.toLowerCase().split('.');
+  const isOfGroup = ({ group }: { readonly group: string }): boolean =>
+    rest.length === 0 || rest.join('.') === group;
+  const served = registry
+    .list()
+    .map((kind) => kind.served)
+    .find((kind) => isOfGroup(kind) && [kind.plural, kind.singular, ...kind.shortNames].includes(name));
+  const found =
+    served === undefined
+      ? unstored.find((one) => isOfGroup(one) && one.resource === name)
+      : { group: served.group, resource: served.plural, isNamespaced: served.namespaced };
+  if (found !== undefined) return found;
+  throw apiError('BadRequest', `no kind is called "${word}"; "kubectl api-resources" lists them`);
+}
+
+const knownVerbs = [
+  ...['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection'],
+  ...['bind', 'escalate', 'impersonate', 'restore', 'use', 'post', 'put'],
+];
+
+export function checkVerb(verb: string): string {
+  if (knownVerbs.includes(verb)) return verb;
+  throw apiError('BadRequest', `"${verb}" is no verb; there are ${knownVerbs.join(', ')}`);
+}

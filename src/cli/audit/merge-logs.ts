@@ -1,0 +1,87 @@
+import type { AuditEntry, AuditPage } from '../../api/audit.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { describeError } from '../../base/describe-error.ts';
+
+export interface LogDeps {
+  readonly readPage: (member: string, cursor: string | undefined) => Promise<AuditPage>;
+  /** Of what the entries do not show. */
+  readonly warn: (message: string) => void;
+}
+
+/** The log of one member, of which one page is held. */
+export class MemberLog {
+  readonly member: string;
+  /** Newest first, so that the next one is taken from the end. */
+  held: AuditEntry[] = [];
+  hasMore = true;
+  isSilent = false;
+  readonly #deps: LogDeps;
+  #cursor: string | undefined;
+
+  constructor(member: string, deps: LogDeps) {
+    this.member = member;
+    this.#deps = deps;
+  }
+
+  /** Until it holds something, or the log is at its end. A member that fails is told of once, and keeps its place. */
+  async fill(): Promise<void> {
+    const { readPage, warn } = this.#deps;
+    try {
+      do {
+        const { items, cursor, hasMore, unreadableCount, hasGap } = await readPage(this.member, this.#cursor);
+        if (this.isSilent) warn(`member ${this.member} answers again; what it has logged meanwhile follows`);
+        if (hasGap)
+          warn(`member ${this.member} has rotated its log faster than it was read: entries are missing`);
+        if (unreadableCount > 0)
+          warn(`member ${this.member} has ${unreadableCount} line(s) in its log that cannot be read`);
+        [this.held, this.#cursor, this.hasMore, this.isSilent] = [items.toReversed(), cursor, hasMore, false];
+      } while (this.held.length === 0 && this.hasMore);
+    } catch (error) {
+      if (!this.isSilent) warn(`the log of member ${this.member} is missing: ${describeError(error)}`);
+      [this.hasMore, this.isSilent] = [false, true];
+    }
+  }
+}
+
+/** What the logs have by now, oldest first. Each page is asked for once, when the one before it is used up. */
+export async function* mergeLogs(logs: readonly MemberLog[]): AsyncGenerator<AuditEntry> {
+  await Promise.all(logs.map((log) => log.fill()));
+  const nextAt = ({ held }: MemberLog): string => held.at(-1)?.at ?? '~';
+  for (;;) {
+    const first = logs.reduce<MemberLog | undefined>(
+      (best, log) => (best === undefined || nextAt(log) < nextAt(best) ? log : best),
+      undefined,
+    );
+    const entry = first?.held.pop();
+    if (first === undefined || entry === undefined) return;
+    yield entry;
+    if (first.held.length === 0 && first.hasMore) await first.fill();
+  }
+}
+
+export interface FollowDeps extends LogDeps {
+  readonly listMembers: () => Promise<readonly string[]>;
+  readonly pause: () => Promise<void>;
+}
+
+/** What comes after that, without end, in order within each round. No round waits longer than a pause for any member. */
+export async function* followLogs(known: readonly MemberLog[], deps: FollowDeps): AsyncGenerator<AuditEntry> {
+  let logs = new Map(known.map((log) => [log.member, log]));
+  const asked = new Map<MemberLog, Promise<unknown>>();
+  for (;;) {
+    const members = await deps.listMembers();
+    const before = logs;
+    logs = new Map(members.map((member) => [member, before.get(member) ?? new MemberLog(member, deps)]));
+    for (const log of logs.values()) {
+      if (!asked.has(log) && log.held.length === 0)
+        asked.set(
+          log,
+          log.fill().finally(() => asked.delete(log)),
+        );
+    }
+    const isBehind = logs.values().some(({ hasMore }) => hasMore);
+    await Promise.race([deps.pause(), ...(isBehind ? [Promise.all(asked.values())] : [])]);
+    const entries = [...logs.values()].flatMap((log) => log.held.splice(0).toReversed());
+    yield* entries.toSorted((a, b) => compareText(a.at, b.at));
+  }
+}

@@ -1,0 +1,83 @@
+import { musterGroup } from '../../api/meta.ts';
+import type { Rule } from '../../api/permissions.ts';
+import { UsageError } from '../usage-error.ts';
+import type { Binding } from './rbac.ts';
+
+type RoleReference = Binding['roleRef'];
+
+/** Nothing for the whole cluster. */
+export interface Scope {
+  readonly namespace?: string | undefined;
+  readonly instance?: string | undefined;
+}
+
+/** The ClusterRoles behind the words. */
+const ofCluster = new Map([
+  ['viewer', 'muster:viewer'],
+  ['operator', 'muster:operator'],
+  ['manager', 'muster:manager'],
+  ['admin', 'cluster-admin'],
+]);
+const ofNamespace = new Map([
+  ['viewer', 'view'],
+  ['operator', 'edit'],
+  ['manager', 'admin'],
+]);
+
+type Rights = readonly (readonly [resource: string, ...verbs: readonly string[]])[];
+
+const viewing: Rights = [
+  ['instances', 'get', 'list', 'watch'],
+  ['instances/state', 'get'],
+];
+const using: Rights = [
+  ...viewing,
+  ...['console', 'exec', 'portforward'].map((part) => [`instances/${part}`, 'create'] as const),
+  ['instances/files', 'get', 'update', 'delete'],
+  ['instances/log', 'get'],
+];
+const operating: Rights = [...using, ['instances/state', 'patch']];
+/** A rule can name an instance, and a binding cannot: each of these becomes a Role of its own. */
+const ofInstance = new Map<string, Rights>([
+  ['viewer', viewing],
+  ['user', using],
+  ['operator', operating],
+  ['manager', [...operating, ['instances', 'update', 'patch', 'delete']]],
+]);
+
+export function findRole(word: string, { namespace, instance }: Scope): RoleReference {
+  const clusterRoles = namespace === undefined ? ofCluster : ofNamespace;
+  const name = clusterRoles.get(word);
+  if (instance === undefined && name !== undefined) return { kind: 'ClusterRole', name };
+  if (instance !== undefined && ofInstance.has(word))
+    return { kind: 'Role', name: `muster:${word}:${instance}` };
+  const words = [...(instance === undefined ? clusterRoles : ofInstance).keys()].join(', ');
+  throw new UsageError(
+    `there is no role "${word}" of ${sayScope({ namespace, instance })}; there are ${words}`,
+  );
+}
+
+export function buildInstanceRules(word: string, instance: string): readonly Rule[] {
+  return (ofInstance.get(word) ?? []).map(([resource, ...verbs]) => ({
+    ...{ apiGroups: [musterGroup], resources: [resource], resourceNames: [instance], verbs },
+  }));
+}
+
+/** What `findRole` has made of a word, and any other role by its own name. */
+export function nameRole(
+  { kind, name }: RoleReference,
+  namespace: string | undefined,
+): Scope & { readonly word: string } {
+  const [, word = '', instance] = /^muster:(\w+):(.+)$/.exec(name) ?? [];
+  if (kind === 'Role' && ofInstance.has(word)) return { word, namespace, instance };
+  const known = [...(namespace === undefined ? ofCluster : ofNamespace)].find(([, role]) => role === name);
+  return {
+    word: kind === 'ClusterRole' && known !== undefined ? known[0] : `${kind.toLowerCase()}/${name}`,
+    namespace,
+  };
+}
+
+export function sayScope({ namespace, instance }: Scope): string {
+  if (namespace === undefined) return 'the cluster';
+  return instance === undefined ? `namespace ${namespace}` : `instance ${namespace}/${instance}`;
+}

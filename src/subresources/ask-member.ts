@@ -1,0 +1,30 @@
+import { apiError, isApiError } from '../api/api-error.ts';
+import type { OtherMembers } from '../apiserver/queries/audit-events.ts';
+import type { Clock } from '../base/clock.ts';
+import { createRequester } from '../runtime/request.ts';
+import type { Surroundings } from './forward-request.ts';
+
+export interface AskMemberDeps {
+  readonly clock: Clock;
+  /** Absent as long as the host agent has not begun. */
+  readonly find: () => Surroundings | undefined;
+}
+
+const deadlineMs = 5_000;
+
+/** Asks in the name of the cluster: whoever passes a question on has checked the rights to it. */
+export function createAskMember({ clock, find }: AskMemberDeps): OtherMembers['ask'] {
+  return async (member, path, signal) => {
+    const found = find();
+    const address = found?.peers.findByName(member)?.address;
+    if (found === undefined || address === undefined)
+      throw apiError('ServiceUnavailable', `member ${member} cannot be asked yet`, { retryAfterSeconds: 1 });
+    const connection = found.connections.to(address);
+    const request = createRequester({ connection, server: address, clock, deadlineMs });
+    return request<object>({ method: 'GET', path }, signal).catch((error: unknown) => {
+      // Those errors name its address, which is nothing for a tenant.
+      if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
+      throw apiError('ServiceUnavailable', `member ${member} does not answer`);
+    });
+  };
+}
