@@ -6,6 +6,7 @@ import { auditEvents } from '../api/audit.ts';
 import { permissions } from '../api/permissions.ts';
 import { readPeerCertificate, type Certified } from '../base/read-peer-certificate.ts';
 import type { Clock } from '../base/clock.ts';
+import { parseLinkServerName } from '../api/link.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import type { WritableStore } from '../consensus/store/writable-store.ts';
@@ -13,6 +14,7 @@ import { type AuditOptions, createAuditLog, noAuditLog } from './audit/audit-log
 import { createTokenAuthenticator } from './authn/bearer-token.ts';
 import { createCertificateAuthenticator, keyFingerprint } from './authn/client-certificate.ts';
 import { createIdentities } from './authn/identities.ts';
+import { admitLinks, createLinks, type Links, serverNameOf } from './authn/links.ts';
 import { createOidcIssuer } from './authn/oidc.ts';
 import { createOidcSettings } from './authn/oidc-settings.ts';
 import { createServiceAccountTokens, type TokenKeys } from './authn/service-account-tokens.ts';
@@ -128,11 +130,13 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
   const { clock } = deps;
   const logger = deps.logger.child({ part: 'apiserver', member: deps.memberName });
   const stopping = new AbortController();
-  const shared = buildShared({ ...deps, logger }, stopping.signal);
+  const links = createLinks(deps.store);
+  const shared = buildShared({ ...deps, logger }, links, stopping.signal);
   const stopControllers = startControllers(shared);
-  const { server, shown } = createServer(deps, logger);
+  const { server, shown } = createServer(deps, links, logger);
   const addresses = createRemoteAddresses(server);
   const connections = trackConnections(server);
+  const stopCutting = links.subscribe(() => connections.cut((socket) => isOfRevokedLink(socket, links)));
   limitIdleConnections(server, clock);
   const requests = createRequestListener(shared, (request) => addresses.of(request));
   const inside = createInnerDoor((request, response) => requests.listen(request, response), logger);
@@ -172,6 +176,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
     async close() {
       stopping.abort();
       stopControllers();
+      stopCutting();
       const closed = new Promise<void>((resolve) => {
         if (server.listening) server.close(() => resolve());
         else resolve();
@@ -190,6 +195,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
 
 function createServer(
   { authorities, tls, outward }: ApiServerDeps,
+  links: Links,
   logger: Logger,
 ): { server: Http2SecureServer; shown: ShownCertificates } {
   // For the names of whom clients may be signed by, which stay when the authority is exchanged.
@@ -201,7 +207,8 @@ function createServer(
     allowHTTP1: true,
     ...upgradeOptions,
     minVersion,
-    SNICallback: (serverName, decide) => decide(null, shown.choose(serverName)),
+    SNICallback: (serverName, decide) =>
+      decide(null, links.answering(serverName)?.context() ?? shown.choose(serverName)),
     // Everybody may connect; who they are, and whether that suffices, is decided request by request.
     requestCert: true,
     rejectUnauthorized: false,
@@ -225,6 +232,11 @@ function createServer(
   return { server, shown };
 }
 
+function isOfRevokedLink(socket: Certified, links: Links): boolean {
+  const serverName = serverNameOf(socket);
+  return parseLinkServerName(serverName) !== undefined && links.answering(serverName) === undefined;
+}
+
 function hasGoodLogin(socket: Certified, { authenticate }: ListenerDeps): boolean {
   try {
     return authenticate(socket) !== anonymousUser;
@@ -234,7 +246,11 @@ function hasGoodLogin(socket: Certified, { authenticate }: ListenerDeps): boolea
 }
 
 /** What the requests and the controllers of this member have in common. */
-function buildShared(deps: ApiServerDeps, stopping: AbortSignal): ControllerDeps & ListenerDeps {
+function buildShared(
+  deps: ApiServerDeps,
+  links: Links,
+  stopping: AbortSignal,
+): ControllerDeps & ListenerDeps {
   const { store, clock, logger, authorities, isMemberKey, subresources = [] } = deps;
   const registry = createKindRegistry(store, logger);
   const policies = createPolicyCache(store);
@@ -268,12 +284,15 @@ function buildShared(deps: ApiServerDeps, stopping: AbortSignal): ControllerDeps
     ]),
     signCertificate: deps.signCertificate,
     audit: deps.audit === undefined ? noAuditLog : createAuditLog(deps.audit, { clock, logger, dropped }),
-    authenticate: createCertificateAuthenticator({
-      authorities,
-      clock,
-      identities: createIdentities(store),
-      ...(isMemberKey === undefined ? {} : { isMemberKey }),
-    }),
+    authenticate: admitLinks(
+      links,
+      createCertificateAuthenticator({
+        authorities,
+        clock,
+        identities: createIdentities(store),
+        ...(isMemberKey === undefined ? {} : { isMemberKey }),
+      }),
+    ),
     authenticateToken: createTokenAuthenticator(tokens, [oidc]),
     firstSight: createFirstSight(store),
     findBlock: deps.findBlock ?? (() => undefined),

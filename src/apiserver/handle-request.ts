@@ -117,7 +117,12 @@ function authorizeRequest({ url, log }: Exchange, { info, user, deps }: Checked<
 function givesRights(info: RequestInfo): boolean {
   if (!info.isResource || !['create', 'patch', 'update'].includes(info.verb)) return false;
   const { group, resource } = info;
-  return group === rbacGroup || (group === musterGroup && resource === 'identities');
+  return (
+    group === rbacGroup ||
+    (group === musterGroup &&
+      ['clusterlinks', 'identities'].includes(resource) &&
+      info.subresource !== 'proxy')
+  );
 }
 
 async function answerPath(exchange: Exchange, deps: RequestDeps): Promise<Answer> {

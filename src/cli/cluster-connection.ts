@@ -4,6 +4,8 @@ import { chooseEndpoint } from './choose-endpoint.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { readKubeconfigAccess, type KubeconfigAccess } from '../membership/client/read-kubeconfig.ts';
+import { linkEndpoint } from '../runtime/link-connection.ts';
+import { linkVariable } from './link-variable.ts';
 import { findKubeconfigFiles } from './kubeconfig-files.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -26,7 +28,9 @@ export async function withCluster<T>(
 ): Promise<T> {
   const signal = AbortSignal.timeout(limitMs);
   const { endpoints, namespace } = readAccess(findKubeconfigFiles(kubeconfig, process.env));
-  const endpoint = await chooseEndpoint(endpoints, systemClock, signal);
+  const own = await chooseEndpoint(endpoints, systemClock, signal);
+  const link = process.env[linkVariable] ?? '';
+  const endpoint = link === '' ? own : linkEndpoint(own, link);
   const clusterApi = createClusterApi(endpoint);
   try {
     return await run({ clusterApi, endpoint, namespace, signal });

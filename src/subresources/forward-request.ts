@@ -4,7 +4,8 @@ import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { apiError } from '../api/api-error.ts';
 import type { User } from '../apiserver/authn/user.ts';
-import { asUpgrade, type UpgradeResponse } from '../apiserver/http/upgrade.ts';
+import { joinConnections } from '../apiserver/http/join-connections.ts';
+import { asUpgrade } from '../apiserver/http/upgrade.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
@@ -134,29 +135,4 @@ async function passAnswer(answer: IncomingMessage, { response, signal }: Subreso
     if (value !== undefined && !ownHeaders.test(name)) response.setHeader(name, value);
   }
   await pipeline(answer, response, { signal });
-}
-
-interface Upgraded {
-  readonly answer: IncomingMessage;
-  readonly socket: Socket;
-  readonly head: Buffer | undefined;
-}
-
-async function joinConnections(response: UpgradeResponse, { answer, socket, head }: Upgraded): Promise<void> {
-  const { connection, head: sent } = response.takeOver();
-  const lines = answer.rawHeaders.flatMap((name, index, all) =>
-    index % 2 === 0 ? [`${name}: ${all[index + 1] ?? ''}`] : [],
-  );
-  connection.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('\r\n')}\r\n\r\n`);
-  connection.write(head ?? '');
-  socket.on('error', () => undefined); // the end, which follows, is all that matters
-  socket.write(sent);
-  connection.pipe(socket).pipe(connection);
-  // Whichever side ends or breaks, the other one has nobody to talk to once it has what was sent.
-  const closed = [connection, socket].map(
-    (one) => new Promise<void>((resolve) => one.once('close', resolve)),
-  );
-  await Promise.race(closed);
-  for (const one of [connection, socket]) one.destroySoon();
-  await Promise.all(closed);
 }

@@ -8,7 +8,7 @@ import { admitDefinition } from './definition.ts';
 import { admitEvacuation } from './evacuation.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
-import { admitIdentity, admitTokenSecret } from './logins.ts';
+import { admitIdentity, admitLink, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
 import { admitOperation } from './operation.ts';
@@ -44,6 +44,7 @@ const rules: readonly AdmissionRule[] = [
   admitDefinition,
   admitPolicy,
   admitIdentity,
+  admitLink,
   admitTokenSecret,
   admitOwnership,
   admitEvacuation,

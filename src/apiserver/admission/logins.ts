@@ -1,3 +1,6 @@
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import { isAnswering, linkUserName } from '../../api/link.ts';
+import { systemNamespace } from '../../api/names.ts';
 import { groupsOf } from '../authn/identities.ts';
 import { checkMayActAs } from '../authn/impersonation.ts';
 import { checkRight } from '../authz/authorizer.ts';
@@ -12,6 +15,31 @@ export const admitIdentity: AdmissionRule = ({ kind, place, user, object, stored
   const added = groupsOf(object).filter((name) => !before.includes(name));
   if (stored === undefined || added.length > 0) {
     checkMayActAs(user, { name: place.name, groups: added }, deps.authorizer);
+  }
+  return undefined;
+};
+
+/** The same for a link by which somebody logs in here. And the token that a link takes has to be one that its maker may read. */
+export const admitLink: AdmissionRule = ({ kind, place, user, object, stored }, { authorizer }) => {
+  const { group, plural } = kind.served;
+  if (group !== 'muster.dev' || plural !== 'clusterlinks' || object === undefined) return undefined;
+  const link = object as unknown as ClusterLink; // the schema has checked it
+  const { tokenSecret: name, tokenExpiry } = link.spec;
+  const before = stored === undefined ? [] : groupsOf(stored);
+  // A longer life may bring back a token that has expired, and with it every group.
+  const isOffered = (stored as ClusterLink | undefined)?.spec.tokenExpiry !== tokenExpiry;
+  const added = groupsOf(object).filter((one) => isOffered || !before.includes(one));
+  if (isAnswering(link) && (stored === undefined || isOffered || added.length > 0)) {
+    checkMayActAs(user, { name: linkUserName(place.name), groups: added }, authorizer);
+  }
+  if (stored === undefined && name !== undefined) {
+    checkRight(authorizer, user, {
+      verb: 'get',
+      group: '',
+      resource: 'secrets',
+      namespace: systemNamespace,
+      name,
+    });
   }
   return undefined;
 };

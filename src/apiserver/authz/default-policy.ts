@@ -131,6 +131,12 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
         apiGroups: ['muster.dev'],
         resources: ['instances', 'snapshots', 'storagevolumes'],
       },
+      // Hosts fetch from other clusters and send to them, without ever reading the key of a link.
+      {
+        verbs: ['create', 'delete', 'patch', 'update'],
+        apiGroups: ['muster.dev'],
+        resources: ['clusterlinks/proxy'],
+      },
       { verbs: readVerbs, apiGroups: [''], resources: ['namespaces'] },
       {
         verbs: ['get'],

@@ -34,9 +34,17 @@ export function parseRequestInfo(method: string, url: URL): RequestInfo | undefi
   if (segments === undefined) return undefined;
   const place = locateResource(segments);
   if (place === undefined) return { isResource: false, verb: method.toLowerCase(), path: url.pathname };
-  const isConnect = method === 'GET' && connectSubresources.has(place.subresource ?? '');
+  const isConnect = method === 'GET' && isConnecting(place);
   const verb = isConnect ? 'create' : verbOf(method, place.name !== undefined, url.searchParams);
   return { isResource: true, verb, path: url.pathname, ...place };
+}
+
+/** Through a proxy, what lies behind it decides: who may only look at the other cluster gets no shell there. */
+function isConnecting({ subresource = '', rest }: Place): boolean {
+  if (subresource !== 'proxy') return connectSubresources.has(subresource);
+  const behind = locateResource(rest.split('/'));
+  // Whatever goes on through a further proxy counts as doing something.
+  return behind?.subresource === 'proxy' || connectSubresources.has(behind?.subresource ?? '');
 }
 
 /** The segments of a path without their escapes; undefined when no object can have that path. */

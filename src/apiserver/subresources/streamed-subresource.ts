@@ -9,6 +9,8 @@ export interface StreamedSubresource {
   readonly plural: string;
   readonly name: string;
   readonly verbs: readonly ResourceVerb[];
+  /** Where the query and a `NotFound` are another server's, as behind a proxy: finds the object itself, or throws. */
+  readonly find?: (name: string) => JsonObject;
   /**
    * Called after authentication, authorization and a fresh read of the object. It writes the response itself, has no
    * deadline but the signal, and may throw an `ApiError` as long as it has written nothing.

@@ -118,7 +118,7 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
   );
   if (found === undefined) throw notFound(kind, info.name ?? '');
   if (!found.verbs.includes(info.verb)) throw notSupported(context);
-  const { object } = await getObject(deps, behind);
+  const object = found.find?.(info.name ?? '') ?? (await getObject(deps, behind)).object;
   checkMayExport(deps, context);
   const forbidden = new AbortController();
   const stopLooking = endWhenForbidden(deps.clock, context, () => {

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { namespaces } from '../../api/builtin.ts';
 import {
   clusterGroups,
+  clusterLinks,
   imageRemotes,
   images,
   instances,
@@ -54,6 +55,7 @@ const named: ReadonlyMap<string, Resource<KubernetesObject>> = new Map<string, R
   ['images', images],
   ['instance', instances],
   ['instances', instances],
+  ['link', clusterLinks],
   ['member', members],
   ['namespace', namespaces],
   ['network', networks],

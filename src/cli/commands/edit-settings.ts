@@ -1,7 +1,7 @@
 import { text as readAll } from 'node:stream/consumers';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { clusters, instances, members, profiles } from '../../api/generated/resources.ts';
+import { clusterLinks, clusters, instances, members, profiles } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import { keyOf, parseKey, type Resource } from '../../api/resource.ts';
@@ -10,6 +10,7 @@ import { getProfile } from '../instances/configured.ts';
 import { getInstance } from '../instances/instance-access.ts';
 import { formatYaml, parseYaml } from '../yaml.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import { getLink } from '../links/link-access.ts';
 import { getMember } from '../member-access.ts';
 import { openEditor } from '../../base/open-editor.ts';
 import type { GlobalFlags } from '../program/flags.ts';
@@ -41,6 +42,10 @@ export async function editInstance(connection: ClusterConnection, name: string):
 
 export async function editProfile(connection: ClusterConnection, name: string): Promise<void> {
   await edit(connection, profiles, await getProfile(connection, name));
+}
+
+export async function editLink(connection: ClusterConnection, name: string): Promise<void> {
+  await edit(connection, clusterLinks, await getLink(connection, name));
 }
 
 async function edit<T extends Editable>(

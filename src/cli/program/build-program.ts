@@ -10,6 +10,7 @@ import { addImageCommands } from './image-commands.ts';
 import { addHelpCommands } from './help-commands.ts';
 import { addInitCommand, addJoinCommand, dataDirOption } from './joining-commands.ts';
 import { addInstanceCommands } from './instance-commands.ts';
+import { addClusterOption } from './link-commands.ts';
 import { addNetworkCommands } from './network-commands.ts';
 import { addProfileCommands } from './profile-commands.ts';
 import { addMoveCommands } from './move-commands.ts';
@@ -33,6 +34,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
     ...output,
     outputError: (text, write) => write(`muster: ${text.replace(/^error: /, '')}`),
   });
+  addClusterOption(program);
   addInitCommand(program);
   addJoinCommand(program);
   addClusterCommands(program);

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { formatOption, outputOption, does, doesInCluster } from './flags.ts';
 import { addClusterGroupCommands } from './cluster-group-commands.ts';
+import { addLinkCommands } from './link-commands.ts';
 import { addMaintenanceCommands } from './maintenance-commands.ts';
 import { addMemberSettingCommands } from './member-setting-commands.ts';
 
@@ -27,6 +28,7 @@ export function addClusterCommands(program: Command): void {
   addCertificateCommand(cluster);
   addMemberSettingCommands(cluster);
   addClusterGroupCommands(cluster);
+  addLinkCommands(cluster);
 }
 
 function addJoinCommands(cluster: Command): void {

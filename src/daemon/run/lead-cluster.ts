@@ -13,6 +13,7 @@ import { ensureJoinToken } from '../../membership/client/issue-join-token.ts';
 import { createEssentialObjects, createGivenPool } from '../../membership/founding/essential-objects.ts';
 import { keepEssentials } from '../../membership/founding/keep-essentials.ts';
 import { voidJoinTokens } from '../../membership/joining/sweep-tokens.ts';
+import { keepLinks } from '../../membership/links/keep-links.ts';
 import { ovnSigner } from '../../membership/pki/ovn-signer.ts';
 import { runBetweenRenamings } from '../../membership/renaming/run-under-one-name.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
@@ -78,6 +79,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
       (until) => runBetweenRenamings({ ...common, members: informers.members }, control, until),
       (until) => keepApplied({ ...common, events, revision: () => store.revision }, seeds, until),
+      (until) => keepLinks({ ...common, members: informers.members, memberName: config.name }, until),
       (until) => keepEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
     ]);
   } finally {

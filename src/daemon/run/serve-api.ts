@@ -1,4 +1,5 @@
 import { createApiServer, type ApiServer } from '../../apiserver/api-server.ts';
+import { createLinks } from '../../apiserver/authn/links.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import { describeDisk, type DiskReport } from '../../consensus/space/disk-level.ts';
 import { createReachRoute } from '../../membership/addresses/reach-route.ts';
@@ -7,6 +8,8 @@ import { createAuthorityRoutes } from '../../membership/authority/authority-rout
 import { describeShown } from '../../membership/authority/shown-identity.ts';
 import type { StoredExchange } from '../../membership/authority/stored-exchange.ts';
 import { createJoinRoute } from '../../membership/joining/join-route.ts';
+import { createLinkProxy } from '../../membership/links/link-proxy.ts';
+import { createLinkRoute } from '../../membership/links/link-route.ts';
 import { signClientCertificate } from '../../membership/pki/certificates.ts';
 import { createReleaseCheck } from '../../membership/standing/check-release.ts';
 import { createRaftNodesRoute } from '../../membership/standing/raft-nodes-route.ts';
@@ -47,13 +50,15 @@ export async function serveApi(
     resolveNames: (addresses: readonly string[]) => createNameResolver(clock)(addresses),
   };
   const checkRelease = createReleaseCheck(store, { version, featureLevels });
+  const links = createLinks(store);
+  const linkProxy = starting.use(createLinkProxy(links, clock));
   const apiServer = createApiServer({
     ...{ store, clock, logger: context.logger, version, memberName },
     ...(await describeShown(identity, { name: memberName, certPem: member.certPem }, clock)),
     authorities: () => authority.trusted,
     tokenKeys: () => authority.tokenKeys,
     signCertificate: (request) => signClientCertificate(authority, { ...request, groups: [] }, clock.now()),
-    subresources: hostAgent.subresources,
+    subresources: [...hostAgent.subresources, linkProxy],
     readUsage: hostAgent.usage.read,
     formatMetrics: async () =>
       formatUsage(memberName, await hostAgent.usage.readOwn()) +
@@ -62,6 +67,7 @@ export async function serveApi(
       createReachRoute(deps),
       createJoinRoute(deps),
       createTrustRoute(deps),
+      createLinkRoute({ ...deps, links }),
       createBackupRoute(deps),
       createRaftNodesRoute(deps),
       ...createStandingRoutes(deps),

@@ -1,0 +1,112 @@
+import { createSecureContext, type SecureContext } from 'node:tls';
+import type { Secret } from '../../api/builtin.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import { linkRecordPlace, readLinkRecord, type LinkRecord } from '../../api/link-secrets.ts';
+import { isAnswering, linkUserName, parseLinkServerName } from '../../api/link.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { readPeerCertificate, type Certified } from '../../base/read-peer-certificate.ts';
+import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
+import { followEntries } from '../registry/follow-prefix.ts';
+import { storageKey, storagePrefix } from '../registry/storage-key.ts';
+import { decodeStoredJson } from '../schema/decode-json.ts';
+import { keyFingerprint, type Authenticator } from './client-certificate.ts';
+import { authenticatedGroup, unauthorized } from './user.ts';
+
+export interface KnownLink {
+  readonly link: ClusterLink;
+  readonly record: LinkRecord;
+  /** Shows the link's own key, at either end of a connection. Undefined without one that can be used. */
+  context(): SecureContext | undefined;
+}
+
+/** The links as this member's store has them now. One that is being deleted is gone. */
+export interface Links {
+  find(name: string): KnownLink | undefined;
+  /** The one by which another cluster may come that asks for this name in its handshake. */
+  answering(serverName: string): KnownLink | undefined;
+  /** Calls back when a link or its record has changed. The answer unsubscribes. */
+  subscribe(changed: () => void): () => void;
+}
+
+const linkPrefix = storagePrefix(musterGroup, 'clusterlinks');
+const recordKeyOf = (name: string): string => storageKey(storagePrefix('', 'secrets'), linkRecordPlace(name));
+
+export function createLinks(store: StoreReader): Links {
+  const read = new Map<string, { readonly revisions: string; readonly known: KnownLink | undefined }>();
+  const find: Links['find'] = (name) => {
+    const [link, record] = [store.get(linkPrefix + name), store.get(recordKeyOf(name))];
+    if (link === undefined || record === undefined) return void read.delete(name);
+    const revisions = `${link.revision} ${record.revision}`;
+    if (read.get(name)?.revisions !== revisions)
+      read.set(name, { revisions, known: decodeLink(link, record) });
+    return read.get(name)?.known;
+  };
+  return {
+    find,
+    answering(serverName) {
+      const { name, uid } = parseLinkServerName(serverName) ?? {};
+      const known = name === undefined ? undefined : find(name);
+      return known !== undefined && known.record.uid === uid && isAnswering(known.link) ? known : undefined;
+    },
+    subscribe(changed) {
+      const stops = [linkPrefix, recordKeyOf('')].map((prefix) =>
+        followEntries(store, prefix, { clear: changed, put: changed }),
+      );
+      return () => {
+        for (const stop of stops) stop();
+      };
+    },
+  };
+}
+
+function decodeLink(linkEntry: StoredEntry, recordEntry: StoredEntry): KnownLink | undefined {
+  const link = decodeStoredJson(linkEntry.value) as ClusterLink; // validated when written
+  const record = readLinkRecord(link, decodeStoredJson(recordEntry.value) as Secret); // validated when written
+  if (record === undefined || link.metadata.deletionTimestamp !== undefined) return undefined;
+  let context: SecureContext | undefined;
+  return { link, record, context: () => (context ??= buildLinkContext(record)) };
+}
+
+export function buildLinkContext({ own }: LinkRecord): SecureContext | undefined {
+  try {
+    return own && createSecureContext({ cert: own.certPem, key: own.keyPem });
+  } catch {
+    return undefined; // Somebody has edited the Secret: that costs this link, whose other side says Unauthenticated.
+  }
+}
+
+/** What the client has asked for in its handshake; empty where it has named nothing. */
+export function serverNameOf(connection: Certified | undefined): string {
+  const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // of TLS, and not of the inner door
+  return typeof servername === 'string' ? servername : '';
+}
+
+/**
+ * Who asks for a link is the other cluster of that link, by the key that was pinned for it, or nobody. Nothing that its
+ * certificate says is read, so it cannot claim to be anybody else.
+ */
+export function admitLinks(links: Links, others: Authenticator): Authenticator {
+  const keys = new WeakMap<Certified, string | undefined>();
+  return (connection) => {
+    const serverName = serverNameOf(connection);
+    if (connection === undefined || parseLinkServerName(serverName) === undefined) return others(connection);
+    if (!keys.has(connection)) keys.set(connection, readProvenKey(connection));
+    const known = links.answering(serverName);
+    const pinned = known?.record.peer?.fingerprint;
+    if (known === undefined || pinned === undefined || pinned !== keys.get(connection)) throw unauthorized();
+    const { metadata, spec } = known.link;
+    // The schema refuses them; no link becomes a member or an administrator through an object all the same.
+    const groups = (spec.groups ?? []).filter((group) => !group.startsWith('system:'));
+    return { name: linkUserName(metadata.name), groups: [...groups, authenticatedGroup] };
+  };
+}
+
+/** SHA-256 of the key that the other end holds, as the handshake has proven. */
+export function readProvenKey(connection: Certified | undefined): string | undefined {
+  try {
+    const certificate = readPeerCertificate(connection);
+    return certificate && keyFingerprint(certificate);
+  } catch {
+    return undefined; // A stranger's key may be of a kind that cannot be written down: then it is nobody's.
+  }
+}

@@ -1,0 +1,126 @@
+import { text } from 'node:stream/consumers';
+import { isApiError } from '../../api/api-error.ts';
+import { secrets } from '../../api/builtin.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import { clusterLinks } from '../../api/generated/resources.ts';
+import { buildLinkTokenSecret, readLinkTokenSecret } from '../../api/link-secrets.ts';
+import { linkTokenPlace } from '../../api/link.ts';
+import { systemClock } from '../../base/clock.ts';
+import { decodeLinkToken } from '../../membership/client/link-token.ts';
+import { confirm } from '../ask.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { UsageError } from '../usage-error.ts';
+import { getLink } from './link-access.ts';
+import { buildLinkSpec, type CreateFlags } from './link-spec.ts';
+
+const verdictMs = 45_000;
+const lookEveryMs = 150;
+
+/** Makes the object and waits for what the cluster makes of it. Where that fails, nothing is left. */
+export async function createLink(
+  connection: ClusterConnection,
+  name: string,
+  words: readonly string[],
+  flags: CreateFlags,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const token = await readToken(flags);
+  const { apiVersion, kind } = clusterLinks;
+  const wanted: ClusterLink = {
+    apiVersion,
+    kind,
+    metadata: { name },
+    spec: buildLinkSpec(name, words, flags),
+  };
+  const link = await clusterApi.create(clusterLinks, wanted, signal).catch((error: unknown) => {
+    throw isApiError(error, 'AlreadyExists') ? new UsageError(`link "${name}" exists already`) : error;
+  });
+  try {
+    if (token !== undefined) await takeToken(connection, link, token);
+    else if (flags.public === true) await confirmSite(connection, name);
+    else await printToken(connection, name, flags);
+  } catch (error) {
+    // Its Secrets go with it.
+    await clusterApi.delete(clusterLinks, { name }, { uid: link.metadata.uid ?? '' }, signal);
+    throw error;
+  }
+}
+
+async function readToken({ token: given }: CreateFlags): Promise<string | undefined> {
+  if (given === undefined) return undefined;
+  const token = given === '-' ? await text(process.stdin) : given;
+  const decoded = decodeLinkToken(token);
+  if ('problem' in decoded) throw new UsageError(decoded.problem);
+  return token;
+}
+
+async function printToken(connection: ClusterConnection, name: string, flags: CreateFlags): Promise<void> {
+  await waitFor(connection, name, ({ status }) => status?.tokenSecret !== undefined);
+  const token = readLinkTokenSecret(
+    await connection.clusterApi.get(secrets, linkTokenPlace(name), connection.signal),
+  );
+  if (token === undefined) throw new Error(`the token of link ${name} is gone`);
+  const more = flags.inbound === true ? ' --unidirectional' : '';
+  if (flags.quiet !== true) {
+    console.error(
+      `Link ${name} is pending. In the other cluster, run "muster cluster link create NAME${more} --token TOKEN" with this token:`,
+    );
+  }
+  console.log(token);
+}
+
+async function takeToken(connection: ClusterConnection, link: ClusterLink, token: string): Promise<void> {
+  const { name } = link.metadata;
+  const options = { fieldManager: 'muster', isForced: true };
+  await connection.clusterApi.apply(secrets, buildLinkTokenSecret(link, token), options, connection.signal);
+  await waitFor(connection, name, isActive);
+  console.error(`Link ${name} is active.`);
+}
+
+async function confirmSite(connection: ClusterConnection, name: string): Promise<void> {
+  const link = await waitFor(
+    connection,
+    name,
+    (one) => isActive(one) || findCondition(one.status, 'Ready')?.reason === 'Unconfirmed',
+  );
+  if (!isActive(link)) {
+    const fingerprint = link.status?.fingerprint ?? '';
+    const question = `The authority of the other cluster has the fingerprint ${fingerprint}. Is that the right one?`;
+    if (!(await confirm(question, `--fingerprint, if ${fingerprint} is the right one`))) {
+      throw new Error('the fingerprint was not confirmed, so there is no link');
+    }
+    await connection.clusterApi.mergePatch(
+      clusterLinks,
+      { name },
+      { spec: { fingerprint } },
+      {},
+      connection.signal,
+    );
+    await waitFor(connection, name, isActive);
+  }
+  console.error(`Link ${name} is active.`);
+}
+
+function isActive({ status }: ClusterLink): boolean {
+  return status?.identityStatus === 'active';
+}
+
+const failures = new Set(['FingerprintMismatch', 'TokenExpired', 'TokenRefused', 'Unreachable']);
+
+async function waitFor(
+  connection: ClusterConnection,
+  name: string,
+  isThere: (link: ClusterLink) => boolean,
+): Promise<ClusterLink> {
+  const endMs = systemClock.monotonicMs() + verdictMs;
+  for (;;) {
+    const link = await getLink(connection, name);
+    if (isThere(link)) return link;
+    const { reason = '', message = 'the cluster has not looked at it' } =
+      findCondition(link.status, 'Ready') ?? {};
+    if (failures.has(reason) || systemClock.monotonicMs() > endMs)
+      throw new Error(`link ${name} was not made: ${message}`);
+    await systemClock.sleep(lookEveryMs, connection.signal);
+  }
+}

@@ -1,0 +1,86 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import { clusterLinks } from '../../api/generated/resources.ts';
+import { isAnswering, linkTypeOf, linkUserName } from '../../api/link.ts';
+import { formatTable } from '../../base/format-table.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { readKeyValues } from '../key-values.ts';
+import { formatObject, formatObjects, type Column } from '../output.ts';
+import type { OutputFlags } from '../program/flags.ts';
+import { getLink } from './link-access.ts';
+
+const columns: readonly Column<ClusterLink>[] = [
+  { title: 'NAME', cell: ({ metadata }) => metadata.name },
+  { title: 'TYPE', cell: linkTypeOf },
+  { title: 'IDENTITY', cell: ({ status }) => status?.identityStatus },
+  { title: 'STATE', cell: ({ status }) => findCondition(status, 'Ready')?.reason },
+  { title: 'MEMBERS', cell: ({ status }) => status?.activeMembers },
+  { title: 'ADDRESSES', cell: ({ status }) => status?.addresses?.join(',') },
+  { title: 'GROUPS', cell: ({ spec }) => spec.groups?.join(','), isWide: true },
+  { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
+];
+
+export async function listLinks(
+  { clusterApi, signal }: ClusterConnection,
+  flags: OutputFlags,
+): Promise<void> {
+  const { items } = await clusterApi.list(clusterLinks, {}, signal);
+  process.stdout.write(formatObjects(items, columns, flags.output));
+}
+
+export async function showLink(
+  connection: ClusterConnection,
+  name: string,
+  flags: OutputFlags,
+): Promise<void> {
+  process.stdout.write(formatObject(await getLink(connection, name), columns, flags.output));
+}
+
+export async function printLinkInfo(connection: ClusterConnection, name: string): Promise<void> {
+  const link = await getLink(connection, name);
+  const { spec, status = {} } = link;
+  const { reason = 'Unknown', message = 'nobody has looked at it yet' } =
+    findCondition(status, 'Ready') ?? {};
+  console.log(`Type: ${linkTypeOf(link)}\nState: ${reason} (${message})`);
+  if (status.fingerprint !== undefined) console.log(`Fingerprint: ${status.fingerprint}`);
+  if (isAnswering(link))
+    console.log(`Known here as: ${[linkUserName(name), ...(spec.groups ?? [])].join(', in group ')}`);
+  const rows = (status.members ?? []).map((one) => [
+    one.address,
+    one.name ?? '',
+    one.state,
+    one.message ?? '',
+  ]);
+  if (rows.length > 0) console.log(`\n${formatTable(['ADDRESS', 'NAME', 'STATE', 'MESSAGE'], rows)}`);
+}
+
+export async function getLinkKey(connection: ClusterConnection, name: string, key: string): Promise<void> {
+  const { config = {} } = (await getLink(connection, name)).spec;
+  console.log(Object.hasOwn(config, key) ? config[key] : '');
+}
+
+export function setLinkKeys(
+  connection: ClusterConnection,
+  name: string,
+  words: readonly string[],
+): Promise<void> {
+  return patchConfig(connection, name, Object.fromEntries(readKeyValues(words)));
+}
+
+export function unsetLinkKey(connection: ClusterConnection, name: string, key: string): Promise<void> {
+  return patchConfig(connection, name, { [key]: null });
+}
+
+async function patchConfig(
+  { clusterApi, signal }: ClusterConnection,
+  name: string,
+  config: object,
+): Promise<void> {
+  await clusterApi.mergePatch(clusterLinks, { name }, { spec: { config } }, {}, signal);
+}
+
+export async function deleteLink(connection: ClusterConnection, name: string): Promise<void> {
+  await getLink(connection, name);
+  await connection.clusterApi.delete(clusterLinks, { name }, {}, connection.signal);
+  console.error(`Link ${name} deleted. What the other cluster has of it opens nothing here any more.`);
+}

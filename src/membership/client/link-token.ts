@@ -1,0 +1,78 @@
+import { parseLinkServerName } from '../../api/link.ts';
+import { isRecord } from '../../base/is-record.ts';
+import { parseAddress } from './address.ts';
+
+/** What one cluster needs to link itself to another, in one line that a person can paste. */
+export interface LinkToken {
+  /** For which the issuer shows the link's key. */
+  readonly serverName: string;
+  /** SHA-256 of that key, lower-case hex. */
+  readonly fingerprint: string;
+  readonly addresses: readonly string[];
+  readonly secret: string;
+  /** RFC 3339. For people: the issuer goes by what it has kept. */
+  readonly expiresAt: string;
+}
+
+/** More members than this are not asked; the others do. */
+export const mostLinkAddresses = 100;
+
+const tokenType = 'Cluster link certificate';
+const sha256Pattern = /^[0-9a-f]{64}$/;
+
+export function encodeLinkToken({
+  serverName,
+  fingerprint,
+  addresses,
+  secret,
+  expiresAt,
+}: LinkToken): string {
+  const fields = { server_name: serverName, fingerprint, addresses, secret, expires_at: expiresAt };
+  return Buffer.from(JSON.stringify({ ...fields, type: tokenType })).toString('base64');
+}
+
+/** Says what is wrong with it, and never repeats it. */
+export function decodeLinkToken(text: string): LinkToken | { readonly problem: string } {
+  const fields = parseFields(text.trim());
+  const { server_name: serverName, fingerprint, addresses, secret, expires_at: expiresAt, type } = fields;
+  if (type !== tokenType) {
+    return {
+      problem:
+        'this is not the token of a link; copy the whole line that "muster cluster link create NAME" prints in the other cluster',
+    };
+  }
+  const isWhole =
+    isLinkServerName(serverName) &&
+    isHex(fingerprint) &&
+    isHex(secret) &&
+    typeof expiresAt === 'string' &&
+    isAddressList(addresses) &&
+    addresses.length > 0;
+  if (!isWhole) return { problem: 'the token of the link is damaged; copy it again from the other cluster' };
+  return { serverName, fingerprint, addresses, secret, expiresAt };
+}
+
+export function isLinkServerName(value: unknown): value is string {
+  return typeof value === 'string' && parseLinkServerName(value) !== undefined;
+}
+
+export function isAddressList(value: unknown): value is readonly string[] {
+  return Array.isArray(value) && value.length <= mostLinkAddresses && value.every(isAddress);
+}
+
+function isAddress(value: unknown): boolean {
+  return typeof value === 'string' && value.length <= 300 && parseAddress(value).problem === undefined;
+}
+
+function isHex(value: unknown): value is string {
+  return typeof value === 'string' && sha256Pattern.test(value);
+}
+
+function parseFields(text: string): Readonly<Record<string, unknown>> {
+  try {
+    const fields: unknown = JSON.parse(Buffer.from(text, 'base64').toString());
+    return isRecord(fields) ? fields : {};
+  } catch {
+    return {}; // A parser's message would quote the token.
+  }
+}

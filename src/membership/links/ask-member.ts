@@ -1,0 +1,83 @@
+import { once } from 'node:events';
+import { request, type IncomingMessage } from 'node:http';
+import { readProvenKey } from '../../apiserver/authn/links.ts';
+import type { Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { isRecord } from '../../base/is-record.ts';
+import { dialMember, StrangerError, type LinkTrust } from './dial-link.ts';
+
+export interface Question {
+  readonly address: string;
+  readonly path: string;
+  /** Is posted, if there is one. */
+  readonly content?: object;
+}
+
+export type Reply =
+  /** The body is a stranger's, and not checked. */
+  | { readonly kind: 'answered'; readonly body: Readonly<Record<string, unknown>>; readonly key: string }
+  /** `stranger`: it is not who is meant. `refused`: it is, and says no. `silent`: nothing can be told. */
+  | { readonly kind: 'refused' | 'silent' | 'stranger'; readonly message: string };
+
+const answerMs = 8_000;
+const mostBytes = 64 * 1_024;
+const mostSaidChars = 200;
+
+/** One question to one member of another cluster. Whatever that does costs a bounded time and memory, and throws nothing. */
+export async function askMember(
+  question: Question,
+  trust: LinkTrust,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Reply> {
+  using deadline = createDeadline(clock, answerMs, 'waiting for the answer', signal);
+  try {
+    return await exchange(question, trust, clock, deadline.signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    const message = quote(describeError(deadline.signal.aborted ? deadline.signal.reason : error));
+    return { kind: error instanceof StrangerError ? 'stranger' : 'silent', message };
+  }
+}
+
+async function exchange(
+  { address, path, content }: Question,
+  trust: LinkTrust,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Reply> {
+  const socket = await dialMember(address, trust, clock, signal);
+  try {
+    const key = readProvenKey(socket) ?? '';
+    const method = content === undefined ? 'GET' : 'POST';
+    const headers = { host: address, 'content-type': 'application/json', 'user-agent': 'muster' };
+    const asked = request({ createConnection: () => socket, method, path, headers, signal });
+    asked.on('error', () => undefined).end(content && JSON.stringify(content)); // heard below, or by who reads the answer
+    const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // what the event carries
+    const { statusCode: code = 0 } = response;
+    const body = await readObject(response);
+    if (code === 200) return { kind: 'answered', body, key };
+    const message = typeof body['message'] === 'string' ? quote(body['message']) : `it answers ${code}`;
+    return { kind: [400, 401, 403].includes(code) ? 'refused' : 'silent', message };
+  } finally {
+    socket.destroy();
+  }
+}
+
+async function readObject(response: IncomingMessage): Promise<Readonly<Record<string, unknown>>> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > mostBytes) throw new Error(`its answer is longer than ${mostBytes} bytes`);
+    chunks.push(chunk);
+  }
+  const body: unknown = JSON.parse(Buffer.concat(chunks).toString());
+  return isRecord(body) ? body : {};
+}
+
+/** A stranger's words reach terminals. */
+function quote(text: string): string {
+  return text.slice(0, mostSaidChars).replaceAll(/[^\x20-\x7e]/g, '?');
+}

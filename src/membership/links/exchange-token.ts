@@ -1,0 +1,117 @@
+import { createPublicKey } from 'node:crypto';
+import { secrets } from '../../api/builtin.ts';
+import { clusterLinks } from '../../api/generated/resources.ts';
+import { buildLinkTokenSecret, readLinkTokenSecret } from '../../api/link-secrets.ts';
+import {
+  isAnswering,
+  linkServerName,
+  linkTokenPlace,
+  linkTypeOf,
+  parseLinkServerName,
+} from '../../api/link.ts';
+import { systemNamespace } from '../../api/names.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { buildLinkContext } from '../../apiserver/authn/links.ts';
+import type { Pending } from '../../reconcilers/clusterlink/link-status.ts';
+import { decodeLinkToken, encodeLinkToken, type LinkToken } from '../client/link-token.ts';
+import { pinOfKey } from '../pki/keys.ts';
+import { askMember } from './ask-member.ts';
+import { trustPeer } from './dial-link.ts';
+import type { LinkPass } from './link-pass.ts';
+import { linkPath, tokenEndMs, type Activation } from './link-protocol.ts';
+
+/** Keeps the token where people find it, with the addresses of now, for as long as it is good. */
+export async function offerToken(pass: LinkPass): Promise<Pending> {
+  const { link, clusterApi, ownAddresses: addresses, clock, signal } = pass;
+  const endMs = tokenEndMs(link);
+  const expiresAt = formatTimestamp(endMs);
+  if (clock.now() >= endMs) {
+    await removeToken(pass);
+    return pending('TokenExpired', `the token expired at ${expiresAt}; delete the link and make it again`);
+  }
+  if (addresses.length === 0)
+    return pending('Waiting', 'no member has an address yet that a token could carry');
+  const { own, secret = '' } = pass.record();
+  const fingerprint = pinOfKey(createPublicKey(own?.keyPem ?? ''));
+  const token = encodeLinkToken({
+    serverName: linkServerName(link),
+    fingerprint,
+    addresses,
+    secret,
+    expiresAt,
+  });
+  const place = linkTokenPlace(link.metadata.name);
+  if (readLinkTokenSecret(await clusterApi.get(secrets, place, signal)) !== token) {
+    await clusterApi.apply(
+      secrets,
+      buildLinkTokenSecret(link, token),
+      { fieldManager: 'muster-links', isForced: true },
+      signal,
+    );
+  }
+  const message = `give the other cluster the token in the Secret ${place.namespace}/${place.name} before ${expiresAt}`;
+  return { ...pending('TokenIssued', message), tokenSecret: place.name };
+}
+
+/** Undefined when the other cluster has accepted it. Until then nothing of the token is kept, and nobody is trusted. */
+export async function takeToken(pass: LinkPass, name: string): Promise<Pending | undefined> {
+  const { clusterApi, signal } = pass;
+  const text = readLinkTokenSecret(
+    await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal),
+  );
+  if (text === undefined) {
+    return pending('TokenMissing', `there is no Secret ${systemNamespace}/${name} with the key "token"`);
+  }
+  const token = decodeLinkToken(text);
+  if ('problem' in token) return pending('TokenRefused', token.problem);
+  const issuer = parseLinkServerName(token.serverName);
+  const namesake = issuer && (await clusterApi.get(clusterLinks, { name: issuer.name }, signal));
+  if (namesake !== undefined && namesake.metadata.uid === issuer?.uid) {
+    return pending('TokenRefused', 'this cluster has issued the token itself; give it to the other one');
+  }
+  return activate(pass, token);
+}
+
+async function activate(pass: LinkPass, token: LinkToken): Promise<Pending | undefined> {
+  const { link, ownAddresses, clock, signal } = pass;
+  const { serverName, fingerprint, secret } = token;
+  const trust = trustPeer(token, buildLinkContext(pass.record()));
+  const addresses = isAnswering(link) ? ownAddresses : [];
+  const content: Activation = { secret, type: linkTypeOf(link), serverName: linkServerName(link), addresses };
+  // All at once: one that hangs holds up nobody, and of the same key the other cluster takes any number.
+  const replies = await Promise.all(
+    (link.spec.addresses ?? token.addresses).map(async (address) => ({
+      address,
+      ...(await askMember({ address, path: linkPath, content }, trust, clock, signal)),
+    })),
+  );
+  const failures = replies.filter((reply) => reply.kind !== 'answered');
+  if (failures.length < replies.length) {
+    await pass.save({ peer: { serverName, fingerprint, addresses: token.addresses } });
+    return undefined;
+  }
+  const refusal = failures.find(({ kind }) => kind === 'refused');
+  if (refusal !== undefined) return pending('TokenRefused', `the other cluster refuses: ${refusal.message}`);
+  const stranger = failures.find(({ kind }) => kind === 'stranger');
+  if (stranger !== undefined) {
+    const advice = 'the token was changed, its link was deleted, or somebody else answers there';
+    return pending(
+      'FingerprintMismatch',
+      `${stranger.address} does not show the key that the token names: ${advice}`,
+    );
+  }
+  const problems = failures.slice(0, 3).map(({ address, message }) => `${address}: ${message}`);
+  return pending('Unreachable', `no member of the other cluster answers: ${problems.join('; ')}`);
+}
+
+/** Only one that belongs to the link: a Secret that people have made is theirs. */
+export async function removeToken({ link, clusterApi, signal }: LinkPass): Promise<void> {
+  const place = linkTokenPlace(link.metadata.name);
+  const { uid, ownerReferences = [] } = (await clusterApi.get(secrets, place, signal))?.metadata ?? {};
+  if (uid === undefined || !ownerReferences.some((owner) => owner.uid === link.metadata.uid)) return;
+  await clusterApi.delete(secrets, place, { uid }, signal);
+}
+
+function pending(reason: Pending['reason'], message: string): Pending {
+  return { kind: 'pending', reason, message };
+}

@@ -1,0 +1,72 @@
+import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { secrets } from '../../api/builtin.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import {
+  buildLinkRecordSecret,
+  linkRecordPlace,
+  readLinkRecord,
+  type LinkRecord,
+} from '../../api/link-secrets.ts';
+import { isAnswering, linkTypeOf } from '../../api/link.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { signOwnCertificate } from '../pki/certificates.ts';
+import { createPrivateKeyPem } from '../pki/keys.ts';
+
+export interface PassDeps {
+  /** Speaks for the cluster. */
+  readonly clusterApi: ClusterApi;
+  /** Where other clusters reach this one. */
+  readonly ownAddresses: readonly string[];
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** One look at one link. */
+export interface LinkPass extends PassDeps {
+  readonly link: ClusterLink;
+  /** As last read or saved. */
+  readonly record: () => LinkRecord;
+  /** Writes what differs. A `Conflict` means that the token was used meanwhile: look again. */
+  readonly save: (change: Partial<LinkRecord>) => Promise<void>;
+}
+
+/** The key is stored before anybody hears of it, so that a pass which is cut short is simply run again. */
+export async function openPass(link: ClusterLink, deps: PassDeps): Promise<LinkPass> {
+  const { clusterApi, clock, signal } = deps;
+  const place = linkRecordPlace(link.metadata.name);
+  let stored = await clusterApi.get(secrets, place, signal);
+  const found = readLinkRecord(link, stored);
+  let record = found ?? (await createRecord(link, clock));
+  if (stored === undefined || found === undefined) {
+    // That of an earlier link of the name, which has not been collected yet.
+    if (stored !== undefined) await clusterApi.delete(secrets, place, {}, signal);
+    stored = await clusterApi.create(secrets, buildLinkRecordSecret(link, record), signal);
+  }
+  let secret = stored;
+  return {
+    ...deps,
+    link,
+    record: () => record,
+    async save(change) {
+      const next = { ...record, ...change };
+      if (isDeepStrictEqual(next, record)) return;
+      secret = await clusterApi.update(
+        secrets,
+        { ...secret, data: buildLinkRecordSecret(link, next).data },
+        signal,
+      );
+      record = next;
+    },
+  };
+}
+
+async function createRecord(link: ClusterLink, clock: Clock): Promise<LinkRecord> {
+  const { uid = '' } = link.metadata;
+  if (linkTypeOf(link) === 'public') return { uid };
+  const keyPem = createPrivateKeyPem();
+  const own = { keyPem, certPem: await signOwnCertificate(keyPem, 'muster-link', clock.now()) };
+  const isIssuing = isAnswering(link) && link.spec.tokenSecret === undefined;
+  return { uid, own, ...(isIssuing ? { secret: randomBytes(32).toString('hex') } : {}) };
+}

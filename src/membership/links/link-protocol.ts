@@ -1,0 +1,33 @@
+import { clientAddressOf } from '../../api/client-address.ts';
+import { addDuration } from '../../api/duration.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { LinkType } from '../../api/link.ts';
+import { mostLinkAddresses } from '../client/link-token.ts';
+
+/** GET asks a member how it is, POST uses a token. Either counts only on a connection for a link. */
+export const linkPath = '/muster/v1/link';
+
+/** What the side that takes a token posts. Its key is the one of the connection. */
+export interface Activation {
+  readonly secret: string;
+  readonly type: LinkType;
+  readonly serverName: string;
+  readonly addresses: readonly string[];
+}
+
+/** What a member tells the other cluster. */
+export interface Greeting {
+  readonly member: string;
+  readonly addresses: readonly string[];
+}
+
+/** Where other clusters reach this one: as clients do. */
+export function listOwnAddresses(members: readonly Member[]): readonly string[] {
+  const joined = members.filter(({ status }) => status?.id !== undefined);
+  return [...new Set(joined.map(clientAddressOf))].toSorted().slice(0, mostLinkAddresses);
+}
+
+export function tokenEndMs({ metadata, spec }: ClusterLink): number {
+  return addDuration(Date.parse(metadata.creationTimestamp ?? ''), spec.tokenExpiry ?? '15d') ?? 0;
+}

@@ -1,0 +1,106 @@
+import { createHash, timingSafeEqual } from 'node:crypto';
+import { apiError } from '../../api/api-error.ts';
+import { secrets } from '../../api/builtin.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import { members } from '../../api/generated/resources.ts';
+import { buildLinkRecordSecret, linkRecordPlace, readLinkRecord } from '../../api/link-secrets.ts';
+import { linkTypeOf } from '../../api/link.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { readProvenKey, serverNameOf, type Links } from '../../apiserver/authn/links.ts';
+import { unauthorized } from '../../apiserver/authn/user.ts';
+import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
+import { connectionOf, type Exchange } from '../../apiserver/http/exchange.ts';
+import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
+import type { Clock } from '../../base/clock.ts';
+import { isRecord } from '../../base/is-record.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { LeadershipView } from '../../consensus/store/store.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { isAddressList, isLinkServerName } from '../client/link-token.ts';
+import { readPosted } from '../member-routes.ts';
+import { linkPath, listOwnAddresses, tokenEndMs, type Activation, type Greeting } from './link-protocol.ts';
+
+export interface LinkRouteDeps {
+  readonly links: Pick<Links, 'answering'>;
+  /** Speaks for the cluster. */
+  readonly clusterApi: Pick<ClusterApi, 'get' | 'list' | 'update'>;
+  readonly leadership: Pick<LeadershipView, 'leader'>;
+  readonly memberName: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** What the other cluster of a link may ask whatever its rights are. Any member answers. */
+export function createLinkRoute(deps: LinkRouteDeps): ExtraRoute {
+  return {
+    prefix: linkPath,
+    isPublic: true,
+    async handle(exchange) {
+      const connection = connectionOf(exchange.request);
+      const known = deps.links.answering(serverNameOf(connection));
+      const key = readProvenKey(connection);
+      if (known === undefined || key === undefined) throw unauthorized();
+      if (exchange.method === 'POST') await activate(deps, { link: known.link, key }, exchange);
+      else if (known.record.peer?.fingerprint !== key) throw unauthorized();
+      return greet(deps, exchange.signal);
+    },
+  };
+}
+
+async function greet(
+  { clusterApi, leadership, memberName }: LinkRouteDeps,
+  signal: AbortSignal,
+): Promise<Answer> {
+  // It could serve nothing, and may know of members that are long gone.
+  if (leadership.leader === undefined)
+    throw apiError('ServiceUnavailable', `member ${memberName} has no leader`);
+  const { items } = await clusterApi.list(members, { resourceVersion: '0' }, signal);
+  const greeting: Greeting = { member: memberName, addresses: listOwnAddresses(items) };
+  return jsonAnswer(200, greeting);
+}
+
+/** Pins the caller's key. Of two that come with the same token one wins; that one may ask again, if the answer was lost. */
+async function activate(
+  { clusterApi, clock, logger }: LinkRouteDeps,
+  { link, key }: { readonly link: ClusterLink; readonly key: string },
+  exchange: Exchange,
+): Promise<void> {
+  const { signal, log } = exchange;
+  const { secret, type, serverName, addresses } = parseActivation(await readPosted(exchange));
+  const stored = await clusterApi.get(secrets, linkRecordPlace(link.metadata.name), signal);
+  const record = readLinkRecord(link, stored);
+  if (stored === undefined || record === undefined) throw unauthorized();
+  if (record.peer?.fingerprint === key) return;
+  if (record.secret === undefined) throw apiError('Forbidden', 'the token has been used already');
+  if (!timingSafeEqual(hash(secret), hash(record.secret))) {
+    logger.warn(
+      { link: link.metadata.name, from: log.address },
+      'somebody has sent a wrong token for a link',
+    );
+    throw apiError('Forbidden', 'the token is not the one that was issued');
+  }
+  const endMs = tokenEndMs(link);
+  if (clock.now() >= endMs) throw apiError('Forbidden', `the token expired at ${formatTimestamp(endMs)}`);
+  const wanted = linkTypeOf(link) === 'inbound' ? 'unidirectional' : 'bidirectional';
+  if (type !== wanted) throw apiError('Forbidden', `the token is for a ${wanted} link`);
+  const peer = { fingerprint: key, serverName, addresses };
+  const { data } = buildLinkRecordSecret(link, { ...record, secret: undefined, peer });
+  await clusterApi.update(secrets, { ...stored, data }, signal);
+  logger.info(
+    { link: link.metadata.name, from: log.address, fingerprint: key },
+    'the token of a link was used',
+  );
+}
+
+function parseActivation(body: unknown): Activation {
+  const { secret, type, serverName, addresses } = isRecord(body) ? body : {};
+  const isTaking = type === 'bidirectional' || type === 'unidirectional';
+  if (typeof secret === 'string' && isTaking && isLinkServerName(serverName) && isAddressList(addresses)) {
+    return { secret, type, serverName, addresses };
+  }
+  throw apiError('BadRequest', 'the body has to be {secret, type, serverName, addresses}');
+}
+
+function hash(text: string): Buffer {
+  return createHash('sha256').update(text).digest();
+}

@@ -1,0 +1,44 @@
+import type { LinkPeer } from '../../api/link-secrets.ts';
+import { findNameProblem } from '../../api/member-name.ts';
+import { buildLinkContext } from '../../apiserver/authn/links.ts';
+import { followAddresses, type Probed } from '../../reconcilers/clusterlink/follow-addresses.ts';
+import type { Asked } from '../../reconcilers/clusterlink/link-status.ts';
+import { isAddressList } from '../client/link-token.ts';
+import { askMember, type Reply } from './ask-member.ts';
+import { trustPeer } from './dial-link.ts';
+import type { LinkPass } from './link-pass.ts';
+import { linkPath } from './link-protocol.ts';
+
+/** Asks every member of the other cluster, all at once, and learns from them where the members are by now. */
+export async function probePeer(pass: LinkPass, peer: LinkPeer): Promise<Asked> {
+  const { link, clock, signal } = pass;
+  const trust = trustPeer(peer, buildLinkContext(pass.record()));
+  const probed = await Promise.all(
+    (link.spec.addresses ?? peer.addresses).map(async (address) =>
+      readGreeting(address, await askMember({ address, path: linkPath }, trust, clock, signal)),
+    ),
+  );
+  const addresses = followAddresses(probed) ?? peer.addresses;
+  await pass.save({ peer: { ...peer, addresses } });
+  return {
+    kind: 'asked',
+    fingerprint: peer.fingerprint,
+    members: probed.map(({ told: _told, ...member }) => member),
+  };
+}
+
+function readGreeting(address: string, reply: Reply): Probed {
+  if (reply.kind !== 'answered') return describeFailure(address, reply);
+  const { member: name, addresses: told } = reply.body;
+  if (typeof name === 'string' && findNameProblem(name) === undefined && isAddressList(told)) {
+    return { address, state: 'Active', name, told };
+  }
+  return { address, state: 'Unreachable', message: 'its answer is not that of a member' };
+}
+
+export function describeFailure(
+  address: string,
+  { kind, message }: Exclude<Reply, { kind: 'answered' }>,
+): Probed {
+  return { address, state: kind === 'silent' ? 'Unreachable' : 'Unauthenticated', message };
+}

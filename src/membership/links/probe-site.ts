@@ -1,0 +1,84 @@
+import { X509Certificate } from 'node:crypto';
+import { authorityPath } from '../../api/authority.ts';
+import type { PublicSite } from '../../api/link-secrets.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { Asked, Pending } from '../../reconcilers/clusterlink/link-status.ts';
+import { fetchAuthority, fetchFingerprint } from '../client/inspect-member.ts';
+import { fingerprintOf } from '../pki/keys.ts';
+import { askMember } from './ask-member.ts';
+import { trustSite } from './dial-link.ts';
+import type { LinkPass } from './link-pass.ts';
+import { describeFailure } from './probe-peer.ts';
+
+// One, and a second one while it is exchanged.
+const mostAuthorities = 2;
+
+/** A public link: the other cluster knows nothing of it, and is recognised as its own clients recognise it. */
+export async function probeSite(pass: LinkPass): Promise<Asked | Pending> {
+  const { link, clock, signal } = pass;
+  const { site: known } = pass.record();
+  const site = known !== undefined && known.confirmed === link.spec.fingerprint ? known : await confirm(pass);
+  if ('kind' in site) return site;
+  const replies = await Promise.all(
+    (link.spec.addresses ?? []).map(async (address) => ({
+      address,
+      reply: await askMember({ address, path: authorityPath }, trustSite(site), clock, signal),
+    })),
+  );
+  const answers = replies.flatMap(({ reply }) => (reply.kind === 'answered' ? [reply] : []));
+  const authorities =
+    answers.map(({ body }) => readAuthorities(body['certificates'])).find(Boolean) ?? site.authorities;
+  const memberKeys = answers.length === 0 ? site.memberKeys : answers.map(({ key }) => key);
+  await pass.save({ site: { ...site, authorities, memberKeys } });
+  return {
+    kind: 'asked',
+    fingerprint: fingerprintOf(authorities.join('')),
+    members: replies.map(({ address, reply }) =>
+      reply.kind === 'answered' ? { address, state: 'Active' } : describeFailure(address, reply),
+    ),
+  };
+}
+
+async function confirm({ link, clock, signal }: LinkPass): Promise<Pending | PublicSite> {
+  const { addresses = [], fingerprint: confirmed } = link.spec;
+  if (confirmed !== undefined) {
+    const found = await Promise.allSettled(
+      addresses.map((address) => fetchAuthority(address, confirmed, { clock, signal })),
+    );
+    const [authority] = found.flatMap((one) => (one.status === 'fulfilled' ? (one.value ?? []) : []));
+    if (authority !== undefined) return { confirmed, authorities: [authority], memberKeys: [] };
+  }
+  try {
+    const fingerprint = await Promise.any(addresses.map((address) => fetchFingerprint(address, clock)));
+    const shows = `the other cluster shows the fingerprint ${fingerprint}`;
+    return confirmed === undefined
+      ? {
+          kind: 'pending',
+          fingerprint,
+          reason: 'Unconfirmed',
+          message: `${shows}; if it is the right one, write it into spec.fingerprint`,
+        }
+      : {
+          kind: 'pending',
+          fingerprint,
+          reason: 'FingerprintMismatch',
+          message: `${shows}, and not that of spec.fingerprint`,
+        };
+  } catch (error) {
+    const { errors } = error as AggregateError; // what Promise.any rejects with
+    return {
+      kind: 'pending',
+      reason: 'Unreachable',
+      message: errors.slice(0, 3).map(describeError).join('; '),
+    };
+  }
+}
+
+function readAuthorities(told: unknown): readonly string[] | undefined {
+  if (!Array.isArray(told) || told.length === 0 || told.length > mostAuthorities) return undefined;
+  try {
+    return told.map((pem) => new X509Certificate(String(pem)).toString());
+  } catch {
+    return undefined; // What was known before goes on counting.
+  }
+}

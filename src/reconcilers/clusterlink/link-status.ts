@@ -1,0 +1,110 @@
+import { setCondition, type Saying } from '../../api/conditions.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import { linkTypeOf } from '../../api/link.ts';
+
+type Status = NonNullable<ClusterLink['status']>;
+export type RemoteMember = NonNullable<Status['members']>[number];
+
+/** The two sides do not know each other yet. */
+export interface Pending {
+  readonly kind: 'pending';
+  readonly reason: keyof typeof pendingRecheckMs;
+  readonly message: string;
+  readonly tokenSecret?: string;
+  readonly fingerprint?: string;
+}
+
+export interface Asked {
+  readonly kind: 'asked';
+  readonly fingerprint: string;
+  readonly members: readonly RemoteMember[];
+}
+
+/** What one look at a link has found. An inbound one asks nobody, and is `accepted`. */
+export type Finding = Asked | Pending | { readonly kind: 'accepted'; readonly fingerprint: string };
+
+export interface LinkReport {
+  readonly status: Status;
+  /** For an Event. */
+  readonly news?: { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string };
+  readonly recheckMs: number;
+}
+
+const [soonMs, usualMs, seldomMs] = [3_000, 10_000, 300_000];
+// A change of the link or of its Secrets wakes it anyway.
+const pendingRecheckMs = {
+  Waiting: soonMs,
+  Unreachable: soonMs,
+  TokenIssued: usualMs,
+  Unconfirmed: usualMs,
+  FingerprintMismatch: usualMs,
+  TokenMissing: seldomMs,
+  TokenRefused: seldomMs,
+  TokenExpired: seldomMs,
+};
+const expectedReasons = new Set(['Active', 'Accepted', 'TokenIssued', 'Unconfirmed', 'Waiting']);
+const mostNamed = 5;
+
+export function describeLink(link: ClusterLink, finding: Finding, nowMs: number): LinkReport {
+  const { saying, recheckMs, ...facts } = judge(finding);
+  const status: Status = {
+    ...facts,
+    type: linkTypeOf(link),
+    identityStatus: finding.kind === 'pending' ? 'pending' : 'active',
+    fingerprint: finding.fingerprint,
+    conditions: [...(link.status?.conditions ?? [])],
+  };
+  const change = setCondition(
+    status,
+    { type: 'Ready', ...saying, observedGeneration: link.metadata.generation },
+    nowMs,
+  );
+  const { reason, message } = saying;
+  if (change === undefined || change.before?.reason === reason) return { status, recheckMs };
+  return {
+    status,
+    recheckMs,
+    news: { type: expectedReasons.has(reason) ? 'Normal' : 'Warning', reason, message },
+  };
+}
+
+function judge(finding: Finding): Status & { readonly saying: Saying; readonly recheckMs: number } {
+  if (finding.kind === 'accepted') {
+    return {
+      saying: { status: 'True', reason: 'Accepted', message: 'the other cluster may log in here' },
+      recheckMs: seldomMs,
+    };
+  }
+  if (finding.kind === 'pending') {
+    const { reason, message, tokenSecret } = finding;
+    return { tokenSecret, saying: { status: 'False', reason, message }, recheckMs: pendingRecheckMs[reason] };
+  }
+  const { members } = finding;
+  const failing = members.filter(({ state }) => state !== 'Active');
+  return {
+    members: [...members],
+    addresses: members.map(({ address }) => address),
+    activeMembers: `${members.length - failing.length}/${members.length}`,
+    saying: judgeMembers(members.length, failing),
+    recheckMs: failing.length === 0 ? usualMs : soonMs,
+  };
+}
+
+function judgeMembers(count: number, failing: readonly RemoteMember[]): Saying {
+  const named = failing
+    .slice(0, mostNamed)
+    .map(({ address, state }) => `${address} is ${state}`)
+    .join(', ');
+  if (failing.length < count) {
+    return failing.length === 0
+      ? { status: 'True', reason: 'Active', message: 'every member of the other cluster answers' }
+      : { status: 'True', reason: 'Degraded', message: named };
+  }
+  return failing.some(({ state }) => state === 'Unauthenticated')
+    ? {
+        status: 'False',
+        reason: 'Unauthenticated',
+        message: `${named}: the link was deleted there, or somebody else answers`,
+      }
+    : { status: 'False', reason: 'Unreachable', message: `no member of the other cluster answers: ${named}` };
+}

@@ -1,0 +1,422 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
+import { tryCommand } from '../../../scripts/lab/run-command.ts';
+import { rotateAuthorityPath, type ExchangeAnswer } from '../../../src/api/authority.ts';
+import {
+  clusterRoleBindings,
+  clusterRoles,
+  configMaps,
+  secrets,
+  type PolicyRule,
+} from '../../../src/api/builtin.ts';
+import { clusterLinks, members } from '../../../src/api/generated/resources.ts';
+import { linkRecordPlace, readLinkRecord } from '../../../src/api/link-secrets.ts';
+import { memberServerName } from '../../../src/api/names.ts';
+import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
+import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
+import { readIdentity } from '../../../src/membership/files/member-identity.ts';
+import { fingerprintOf } from '../../../src/membership/pki/keys.ts';
+import type { ApiEndpoint } from '../../../src/runtime/api-connection.ts';
+import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
+import { linkEndpoint, openLinkConnection } from '../../../src/runtime/link-connection.ts';
+import { requestOnce } from '../../../src/runtime/request.ts';
+import { DaemonCluster } from '../../support/daemon-cluster.ts';
+import { eventually } from '../../support/eventually.ts';
+import { startHostileCluster, tamperWith } from '../../support/link-attacks.ts';
+import {
+  createLink,
+  issueLinkToken,
+  linkClusters,
+  takeLinkToken,
+  waitForLink,
+  type LinkEnd,
+} from '../../support/linked-clusters.ts';
+
+const { signal } = new AbortController();
+const inDefault = { namespace: 'default' };
+type Side = 'a' | 'b';
+
+describe('daemon: links between two clusters of one member', function () {
+  this.timeout(90_000);
+  this.bail(true); // each goes on where the one before it ended
+  let hosts: DaemonCluster;
+  const opened: ClusterApiConnection[] = [];
+
+  before(async () => {
+    hosts = await DaemonCluster.create();
+    await Promise.all(
+      (['a', 'b'] as const).map(async (side) => {
+        assert.equal((await hosts.init(side)).code, 0);
+        await hosts.start(side, [], 'sim');
+        await eventually(`member ${side}`, 40_000, async () => {
+          assert.equal((await hosts.api(side).get(members, { name: side }, signal))?.status?.state, 'Online');
+        });
+      }),
+    );
+  });
+
+  after(async () => {
+    for (const api of opened) await api.close();
+    await hosts[Symbol.asyncDispose]();
+  });
+
+  const kubeconfigOf = (side: Side): string => describeDataDir(hosts.dataDir(side)).adminKubeconfig;
+  const admin = (side: Side): ApiEndpoint => readKubeconfig(kubeconfigOf(side));
+  const as = (side: Side, user: string): ApiEndpoint => ({
+    ...admin(side),
+    extraHeaders: { 'impersonate-user': user },
+  });
+  const end = (side: Side, name: string, spec = {}): LinkEnd => ({ api: hosts.api(side), name, spec });
+
+  function open(endpoint: ApiEndpoint): ClusterApiConnection {
+    const api = createClusterApi(endpoint);
+    opened.push(api);
+    return api;
+  }
+
+  async function muster(side: Side, line: string) {
+    const [program, ...first] = musterProgram();
+    return tryCommand(program, [...first, '--kubeconfig', kubeconfigOf(side), ...line.split(' ')], {
+      timeoutMs: 60_000,
+    });
+  }
+
+  async function grant(
+    side: Side,
+    kind: 'Group' | 'User',
+    name: string,
+    ...rules: PolicyRule[]
+  ): Promise<void> {
+    const head = { apiVersion: clusterRoles.apiVersion, metadata: { name } };
+    const options = { fieldManager: 'test', isForced: true };
+    const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name } as const;
+    await hosts.api(side).apply(clusterRoles, { ...head, kind: 'ClusterRole', rules }, options, signal);
+    const binding = { ...head, kind: 'ClusterRoleBinding', roleRef, subjects: [{ kind, name }] };
+    await hosts.api(side).apply(clusterRoleBindings, binding, options, signal);
+  }
+
+  async function whoAmI(endpoint: ApiEndpoint): Promise<object> {
+    const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
+    const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+    const { status } = await requestOnce<{ status: { userInfo: object } }>(
+      endpoint,
+      { method: 'POST', path, body },
+      20_000,
+      signal,
+    );
+    return status.userInfo;
+  }
+
+  async function recordOf(side: Side, name: string) {
+    const link = await hosts.api(side).get(clusterLinks, { name }, signal);
+    assert(link !== undefined);
+    return readLinkRecord(link, await hosts.api(side).get(secrets, linkRecordPlace(name), signal));
+  }
+
+  async function listLinkSecrets(side: Side): Promise<readonly string[]> {
+    const { items } = await hosts.api(side).list(secrets, { namespace: 'muster-system' }, signal);
+    return items.map(({ metadata }) => metadata.name).filter((name) => name.startsWith('link-'));
+  }
+
+  const held = { token: '' };
+
+  it('issues a token, and is pending', async () => {
+    const { stdout, stderr } = await muster('a', 'cluster link create b --auth-group site-b user.note=x -q');
+    assert.equal(stderr, '');
+    held.token = stdout.trim();
+    assert.equal((await waitForLink(end('a', 'b'), 'TokenIssued')).status?.identityStatus, 'pending');
+    await assert.rejects(whoAmI(linkEndpoint(admin('a'), 'b')), /the link b is not active/);
+  });
+
+  it('leaves nothing of a token that was tampered with', async () => {
+    const changes = [
+      [{ fingerprint: 'f'.repeat(64) }, /does not show the key that the token names/],
+      [{ secret: 'f'.repeat(64) }, /the token is not the one that was issued/],
+      [{ type: 'Client certificate' }, /this is not the token of a link/],
+    ] as const;
+    for (const [change, want] of changes) {
+      const { code, stderr } = await muster(
+        'b',
+        `cluster link create a --token ${tamperWith(held.token, change)}`,
+      );
+      assert.notEqual(code, 0);
+      assert.match(stderr, want);
+      assert.deepEqual((await hosts.api('b').list(clusterLinks, {}, signal)).items, []);
+      await eventually('end of its Secrets', 20_000, async () =>
+        assert.deepEqual(await listLinkSecrets('b'), []),
+      );
+    }
+    assert.equal((await recordOf('a', 'b'))?.peer, undefined);
+  });
+
+  it('is active on both sides when the token is taken, which is gone then', async () => {
+    assert.equal(
+      (await muster('b', `cluster link create a --token ${held.token}`)).stderr,
+      'Link a is active.\n',
+    );
+    const { status } = await waitForLink(end('a', 'b'), 'Active');
+    assert.deepEqual(status?.members, [
+      { address: (await hosts.config('b')).address, name: 'b', state: 'Active' },
+    ]);
+    assert.deepEqual(
+      [await listLinkSecrets('a'), await listLinkSecrets('b')],
+      [['link-key-b'], ['link-key-a']],
+    );
+    assert.match(
+      (await muster('b', 'cluster link info a')).stdout,
+      /State: Active[^]*127\.0\.0\.1:\d+ +a +Active/,
+    );
+  });
+
+  it('refuses a token that is used, late, its own or for another type', async () => {
+    const late = tamperWith(await issueLinkToken(end('a', 'late', { tokenExpiry: '4S' })), {
+      expires_at: '2999-01-01T00:00:00Z',
+    });
+    const fresh = await issueLinkToken(end('a', 'fresh'));
+    const refuse = async (taker: LinkEnd, token: string, want: RegExp): Promise<void> => {
+      await takeLinkToken(taker, token);
+      assert.match((await waitForLink(taker, 'TokenRefused')).status?.conditions?.[0]?.message ?? '', want);
+    };
+    await refuse(end('b', 'used'), held.token, /has been used already/);
+    await refuse(end('a', 'own'), fresh, /issued the token itself/);
+    await refuse(end('b', 'other', { type: 'unidirectional' }), fresh, /for a bidirectional link/);
+    await hosts
+      .api('a')
+      .mergePatch(clusterLinks, { name: 'late' }, { spec: { tokenExpiry: '1S' } }, {}, signal);
+    await waitForLink(end('a', 'late'), 'TokenExpired');
+    await refuse(end('b', 'late'), late, /the token expired at/);
+    assert.equal((await recordOf('b', 'late'))?.peer, undefined);
+    assert(!(await listLinkSecrets('a')).includes('link-token-late'));
+  });
+
+  it('gives the other cluster the rights of its groups, and no others', async () => {
+    const toA = linkEndpoint(admin('b'), 'a');
+    assert.deepEqual(await whoAmI(toA), {
+      username: 'system:link:b',
+      groups: ['site-b', 'system:authenticated'],
+    });
+    await assert.rejects(
+      open(toA).list(members, {}, signal),
+      /User "system:link:b" cannot list resource "members"/,
+    );
+    await grant('a', 'Group', 'site-b', {
+      verbs: ['*'],
+      apiGroups: ['', 'muster.dev'],
+      resources: ['configmaps', 'members'],
+    });
+    assert.match((await muster('b', '--cluster a cluster list -o name')).stdout, /^member.muster.dev\/a\n$/);
+    await open(toA).create(
+      configMaps,
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'from-b', ...inDefault } },
+      signal,
+    );
+    await open(toA).delete(configMaps, { name: 'from-b', ...inDefault }, {}, signal);
+    assert.match((await muster('b', '--cluster a auth add eve')).stderr, /does not go through a link/);
+  });
+
+  it("takes a link's key for nobody else, and no other key for the link", async () => {
+    const [record, other] = [await recordOf('b', 'a'), await recordOf('b', 'used')];
+    assert(record?.own !== undefined && record.peer !== undefined && other?.own !== undefined);
+    const direct = { ...admin('a'), isServer: () => true, serverName: record.peer.serverName };
+    await whoAmI({ ...direct, ...record.own });
+    await assert.rejects(whoAmI({ ...direct, ...other.own }), /Unauthorized/);
+    await assert.rejects(whoAmI(direct), /Unauthorized/);
+    await assert.rejects(whoAmI({ ...direct, ...record.own, serverName: memberServerName }), /Unauthorized/);
+    await assert.rejects(
+      whoAmI({ ...direct, ...record.own, extraHeaders: { 'impersonate-user': 'root' } }),
+      /cannot impersonate/,
+    );
+  });
+
+  it('lets nobody give a link what he may not act as, or use one without the right', async () => {
+    const links = { verbs: ['*'], apiGroups: ['muster.dev'], resources: ['clusterlinks'] };
+    await grant('b', 'User', 'ann', links, {
+      verbs: ['impersonate'],
+      apiGroups: [''],
+      resources: ['users'],
+      resourceNames: ['system:link:x'],
+    });
+    const api = open(as('b', 'ann'));
+    await assert.rejects(createLink({ api, name: 'y' }), /cannot impersonate resource "users"/);
+    await assert.rejects(
+      createLink({ api, name: 'x', spec: { groups: ['ops'] } }),
+      /cannot impersonate resource "groups"/,
+    );
+    await assert.rejects(
+      createLink({ api, name: 'x', spec: { tokenSecret: 'theirs' } }),
+      /cannot get resource "secrets"/,
+    );
+    await assert.rejects(
+      api.mergePatch(clusterLinks, { name: 'a' }, { spec: { groups: ['ops'] } }, {}, signal),
+      /cannot impersonate/,
+    );
+    await assert.rejects(
+      api.mergePatch(clusterLinks, { name: 'a' }, { spec: { tokenSecret: 'mine' } }, {}, signal),
+      /cannot be changed/,
+    );
+    const through = open(linkEndpoint(as('b', 'ann'), 'a'));
+    await assert.rejects(through.list(members, {}, signal), /cannot get resource "clusterlinks\/proxy"/);
+    await grant('b', 'User', 'ann', {
+      ...links,
+      verbs: ['get'],
+      resources: ['clusterlinks/proxy'],
+      resourceNames: ['a'],
+    });
+    assert.equal((await through.list(members, {}, signal)).items.length, 1);
+    await assert.rejects(
+      through.delete(configMaps, { name: 'x', ...inDefault }, {}, signal),
+      /cannot delete resource "clusterlinks\/proxy"/,
+    );
+  });
+
+  it('is open to a host agent, which cannot read the key', async () => {
+    const agent = { ...admin('b'), ...(await readIdentity(describeDataDir(hosts.dataDir('b')))).member };
+    assert.match(JSON.stringify(await whoAmI(linkEndpoint(agent, 'a'))), /system:link:b/);
+    await assert.rejects(open(agent).get(secrets, linkRecordPlace('a'), signal), /forbidden/);
+  });
+
+  it('goes one way only where it is unidirectional', async () => {
+    await linkClusters(
+      end('a', 'in', { type: 'inbound', groups: ['site-b'] }),
+      end('b', 'out', { type: 'unidirectional' }),
+    );
+    assert.match(JSON.stringify(await whoAmI(linkEndpoint(admin('b'), 'out'))), /system:link:in/);
+    await assert.rejects(whoAmI(linkEndpoint(admin('a'), 'in')), /is inbound/);
+    const { own, peer } = (await recordOf('a', 'in')) ?? {};
+    assert(peer !== undefined);
+    await assert.rejects(
+      whoAmI({ ...admin('b'), ...own, isServer: () => true, serverName: peer.serverName }),
+      /Unauthorized/,
+    );
+  });
+
+  it('is public only with the right fingerprint, and asks as nobody', async () => {
+    const create = `cluster link create open --public --remote-address ${(await hosts.config('a')).address}`;
+    const fingerprint = fingerprintOf(admin('a').caPem);
+    assert.match(
+      (await muster('b', create)).stderr,
+      new RegExp(`pass --fingerprint, if ${fingerprint} is the right one`),
+    );
+    assert.match(
+      (await muster('b', `${create} --fingerprint ${'f'.repeat(64)}`)).stderr,
+      /and not that of spec.fingerprint/,
+    );
+    assert.equal((await muster('b', `${create} --fingerprint ${fingerprint}`)).code, 0);
+    await assert.rejects(
+      open(linkEndpoint(admin('b'), 'open')).list(members, {}, signal),
+      /User "system:anonymous" cannot list/,
+    );
+  });
+
+  it('passes bodies both ways at once, and trailers', async () => {
+    using hostile = await startHostileCluster();
+    await takeLinkToken(end('b', 'echo'), hostile.token);
+    await waitForLink(end('b', 'echo'), 'Active');
+    hostile.answer = (request, response) => {
+      response.addTrailers({ 'muster-outcome': 'complete' });
+      request.pipe(response);
+    };
+    const connection = openLinkConnection(admin('b'), 'echo');
+    const asked = connection.begin({ method: 'PUT', path: '/transfer', headers: {} }, signal);
+    asked.write('first ');
+    const [response] = (await once(asked, 'response')) as [IncomingMessage];
+    asked.end('second');
+    assert.deepEqual(
+      [await text(response), response.trailers],
+      ['first second', { 'muster-outcome': 'complete' }],
+    );
+    connection.close();
+  });
+
+  it('loses no more than its link to a cluster that hangs, floods or lies', async () => {
+    using hostile = await startHostileCluster();
+    const taker = end('b', 'hostile');
+    await takeLinkToken(taker, hostile.token);
+    await waitForLink(taker, 'Active');
+    const suffer = async (answer: typeof hostile.answer, want: RegExp): Promise<void> => {
+      hostile.answer = answer;
+      await taker.api.mergePatch(clusterLinks, taker, { spec: { description: want.source } }, {}, signal);
+      await eventually(want.source, 30_000, async () => {
+        assert.match(
+          (await taker.api.get(clusterLinks, taker, signal))?.status?.members?.[0]?.message ?? '',
+          want,
+        );
+      });
+    };
+    const flood = function* () {
+      for (;;) yield 'x'.repeat(65_536);
+    };
+    await suffer(
+      (_request, response) => void Readable.from(flood()).pipe(response),
+      /longer than 65536 bytes/,
+    );
+    await suffer(
+      (_request, response) => void response.end('{"member":"h1","addresses":["a b"]}'),
+      /not that of a member/,
+    );
+    await suffer(
+      (_request, response) => void response.writeHead(403).end('{"message":"\\u001b[2J"}'),
+      /^\?\[2J$/,
+    );
+    hostile.answer = () => undefined;
+    const hanging = open(linkEndpoint(admin('b'), 'hostile')).list(members, {}, signal);
+    const ended = assert.rejects(hanging, /the link hostile is gone/);
+    await linkClusters(end('a', 'second', { groups: ['site-b'] }), end('b', 'second'));
+    await taker.api.delete(clusterLinks, taker, {}, signal);
+    await ended;
+  });
+
+  it('outlasts the exchange of both authorities', async () => {
+    await Promise.all(
+      (['a', 'b'] as const).map(async (side) => {
+        const former = admin(side).caPem;
+        const body = { action: 'begin', endsInSeconds: 0 };
+        await requestOnce(admin(side), { method: 'POST', path: rotateAuthorityPath, body }, 20_000, signal);
+        await eventually('end of the exchange', 60_000, async () => {
+          const { exchange } = await requestOnce<ExchangeAnswer>(
+            admin(side),
+            { method: 'GET', path: rotateAuthorityPath },
+            5_000,
+            signal,
+          );
+          assert(exchange?.finishedAt !== undefined && !admin(side).caPem.includes(former));
+        });
+        // So that no connection of before is used.
+        await hosts.stop(side);
+        await hosts.start(side, [], 'sim');
+      }),
+    );
+    await eventually('answers', 30_000, async () => {
+      await whoAmI(linkEndpoint(admin('a'), 'b'));
+      await whoAmI(linkEndpoint(admin('b'), 'a'));
+      const { status } = (await hosts.api('b').get(clusterLinks, { name: 'open' }, signal)) ?? {};
+      assert.deepEqual(
+        [status?.fingerprint, status?.activeMembers],
+        [fingerprintOf(admin('a').caPem), '1/1'],
+      );
+    });
+  });
+
+  it('ends an open watch at once when it is revoked, and leaves the other link alone', async () => {
+    const api = open(linkEndpoint(admin('b'), 'a'));
+    const watch = api.watch(members, { resourceVersion: '0' }, signal)[Symbol.asyncIterator]();
+    await watch.next();
+    await hosts.api('a').delete(clusterLinks, { name: 'b' }, {}, signal);
+    const startMs = performance.now();
+    await assert.rejects(async () => {
+      while ((await watch.next()).done !== true);
+    });
+    assert(performance.now() - startMs < 3_000);
+    await assert.rejects(api.list(members, {}, signal), /does not show the key that this link knows/);
+    await assert.rejects(
+      open(linkEndpoint(admin('a'), 'b')).get(members, { name: 'b' }, signal),
+      /there is no link b/,
+    );
+    assert.equal((await open(linkEndpoint(admin('b'), 'second')).list(members, {}, signal)).items.length, 1);
+    await waitForLink(end('b', 'a'), 'Unauthenticated');
+  });
+});

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { linkProxyPath } from '../../../../src/api/link.ts';
+import { parseRequestInfo } from '../../../../src/apiserver/http/request-info.ts';
+import { headersBack, headersOn, pathBehind } from '../../../../src/membership/links/proxied-head.ts';
+
+const proxy = linkProxyPath('b');
+const web = '/apis/muster.dev/v1alpha1/namespaces/default/instances/web';
+
+describe('membership/links/proxied-head', () => {
+  const targets = [
+    { target: `${proxy}${web}?watch=1`, path: `${web}?watch=1`, verb: 'get' },
+    { target: proxy, path: '/', verb: 'get' },
+    { target: `${proxy}${web}/exec`, path: `${web}/exec`, verb: 'create' },
+    { target: `${proxy}//${web}/log/../%65xec`, path: `${web}/%65xec`, verb: 'create' },
+    { target: `${proxy}${proxy}${web}/exec`, path: `${proxy}${web}/exec`, verb: 'create' },
+  ];
+  for (const { target, path, verb } of targets) {
+    it(`takes the right to ${verb} for ${target}`, () => {
+      const info = parseRequestInfo('GET', new URL(`https://localhost${target}`));
+      assert.deepEqual([pathBehind(target), info?.verb], [path, verb]);
+    });
+  }
+
+  it('passes nothing on that says who asks', () => {
+    const headers = {
+      ...{ authorization: 'Bearer x', cookie: 'a=b', 'impersonate-user': 'root', 'muster-leader-term': '3' },
+      ...{ 'content-length': '5', accept: '*/*', 'muster-metadata-bytes': '7' },
+    };
+    assert.deepEqual(headersOn(headers, { hasBody: false, isUpgrade: false }), {
+      accept: '*/*',
+      'muster-metadata-bytes': '7',
+    });
+  });
+
+  it('passes nothing back that would steer the client', () => {
+    const headers = {
+      location: '/api',
+      'set-cookie': ['a=b'],
+      'content-type': 'text/html',
+      'content-security-policy': '',
+    };
+    assert.deepEqual(headersBack(headers), {
+      ...{
+        'content-type': 'text/html',
+        'content-security-policy': 'sandbox',
+        'x-content-type-options': 'nosniff',
+      },
+    });
+  });
+});
