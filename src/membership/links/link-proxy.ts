@@ -1,25 +1,16 @@
-import { once } from 'node:events';
-import { Agent, request, type ClientRequest, type IncomingMessage } from 'node:http';
-import type { Socket } from 'node:net';
+import { Agent } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import { apiError } from '../../api/api-error.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
 import { linkTypeOf } from '../../api/link.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { KnownLink, Links } from '../../apiserver/authn/links.ts';
-import { joinConnections } from '../../apiserver/http/join-connections.ts';
-import { asUpgrade } from '../../apiserver/http/upgrade.ts';
-import type {
-  StreamedSubresource,
-  SubresourceRequest,
-} from '../../apiserver/subresources/streamed-subresource.ts';
+import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { describeError } from '../../base/describe-error.ts';
 import { dialAny, trustPeer, trustSite, type LinkTrust } from './dial-link.ts';
-import { headersBack, headersOn, pathBehind } from './proxied-head.ts';
+import { passOn } from './pass-on.ts';
 
 interface Way {
   readonly trust: LinkTrust;
@@ -37,8 +28,6 @@ interface Line {
 const dialMs = 10_000;
 // A connection to a host that is off costs the request that is sent on it, so none is kept for long.
 const idleMs = 5_000;
-// Longer than the other cluster gives itself for a request. What has a body may take any time, but not without a byte.
-const silenceMs = 150_000;
 
 /** `clusterlinks/NAME/proxy/PATH`: asks the other cluster as the link's identity. Who may is for RBAC to say. */
 export function createLinkProxy(links: Links, clock: Clock): Disposable & StreamedSubresource {
@@ -120,86 +109,4 @@ function openLine(uid: string, find: () => Way, clock: Clock): Line {
     return undefined;
   };
   return { uid, agent, revoked };
-}
-
-interface Target {
-  readonly name: string;
-  readonly agent: Agent;
-  /** Names the pool: when another member is preferred, connections to the former one are not used again. */
-  readonly preferred: string;
-}
-
-async function passOn(asked: SubresourceRequest, { name, agent, preferred }: Target): Promise<void> {
-  const { request: incoming, response, signal, verb } = asked;
-  const { method = 'GET', url = '/' } = incoming;
-  const upgrade = asUpgrade(response);
-  if (upgrade !== undefined && verb !== 'create')
-    throw apiError('BadRequest', 'no other protocol is spoken at this path');
-  // Whatever a client sends behind a request without a body would be read there as a request of its own.
-  const hasBody = upgrade === undefined && method !== 'GET' && method !== 'HEAD';
-  const headers = {
-    ...headersOn(incoming.headers, { hasBody, isUpgrade: upgrade !== undefined }),
-    host: preferred,
-  };
-  const outgoing = request({ agent, host: preferred, method, path: pathBehind(url), headers, signal });
-  outgoing.on('error', () => undefined); // heard by who waits for the answer, or reads it
-  outgoing.setTimeout(silenceMs, () => outgoing.destroy(new Error('it has fallen silent')));
-  try {
-    // Not a pipeline: a refusal comes before the end of the body, and has to reach the client.
-    if (hasBody) incoming.pipe(outgoing).flushHeaders();
-    else outgoing.end();
-    const [answer, socket, head] = await waitForAnswer(outgoing, name, signal);
-    // A watch, a log or a shell may have nothing to say for hours.
-    if (!hasBody) (socket ?? answer.socket).setTimeout(0);
-    if (socket === undefined) return await passAnswer(answer, asked);
-    const cut = (): void => void socket.destroy();
-    if (upgrade === undefined) {
-      cut();
-      throw apiError('ServiceUnavailable', `the cluster of link ${name} has switched protocols unasked`);
-    }
-    signal.addEventListener('abort', cut, { once: true });
-    const rawHeaders = [
-      'connection',
-      'Upgrade',
-      'upgrade',
-      incoming.headers.upgrade ?? '',
-      ...Object.entries(headersBack(answer.headers)).flat(),
-    ];
-    await joinConnections(upgrade, { answer: { rawHeaders }, socket, head });
-  } finally {
-    // Only a connection whose request and answer were both whole serves the next one.
-    outgoing.destroy();
-    incoming.unpipe().resume();
-  }
-}
-
-async function waitForAnswer(
-  outgoing: ClientRequest,
-  name: string,
-  signal: AbortSignal,
-): Promise<[IncomingMessage, Socket?, Buffer?]> {
-  try {
-    return await Promise.race([
-      once(outgoing, 'response', { signal }) as Promise<[IncomingMessage]>, // what the events carry
-      once(outgoing, 'upgrade', { signal }) as Promise<[IncomingMessage, Socket, Buffer]>,
-    ]);
-  } catch (error) {
-    signal.throwIfAborted();
-    throw apiError(
-      'ServiceUnavailable',
-      `the cluster of link ${name} cannot be asked: ${describeError(error)}`,
-    );
-  }
-}
-
-async function passAnswer(answer: IncomingMessage, { response, signal }: SubresourceRequest): Promise<void> {
-  const { statusCode = 0 } = answer;
-  // A client would take that for a word about its own login.
-  if (statusCode === 401) throw apiError('ServiceUnavailable', 'the other cluster does not know this link');
-  response.writeHead(statusCode >= 200 && statusCode < 600 ? statusCode : 502, headersBack(answer.headers));
-  response.flushHeaders();
-  await pipeline(answer, response, { signal, end: false });
-  const trailers = Object.entries(answer.trailers).filter(([name]) => name.startsWith('muster-'));
-  if (trailers.length > 0) response.addTrailers(Object.fromEntries(trailers));
-  response.end();
 }

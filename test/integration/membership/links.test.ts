@@ -5,6 +5,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
+import { isApiError } from '../../../src/api/api-error.ts';
 import { rotateAuthorityPath, type ExchangeAnswer } from '../../../src/api/authority.ts';
 import {
   clusterRoleBindings,
@@ -170,6 +171,17 @@ describe('daemon: links between two clusters of one member', function () {
       (await muster('b', 'cluster link info a')).stdout,
       /State: Active[^]*127\.0\.0\.1:\d+ +a +Active/,
     );
+  });
+
+  it('keeps notes of people, and no other keys', async () => {
+    await muster('a', 'cluster link set b user.site=berlin');
+    assert.equal((await muster('a', 'cluster link get b user.site')).stdout, 'berlin\n');
+    assert.match(
+      (await muster('a', 'cluster link set b volatile.addresses=x:1')).stderr,
+      /has to begin with "user."/,
+    );
+    await muster('a', 'cluster link unset b user.site');
+    assert.deepEqual((await waitForLink(end('a', 'b'), 'Active')).spec.config, { 'user.note': 'x' });
   });
 
   it('refuses a token that is used, late, its own or for another type', async () => {
@@ -354,6 +366,9 @@ describe('daemon: links between two clusters of one member', function () {
       (_request, response) => void Readable.from(flood()).pipe(response),
       /longer than 65536 bytes/,
     );
+    const { member } = await readIdentity(describeDataDir(hosts.dataDir('b')));
+    const flooded = open(linkEndpoint({ ...admin('b'), ...member }, 'hostile')).list(members, {}, signal);
+    await assert.rejects(flooded, (error) => isApiError(error, 'ServiceUnavailable'));
     await suffer(
       (_request, response) => void response.end('{"member":"h1","addresses":["a b"]}'),
       /not that of a member/,
