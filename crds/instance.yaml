@@ -155,6 +155,13 @@ spec:
                     Whether it should run. Default true. Set to false it is shut down; back to true, started again. LXD:
                     lxc start and stop.
                   type: boolean
+                hold:
+                  description: >-
+                    Set by a Transfer: it does not run, whatever running says, because its disk has not arrived from another cluster
+                    or is leaving for one. Take it away only when you know that it does not run there.
+                  type: string
+                  minLength: 1
+                  maxLength: 64
                 statefulStop:
                   description: >-
                     Whether a virtual machine that is stopped keeps its memory on its disk, and goes on from there at its next
@@ -168,15 +175,15 @@ spec:
                 from:
                   description: >-
                     What its root disk begins with, instead of the image: a Snapshot of the same namespace. The instance goes to
-                    the member that has it, unless placement says otherwise. Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
+                    the member that has it, unless placement says otherwise. With a Transfer it begins empty, and gets its disk from
+                    another cluster. Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
                   type: object
                   required: [kind, name]
                   properties:
                     kind:
                       description: The kind of that object.
                       type: string
-                      enum: [Snapshot]
-                      x-muster-served: [Snapshot]
+                      enum: [Snapshot, Transfer]
                     name:
                       description: Its name.
                       type: string

@@ -78,6 +78,12 @@ spec:
                 - rule: has(self.renamedFrom) == has(oldSelf.renamedFrom) && (!has(self.renamedFrom) || self.renamedFrom == oldSelf.renamedFrom)
                   fieldPath: .renamedFrom
                   message: what a snapshot was taken as cannot be changed
+                - rule: has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from)
+                  fieldPath: .from
+                  message: where a snapshot comes from cannot be changed
+                - rule: '!has(self.from) || !has(self.image)'
+                  fieldPath: .from
+                  message: a snapshot holds an image or one of another cluster, not both
               properties:
                 of:
                   description: What is to be kept as it is now. Cannot be changed.
@@ -103,6 +109,35 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
+                from:
+                  description: >-
+                    Set by a Transfer: a Snapshot in the namespace of the same name in a linked cluster, which it holds in place of the
+                    disk as it is now. It takes the right "use" on that link. Cannot be changed.
+                  type: object
+                  required: [name, uid]
+                  properties:
+                    cluster:
+                      description: >-
+                        The ClusterLink. For a linked cluster that writes this, always its own.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9][a-z0-9.-]*$
+                    name:
+                      description: >-
+                        Its name there.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9][a-z0-9.-]*$
+                    uid:
+                      description: >-
+                        Its uid there.
+                      type: string
+                      maxLength: 64
+                    takenAt:
+                      description: >-
+                        When it was taken there.
+                      type: string
+                      format: date-time
                 renamedFrom:
                   description: >-
                     Set by the controller when an instance is renamed: the Snapshot as which this one was taken. Nothing is taken

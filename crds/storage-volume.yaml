@@ -135,7 +135,8 @@ spec:
                 from:
                   description: >-
                     What it begins with: a Snapshot of another volume in the same namespace, in any pool of any member, or the
-                    files of an Image. Used once, and cannot be changed. Default nothing. LXD: lxc storage volume copy.
+                    files of an Image; with a Transfer it begins empty, and gets its files from another cluster.
+                    Used once, and cannot be changed. Default nothing. LXD: lxc storage volume copy.
                   type: object
                   required: [kind, name]
                   x-kubernetes-validations:
@@ -145,12 +146,19 @@ spec:
                     kind:
                       description: The kind of that object.
                       type: string
-                      enum: [Snapshot, Image]
+                      enum: [Snapshot, Image, Transfer]
                     name:
                       description: Its name.
                       type: string
                       minLength: 1
                       maxLength: 253
+                hold:
+                  description: >-
+                    Set by a Transfer: no instance runs with it, because its files have not arrived from another cluster or are
+                    leaving for one.
+                  type: string
+                  minLength: 1
+                  maxLength: 64
                 restore:
                   description: >-
                     Goes back to a Snapshot of this volume, once whenever this changes and no running instance uses it. What was

@@ -104,6 +104,9 @@ rules:
     resources: [networkacls, networkaddresssets, networkforwards]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
   - apiGroups: [muster.dev]
+    resources: [replicators, transfers]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [muster.dev]
     resources: [images/content]
     verbs: [get, update]
   - apiGroups: [muster.dev]
@@ -179,8 +182,10 @@ rules:
       - networkzones
       - placementgroups
       - profiles
+      - replicators
       - restrictions
       - snapshots
       - storagepools
       - storagevolumes
+      - transfers
     verbs: [get, list, watch]

@@ -15,6 +15,9 @@ rules:
     resources: [instances/transfer, snapshots/transfer, storagevolumes/transfer]
     verbs: [update]
   - apiGroups: [muster.dev]
+    resources: [clusterlinks/proxy]
+    verbs: [create, delete, patch, update]
+  - apiGroups: [muster.dev]
     resources:
       - members/status
       - instances/status

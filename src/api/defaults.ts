@@ -84,8 +84,8 @@ export function instanceProfiles({ profiles }: Pick<InstanceSpec, 'profiles'>): 
   return profiles ?? [defaultProfile];
 }
 
-export function wantsRunning({ running }: Pick<InstanceSpec, 'running'>): boolean {
-  return running ?? true;
+export function wantsRunning({ running, hold }: Pick<InstanceSpec, 'hold' | 'running'>): boolean {
+  return hold === undefined && (running ?? true);
 }
 
 export function wantsFrozen({ frozen }: Pick<InstanceSpec, 'frozen'>): boolean {

@@ -48,7 +48,7 @@ export function expandInstance(
 
 /** With those of its profiles that exist: it reserves room and refers to things also while one is missing. */
 export function expandPresent(
-  { spec }: Instance,
+  { spec }: Pick<Instance, 'spec'>,
   getProfile: (name: string) => Profile | undefined,
 ): ExpandedInstance {
   const layers = [...instanceProfiles(spec).flatMap((name) => getProfile(name)?.spec ?? []), spec];

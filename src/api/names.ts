@@ -4,6 +4,8 @@ export const instanceFinalizer = 'muster.dev/instance';
 export const snapshotFinalizer = 'muster.dev/snapshot';
 /** Keeps a StorageVolume until its member has removed it. */
 export const volumeFinalizer = 'muster.dev/volume';
+/** Keeps a Transfer until what it holds is let go. */
+export const transferFinalizer = 'muster.dev/transfer';
 /** Keeps a Member until it is out of the database. */
 export const memberFinalizer = 'muster.dev/member';
 /** Keeps an object while another one refers to it or a member still holds a part of it. */

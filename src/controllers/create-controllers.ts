@@ -39,6 +39,9 @@ import { createSnapshotController } from './snapshot.ts';
 import { createSnapshotScheduleController } from './snapshot-schedule.ts';
 import { createStoragePoolController } from './storage-pool.ts';
 import { createStorageVolumeController } from './storage-volume.ts';
+import { createReplicatorController } from './transfer/replicator.ts';
+import type { Clusters } from './transfer/side.ts';
+import { createTransferController } from './transfer/transfer.ts';
 import { createUnknownInstancesController } from './unknown-instances.ts';
 import { createDatabaseView, type DatabaseControl } from './views/database-view.ts';
 import { createWorld } from './views/world.ts';
@@ -48,6 +51,7 @@ export interface ControllersDeps {
   readonly clusterApi: ClusterApi;
   /** Started by the caller. */
   readonly informers: ControllerInformers;
+  readonly clusters: Clusters;
   readonly database: DatabaseControl;
   /** Makes sure that there is a token with which the host of this name can join; says in which Secret. */
   readonly offerJoinToken: (memberName: string, signal: AbortSignal) => Promise<string>;
@@ -132,6 +136,8 @@ export function createControllers(deps: ControllersDeps): Controllers {
       clusterApi,
       tools,
     ),
+    createTransferController(informers.transfers, { ...tools, clusterApi, clusters: deps.clusters }),
+    createReplicatorController(informers, { ...tools, clusterApi, clusters: deps.clusters }),
     createStoragePoolController(world, tools),
     createStorageVolumeController(world, tools),
     createNetworkController(world, tools),

@@ -39,10 +39,14 @@ import {
   instanceSets,
   maintenanceReviews,
   disruptionBudgets,
+  replicators,
+  transfers,
 } from '../api/generated/resources.ts';
+import type { Replicator } from '../api/generated/replicator.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import type { Transfer } from '../api/generated/transfer.ts';
 import { createInformer, type InformerOptions } from '../runtime/create-informer.ts';
 import type { Informer } from '../runtime/informer.ts';
 
@@ -59,6 +63,8 @@ export interface ControllerInformers {
   readonly disruptionBudgets: Informer<DisruptionBudget>;
   readonly images: Informer<Image>;
   readonly profiles: Informer<Profile>;
+  readonly replicators: Informer<Replicator>;
+  readonly transfers: Informer<Transfer>;
   readonly restrictions: Informer<Restriction>;
   readonly snapshots: Informer<Snapshot>;
   readonly storagePools: Informer<StoragePool>;
@@ -85,6 +91,8 @@ export function createControllerInformers(options: InformerOptions): ControllerI
     disruptionBudgets: createInformer(disruptionBudgets, options),
     images: createInformer(images, options),
     profiles: createInformer(profiles, options),
+    replicators: createInformer(replicators, options),
+    transfers: createInformer(transfers, options),
     restrictions: createInformer(restrictions, options),
     snapshots: createInformer(snapshots, options),
     storagePools: createInformer(storagePools, options),

@@ -1,17 +1,20 @@
+import { crc32 } from 'node:zlib';
 import type { Instance } from '../api/generated/instance.ts';
 import { storageVolumes as resource } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { isCreatedOn } from '../api/is-created-on.ts';
 import { isOnOrBoundFor } from '../api/move.ts';
 import { isWrittenOff } from '../api/outage.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import { unavailability } from '../reconcilers/member/availability.ts';
 import { following, type FollowingDeps } from '../reconcilers/storagevolume/following.ts';
 import { held, placement, type VolumeDeps } from '../reconcilers/storagevolume/placement.ts';
 import { rescued } from '../reconcilers/storagevolume/rescued.ts';
 import { scope } from '../reconcilers/storagevolume/scope.ts';
 import { sharing, type SharingDeps } from '../reconcilers/storagevolume/sharing.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listNamesakes } from './views/carried-volumes.ts';
 import { nameInstance } from './views/references.ts';
@@ -34,6 +37,14 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
         .name,
     memberOfSnapshot: (name) =>
       snapshots.get(formatKey({ namespace: metadata.namespace ?? 'default', name }))?.status?.member,
+    findAnyMember() {
+      const pool = informers.storagePools.get(spec.pool);
+      const names = informers.members
+        .list()
+        .filter((member) => unavailability(member) === undefined && isCreatedOn(pool, member.metadata.name))
+        .map((member) => member.metadata.name);
+      return names.toSorted()[crc32(metadata.namespace ?? '') % names.length];
+    },
     listInstances: () => references.instancesOf(resource, metadata),
     getInstance: (name) => instances.get(formatKey({ ...metadata, name })),
     nowMs: () => clock.now(),
@@ -72,6 +83,10 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
         onChange(informers.storagePools, storageVolumes, clock, {
           when: ({ before, after }) => before?.status?.keeper !== after?.status?.keeper,
           concerns: ({ spec }, { key }) => spec.pool === key,
+        }),
+        onRelief(informers.storagePools, storageVolumes, clock, {
+          when: isNewsToUsers,
+          waits: ({ spec, status }) => spec.from?.kind === 'Transfer' && status?.member === undefined,
         }),
         onReference(world, resource, clock),
         onChange(profiles, storageVolumes, clock, { when: isOtherSpec, concerns: isBeside }),

@@ -5,7 +5,7 @@ import type { FetchContent } from './image/image-agent.ts';
 import type { Uploads } from './image/uploads.ts';
 import type { AgentInformers, InformerFactory } from './informers.ts';
 import type { DatabaseDisk } from './member/database-disk.ts';
-import type { OpenRemoteSource } from './transfer/remote-source.ts';
+import type { OpenLinkedSource, OpenRemoteSource } from './transfer/remote-source.ts';
 
 export interface HostAgentDeps extends AgentTools {
   readonly host: Host;
@@ -15,6 +15,7 @@ export interface HostAgentDeps extends AgentTools {
   readonly createInformer: InformerFactory;
   readonly fetchContent: FetchContent;
   readonly openRemoteSource: OpenRemoteSource;
+  readonly openLinkedSource: OpenLinkedSource;
   readonly uploads: Uploads;
   /** Whether the API of this member answers `/readyz` with 200. */
   readonly isReady: (signal: AbortSignal) => Promise<boolean>;

@@ -20,6 +20,7 @@ import type { Member } from '../api/generated/member.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { isUnheard } from '../api/is-unheard.ts';
 import { discardAnnotation } from '../api/names.ts';
+import { readReplicaState } from '../api/replica.ts';
 import { formatKey, keyOf, type Resource, keyBeside } from '../api/resource.ts';
 import type { InformerOptions } from '../runtime/create-informer.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
@@ -79,6 +80,7 @@ export function followRelations(
     networks,
     ports,
     members,
+    namespaces,
     snapshots,
     volumes,
   }: AgentInformers,
@@ -118,6 +120,11 @@ export function followRelations(
       onChangeOf(volumes, instances, isNewsToUsers),
       onChangeOf(clusterVolumes, instances, isNewsToUsers),
       onChangeOf(clusters, instances, isOtherSpec),
+      onChangeOf(
+        namespaces,
+        instances,
+        ({ before, after }) => readReplicaState(before).since !== readReplicaState(after).since,
+      ),
       // Somebody may have said what becomes of them.
       relatedKeys(members, ({ before, after }) =>
         discardsOf(before) === discardsOf(after) ? [] : (after?.status?.strays ?? []).map(formatKey),

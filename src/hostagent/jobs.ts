@@ -10,6 +10,8 @@ export interface JobRequest {
   readonly doing: string;
   /** Called when it has ended, or when what it had to wait for has: look again. */
   readonly wake: () => void;
+  /** Somebody outside decides how long it takes. Such jobs take turns among themselves, and hold up no others. */
+  readonly isForeign?: boolean;
 }
 
 export type Work = (tell: Tell, signal: AbortSignal) => Promise<void>;
@@ -62,12 +64,13 @@ const longestPauseMs = 30_000;
 
 export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jobs {
   const jobs = new Map<string, Job>();
-  const takeTurn = createTurns(mostAtOnce);
+  const ownTurns = createTurns(mostAtOnce);
+  const foreignTurns = createTurns(2 * mostAtOnce);
 
-  async function carryOut(on: string, job: Job, work: Work): Promise<void> {
+  async function carryOut({ on, isForeign }: JobRequest, job: Job, work: Work): Promise<void> {
     const signal = AbortSignal.any([stop, job.controller.signal]);
     try {
-      using _turn = await takeTurn(signal);
+      using _turn = await (isForeign === true ? foreignTurns : ownTurns)(signal);
       await work((progress) => {
         job.progress = `${job.doing}: ${progress}`;
       }, signal);
@@ -80,7 +83,8 @@ export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jo
     for (const wake of job.wakers.values()) wake();
   }
 
-  function begin({ on, doing, wake }: JobRequest, work: Work): string {
+  function begin(request: JobRequest, work: Work): string {
+    const { on, doing, wake } = request;
     const wakers = new Map([[doing, wake]]);
     const last = jobs.get(on);
     const failedBefore = last?.doing === doing ? last.failedBefore + 1 : 0;
@@ -89,7 +93,7 @@ export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jo
       ...{ progress: doing, ended: Promise.resolve() },
     };
     jobs.set(on, job);
-    job.ended = carryOut(on, job, work);
+    job.ended = carryOut(request, job, work);
     return job.progress;
   }
 

@@ -10,6 +10,8 @@ import { watchResource } from './watch-resource.ts';
 export interface ClusterApiOptions extends ApiEndpoint {
   /** The longest that one request, other than a watch, may take. */
   readonly deadlineMs?: number;
+  /** For a server that is another party's. */
+  readonly mostAnswerBytes?: number;
 }
 
 /** A `ClusterApi` that holds connections, and lets go of them when it is closed. */
@@ -24,9 +26,15 @@ const defaultDeadlineMs = 15_000;
  * are written back in another form, and it costs every member that loads it 60 MB.
  */
 export function createClusterApi(options: ClusterApiOptions): ClusterApiConnection {
-  const { deadlineMs = defaultDeadlineMs } = options;
+  const { deadlineMs = defaultDeadlineMs, mostAnswerBytes: mostBytes = Infinity } = options;
   const connection = openApiConnection(options);
-  const send = createRequester({ connection, server: options.server, clock: systemClock, deadlineMs });
+  const send = createRequester({
+    connection,
+    server: options.server,
+    clock: systemClock,
+    deadlineMs,
+    mostBytes,
+  });
 
   return {
     async get<T extends KubernetesObject>(resource: Resource<T>, name: ObjectName, signal: AbortSignal) {

@@ -1,4 +1,3 @@
-import { text } from 'node:stream/consumers';
 import { apiError } from '../api/api-error.ts';
 import { systemClock, type Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
@@ -22,17 +21,20 @@ export interface RequesterOptions {
   readonly server: string;
   readonly clock: Clock;
   readonly deadlineMs: number;
+  /** Of one answer. */
+  readonly mostBytes?: number;
 }
 
 /** Sends one request and answers the parsed body; rejects with an `ApiError`, or with the signal's reason. */
 export type Requester = <T>(apiRequest: ApiRequest, signal: AbortSignal) => Promise<T>;
 
-export function createRequester({ connection, server, clock, deadlineMs }: RequesterOptions): Requester {
+export function createRequester(options: RequesterOptions): Requester {
+  const { server, clock, deadlineMs } = options;
   return async (apiRequest, signal) => {
     const { method, path } = apiRequest;
     const doing = `${method} ${path} at ${server}`;
     using deadline = createDeadline(clock, deadlineMs, doing, signal);
-    const answer = await exchange(connection, apiRequest, deadline.signal).catch((error: unknown) => {
+    const answer = await exchange(options, apiRequest, deadline.signal).catch((error: unknown) => {
       signal.throwIfAborted();
       if (deadline.signal.aborted) throw apiError('Timeout', `${doing}: no answer in ${deadlineMs} ms`);
       throw unreachable(doing, error);
@@ -62,7 +64,7 @@ export async function requestOnce<T>(
 }
 
 async function exchange(
-  connection: ApiConnection,
+  { connection, mostBytes = Infinity }: RequesterOptions,
   { method, path, query = {}, body, contentType = defaultContentType(method) }: ApiRequest,
   signal: AbortSignal,
 ): Promise<{ readonly code: number; readonly body: string }> {
@@ -75,7 +77,19 @@ async function exchange(
     },
     signal,
   );
-  return { code: response.statusCode ?? 0, body: await text(response) };
+  return { code: response.statusCode ?? 0, body: await readText(response, mostBytes) };
+}
+
+/** An answer that is longer is an error: its sender may be another party. */
+export async function readText(answer: AsyncIterable<Buffer>, mostBytes: number): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of answer) {
+    bytes += chunk.length;
+    if (bytes > mostBytes) throw new Error(`the answer is longer than ${mostBytes} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString();
 }
 
 function defaultContentType(method: ApiRequest['method']): string {

@@ -76,7 +76,8 @@ export async function forwardRequest(
       // The answer comes when all of it is there, however long that takes.
       deadline.lift();
       // Not a pipeline: where the other member fails, it would take the connection of the client along, and the answer.
-      request.pipe(outgoing);
+      // In a conversation the other member may be the first to speak.
+      request.pipe(outgoing).flushHeaders();
     } else {
       request.resume();
       outgoing.end();
@@ -94,7 +95,7 @@ export async function forwardRequest(
 }
 
 /**
- * Of what is asked for here, only a file that is written has a body. Whatever else a client sends behind a request must not
+ * Of what is asked for here, only a file that is written and a transfer have a body. Whatever else a client sends behind a request must not
  * reach the other member: without a frame around it, it would be read there as a request of this member's own.
  */
 function hasBody({ method }: IncomingMessage): boolean {
@@ -134,5 +135,12 @@ async function passAnswer(answer: IncomingMessage, { response, signal }: Subreso
   for (const [name, value] of Object.entries(answer.headers)) {
     if (value !== undefined && !ownHeaders.test(name)) response.setHeader(name, value);
   }
-  await pipeline(answer, response, { signal });
+  await pipeline(
+    async function* () {
+      yield* answer as AsyncIterable<Buffer>;
+      if (answer.headers.trailer !== undefined) response.addTrailers(answer.trailers);
+    },
+    response,
+    { signal },
+  );
 }

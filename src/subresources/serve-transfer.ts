@@ -4,6 +4,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { linkOfUser } from '../api/link.ts';
 import { readLiveLimits, type LiveLimits } from '../api/live-move.ts';
 import { musterGroup } from '../api/meta.ts';
 import { membersGroup } from '../api/names.ts';
@@ -11,6 +12,7 @@ import type {
   StreamedSubresource,
   SubresourceRequest,
 } from '../apiserver/subresources/streamed-subresource.ts';
+import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import { uidOf } from '../hostagent/agent-tools.ts';
 import type { Host } from '../hostagent/host.ts';
@@ -21,16 +23,19 @@ import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
 import { completeOutcome, outcomeTrailer, transferSilenceMs } from '../hostagent/transfer/remote-source.ts';
 import { aboutSnapshot, parseCall, type TransferCall } from '../hostagent/transfer/volume-transfer.ts';
 import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
+import { forwardRequest, type Surroundings } from './forward-request.ts';
 
 export interface TransferDeps {
   readonly memberName: string;
   /** Absent as long as the host agent has not begun. */
   readonly findHost: () => Host | undefined;
+  readonly findSurroundings: () => Surroundings | undefined;
+  readonly clock: Clock;
 }
 
 type Admit = (asked: SubresourceRequest, call: TransferCall) => Sending;
 
-/** How other members fetch disks from this one. People cannot, whatever their roles say: they have `content`. */
+/** How other members fetch disks from this one, and linked clusters snapshots. People cannot, whatever their roles say: they have `content`. */
 export function createTransferSubresources(deps: TransferDeps): readonly StreamedSubresource[] {
   const subresource = (plural: string, admit: Admit): StreamedSubresource => ({
     ...{ group: musterGroup, plural, name: 'transfer', verbs: ['update'] },
@@ -69,14 +74,20 @@ const admitCopy: Admit = ({ object }, call) => {
 };
 
 async function serve(
-  { memberName, findHost }: TransferDeps,
+  { memberName, findHost, findSurroundings, clock }: TransferDeps,
   asked: SubresourceRequest,
   admit: Admit,
 ): Promise<void> {
   const { object, query, request, user, signal } = asked;
-  if (!user.groups.includes(membersGroup))
-    throw apiError('Forbidden', 'only members transfer disks; "muster export" writes one into a file');
   const { metadata, status } = object as unknown as Instance | Snapshot | StorageVolume; // the API server has validated it
+  if (!user.groups.includes(membersGroup)) {
+    requireLinkedFetch(asked, admit);
+    // Another cluster asks whichever member it reaches.
+    const member = status?.member ?? memberName;
+    const surroundings = findSurroundings();
+    if (member !== memberName && surroundings !== undefined)
+      return forwardRequest(asked, member, { ...surroundings, memberName, clock, what: 'snapshot' });
+  }
   if (metadata.uid !== query.get('uid') || status?.member !== memberName)
     throw apiError('NotFound', `member ${memberName} does not have this ${metadata.name}`);
   const sending = query.has('machine') ? undefined : admit(asked, readCall(query));
@@ -88,6 +99,14 @@ async function serve(
     const { driver, pool } = await findVolumePool(host, sending.volume);
     yield* driver.send(pool, { ...sending, input: request }, signal);
   });
+}
+
+/** Calls that only read the one snapshot: no others are named to it, and nothing is kept or dropped for it. */
+function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): void {
+  if (linkOfUser(user.name) === undefined || admit !== admitCopy)
+    throw apiError('Forbidden', 'only members transfer disks; "muster export" writes one into a file');
+  if (query.has('machine') || !['blocks', 'files', 'state'].includes(readCall(query).kind))
+    throw apiError('Forbidden', 'a linked cluster fetches the files of a snapshot and nothing else');
 }
 
 async function sendMachine(asked: SubresourceRequest, { instances: { memory } }: Host): Promise<void> {

@@ -76,6 +76,7 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
     runHook: (program) => Promise.reject(new Error(`there is no ${program} here`)),
     ...options,
     ...buildSurroundings(),
+    clusters: { own: options.clusterApi, linked: () => options.clusterApi },
     informers,
     memberName: 'a',
     database: createDatabase(nodes, () => heard),

@@ -81,6 +81,7 @@ export async function startSimulator(
     runHook: (program) => Promise.reject(new Error(`there is no ${program} here`)),
     ...options,
     ...buildSurroundings(),
+    clusters: { own: options.clusterApi, linked: () => options.clusterApi },
     informers,
     database,
     memberName: leader,

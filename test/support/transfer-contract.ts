@@ -5,7 +5,12 @@ import { dirname } from 'node:path';
 import { isHostError } from '../../src/hostagent/exec/host-error.ts';
 import { asRootOf } from '../../src/hostagent/storage/as-root-of.ts';
 import type { StorageStep } from '../../src/hostagent/storage/driver.ts';
-import { endTransfer, readOffer, type VolumeSource } from '../../src/hostagent/transfer/volume-transfer.ts';
+import {
+  aboutSnapshot,
+  endTransfer,
+  readOffer,
+  type VolumeSource,
+} from '../../src/hostagent/transfer/volume-transfer.ts';
 import type { StorageWorld } from './storage-driver-contract.ts';
 
 export type TransferEnd = Omit<StorageWorld, 'image'>;
@@ -54,6 +59,11 @@ export async function runInVolume(
 
 function sourceOf({ driver, pool }: TransferEnd): VolumeSource {
   return (call, until, input) => driver.send(pool, { volume: sent, call, input }, until);
+}
+
+/** A tarball of what the script makes in an empty folder. */
+function packLitter(script: string): Buffer {
+  return execFileSync('sh', ['-ec', `cd "$(mktemp -d)"; trap 'rm -r "$PWD"' EXIT; ${script}; tar -c .`]);
 }
 
 /** One pass; answers how many bytes travelled. `meddle` is the network. */
@@ -134,6 +144,62 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
       assert.equal(await runInVolume(to(), received, describeFiles), held.first);
       await pass(false);
       await assertSame();
+    });
+
+    /** As from another cluster. `state` stands in the place of what lies beside the files. */
+    async function fetchForeign(snapshot: string, state?: () => Buffer): Promise<number> {
+      let bytes = 0;
+      const source: VolumeSource = async function* (call, until, input) {
+        assert(['files', 'state'].includes(call.kind), `a stranger is asked for ${call.kind}`);
+        if (state !== undefined && call.kind === 'state') {
+          yield state();
+          return;
+        }
+        for await (const chunk of sourceOf(from())(aboutSnapshot(call, snapshot), until, input)) {
+          bytes += chunk.length;
+          yield chunk;
+        }
+      };
+      const origin = { kind: 'foreign', source, isDisk: false } as const;
+      await apply(to(), { action: 'createSnapshot', volume: received, snapshot, from: origin });
+      return bytes;
+    }
+
+    it('takes a snapshot of another cluster beside the volume, and of it only what differs', async () => {
+      const before = await runInVolume(to(), received, describeFiles);
+      await runInVolume(
+        from(),
+        sent,
+        'cp -p sly was; echo far >sly; touch -r was sly; rm first; echo other >../tpm-1',
+      );
+      await apply(from(), { action: 'createSnapshot', volume: sent, snapshot: 'far' });
+      const bytes = await fetchForeign('far');
+      assert(bytes < mib / 4, `${bytes} bytes`);
+      assert.equal(await runInVolume(to(), received, describeFiles), before);
+      await apply(to(), { action: 'restoreSnapshot', volume: received, snapshot: 'far' });
+      await assertSame();
+      await runInVolume(to(), received, 'grep -q other ../tpm-1');
+    });
+
+    it('keeps only plain files of what another cluster puts beside the root file system', async () => {
+      await apply(from(), { action: 'createSnapshot', volume: sent, snapshot: 'odd' });
+      const litter =
+        'echo key >tpm-1; ln -s /etc/shadow tpm-2; mkfifo tpm-3; mkdir -p sub/deep; echo {} >memory.json';
+      await fetchForeign('odd', () => packLitter(litter));
+      await apply(to(), { action: 'restoreSnapshot', volume: received, snapshot: 'odd' });
+      await runInVolume(to(), received, '[ "$(echo ../*)" = "../rootfs ../tpm-1" ]');
+    });
+
+    it('takes no link in the place of the root file system', async () => {
+      await runInVolume(from(), sent, 'find . -mindepth 1 -delete');
+      await apply(from(), { action: 'createSnapshot', volume: sent, snapshot: 'empty' });
+      if (to().isSimulated === true) return;
+      await assert.rejects(
+        fetchForeign('empty', () => packLitter('ln -s / rootfs')),
+        /no root file system|rootfs: Cannot/,
+      );
+      assert((await observe(to())).snapshots.every(({ snapshot }) => snapshot !== 'empty'));
+      await runInVolume(to(), received, 'grep -q far sly');
     });
 
     it('leaves nothing on either side when it is given up', async () => {

@@ -34,6 +34,10 @@ export interface InstanceSpec {
    */
   running?: boolean | undefined;
   /**
+   * Set by a Transfer: it does not run, whatever running says, because its disk has not arrived from another cluster or is leaving for one. Take it away only when you know that it does not run there.
+   */
+  hold?: string | undefined;
+  /**
    * Whether a virtual machine that is stopped keeps its memory on its disk, and goes on from there at its next start. Default false. LXD: lxc stop --stateful.
    */
   statefulStop?: boolean | undefined;
@@ -109,13 +113,13 @@ export interface InstanceSpec {
     | undefined;
 }
 /**
- * What its root disk begins with, instead of the image: a Snapshot of the same namespace. The instance goes to the member that has it, unless placement says otherwise. Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
+ * What its root disk begins with, instead of the image: a Snapshot of the same namespace. The instance goes to the member that has it, unless placement says otherwise. With a Transfer it begins empty, and gets its disk from another cluster. Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
  */
 export interface InstanceFrom {
   /**
    * The kind of that object.
    */
-  kind: 'Snapshot';
+  kind: 'Snapshot' | 'Transfer';
   /**
    * Its name.
    */

@@ -20,10 +20,12 @@ import type { NetworkZone } from './network-zone.ts';
 import type { Network } from './network.ts';
 import type { PlacementGroup } from './placement-group.ts';
 import type { Profile } from './profile.ts';
+import type { Replicator } from './replicator.ts';
 import type { Restriction } from './restriction.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { StoragePool } from './storage-pool.ts';
 import type { StorageVolume } from './storage-volume.ts';
+import type { Transfer } from './transfer.ts';
 
 export const clusterGroups: Resource<ClusterGroup> = {
   apiVersion: 'muster.dev/v1alpha1',
@@ -165,6 +167,13 @@ export const profiles: Resource<Profile> = {
   namespaced: true,
 };
 
+export const replicators: Resource<Replicator> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'Replicator',
+  plural: 'replicators',
+  namespaced: true,
+};
+
 export const restrictions: Resource<Restriction> = {
   apiVersion: 'muster.dev/v1alpha1',
   kind: 'Restriction',
@@ -190,5 +199,12 @@ export const storageVolumes: Resource<StorageVolume> = {
   apiVersion: 'muster.dev/v1alpha1',
   kind: 'StorageVolume',
   plural: 'storagevolumes',
+  namespaced: true,
+};
+
+export const transfers: Resource<Transfer> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'Transfer',
+  plural: 'transfers',
   namespaced: true,
 };

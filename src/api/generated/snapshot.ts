@@ -20,6 +20,7 @@ export interface SnapshotSpec {
    * The name of an Image of the same namespace, which it holds in place of the disk as it is now. So an instance that is imported gets its snapshots back. The Image may go once the snapshot is taken.
    */
   image?: string | undefined;
+  from?: SnapshotFrom | undefined;
   renamedFrom?: SnapshotRenamedFrom | undefined;
   /**
    * Whether it holds the memory of a running virtual machine too, which goes on from that moment when the snapshot is restored. Default false. LXD: lxc snapshot --stateful.
@@ -46,6 +47,27 @@ export interface SnapshotOf {
    * Its name, in the same namespace.
    */
   name: string;
+}
+/**
+ * Set by a Transfer: a Snapshot in the namespace of the same name in a linked cluster, which it holds in place of the disk as it is now. It takes the right "use" on that link. Cannot be changed.
+ */
+export interface SnapshotFrom {
+  /**
+   * The ClusterLink. For a linked cluster that writes this, always its own.
+   */
+  cluster?: string | undefined;
+  /**
+   * Its name there.
+   */
+  name: string;
+  /**
+   * Its uid there.
+   */
+  uid: string;
+  /**
+   * When it was taken there.
+   */
+  takenAt?: string | undefined;
 }
 /**
  * Set by the controller when an instance is renamed: the Snapshot as which this one was taken. Nothing is taken anew.

@@ -8,6 +8,7 @@ import { admitDefinition } from './definition.ts';
 import { admitEvacuation } from './evacuation.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
+import { admitLinkUse } from './link-use.ts';
 import { admitIdentity, admitLink, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
@@ -18,6 +19,7 @@ import { admitPolicy } from './policy.ts';
 import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
 import { admitRename } from './rename.ts';
+import { admitReplica, admitReplicaMode } from './replica.ts';
 import { admitReports } from './reports.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitRoom } from './room.ts';
@@ -39,6 +41,9 @@ const rules: readonly AdmissionRule[] = [
   admitSettings,
   admitPlacementProgram,
   admitNamespaceLifecycle,
+  admitReplicaMode,
+  admitReplica,
+  admitLinkUse,
   admitProtection,
   admitRename,
   admitDefinition,

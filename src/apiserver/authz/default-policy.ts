@@ -1,6 +1,7 @@
 import { controllersGroup, mastersGroup, membersGroup } from '../../api/names.ts';
 import { bgpPasswordsSecret } from '../../api/bgp.ts';
 import { ovnClientSecret } from '../../api/ovn.ts';
+import { transferUser } from '../../api/replica.ts';
 import { zoneKeysSecret } from '../../api/zone-records.ts';
 import { anonymousUser, authenticatedGroup } from '../authn/user.ts';
 import type { Binding, Role } from './parse-policy.ts';
@@ -46,10 +47,12 @@ const viewing: readonly Partial<PolicyRule>[] = [
         'instancesets',
         'disruptionbudgets',
         'profiles',
+        'replicators',
         'restrictions',
         'snapshots',
         'storagepools',
         'storagevolumes',
+        'transfers',
       ],
     ],
   },
@@ -69,6 +72,7 @@ const editing: readonly Partial<PolicyRule>[] = [
     resources: ['disruptionbudgets', 'instancesets', 'instancesets/scale'],
   },
   { verbs: allVerbs, apiGroups: ['muster.dev'], resources: networkPolicies },
+  { verbs: allVerbs, apiGroups: ['muster.dev'], resources: ['replicators', 'transfers'] },
   { verbs: ['get', 'update'], apiGroups: ['muster.dev'], resources: ['images/content'] },
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['snapshots/content'] },
   {
@@ -89,6 +93,14 @@ const administering: readonly Partial<PolicyRule>[] = [
   { verbs: ['list'], apiGroups: ['muster.dev'], resources: ['auditevents', 'permissions'] },
 ];
 
+const disks = ['instances', 'profiles', 'storagevolumes'];
+const sendingOverLink: readonly Partial<PolicyRule>[] = [
+  { verbs: ['get'], apiGroups: [''], resources: ['namespaces'] },
+  { verbs: ['get', 'list'], apiGroups: ['muster.dev'], resources: disks },
+  { verbs: ['create', 'delete', 'get', 'list'], apiGroups: ['muster.dev'], resources: ['snapshots'] },
+  { verbs: ['update'], apiGroups: ['muster.dev'], resources: ['snapshots/transfer'] },
+];
+
 /**
  * Roles and bindings that hold even while the store is empty: without them nobody could store the first ones. A
  * stored role of the same name takes the place of the default; those of manifests/default say the same.
@@ -101,6 +113,15 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
   ['admin', buildRole(...administering)],
   ['edit', buildRole(...editing)],
   ['view', buildRole(...viewing)],
+  ['muster:link-source', buildRole(...sendingOverLink)],
+  [
+    'muster:link-peer',
+    buildRole(...sendingOverLink, {
+      verbs: ['create', 'delete', 'patch'],
+      apiGroups: ['muster.dev'],
+      resources: disks,
+    }),
+  ],
   [
     'muster:host-agent',
     buildRole(
@@ -164,6 +185,7 @@ export const defaultClusterBindings: readonly Binding[] = [
   // They define kinds and roles, and give out rights that nobody holds yet.
   bindGroups('system:controllers', 'cluster-admin', [controllersGroup]),
   bindGroups('muster:host-agents', 'muster:host-agent', [membersGroup]),
+  bindGroups('muster:transfers', 'muster:link-peer', [transferUser]),
   bindGroups('system:basic-user', 'system:basic-user', [authenticatedGroup]),
   bindGroups('system:discovery', 'system:discovery', [authenticatedGroup]),
   bindGroups('system:public-info-viewer', 'system:public-info-viewer', [

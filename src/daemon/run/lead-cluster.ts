@@ -21,6 +21,7 @@ import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { leaderHeaders } from '../../runtime/leader-run.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import type { MemberContext } from './member-context.ts';
+import { openClusters } from './open-clusters.ts';
 import { runTogether } from './run-together.ts';
 
 export interface LeadDeps {
@@ -44,6 +45,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
   const { authority } = context.identity;
   const { peers } = membership;
   const clusterApi = createClusterApi({ ...endpoint, extraHeaders: leaderHeaders(term) });
+  using clusters = openClusters(endpoint, term);
   const common = { clusterApi, store, peers, clock, random, logger: context.logger };
   try {
     const syncCrds = createCrdSync({ ...common, featureLevel: featureLevels.newest });
@@ -68,6 +70,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
         offerJoinToken: (name, either) =>
           ensureJoinToken({ ...common, caPem: authority.certPem }, name, either),
         voidJoinTokens: (name, either) => voidJoinTokens(common, name, either),
+        clusters,
         ovnSigner,
         runHook: deps.runHook,
         authority: createAuthorityControl(record, { peers, term, clock }),

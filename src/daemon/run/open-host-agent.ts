@@ -1,6 +1,6 @@
 import { load } from 'js-yaml';
 import { healingSettings } from '../../api/defaults.ts';
-import { clusters, images, instances, members, profiles } from '../../api/generated/resources.ts';
+import { clusters, images, instances, members, profiles, snapshots } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { agentComponent } from '../../api/names.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
@@ -23,6 +23,7 @@ import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { fetchContent } from '../../hostagent/image/fetch-content.ts';
+import { linkEndpoint } from '../../runtime/link-connection.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
 import { createAskMember } from '../../subresources/ask-member.ts';
@@ -114,7 +115,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       }),
       createRemoteImages(context.clock),
       createNetworkState(serving),
-      ...createTransferSubresources({ memberName: context.config.name, findHost: () => held.host }),
+      ...createTransferSubresources({ ...serving, findHost: () => held.host, findSurroundings }),
       createSnapshotContent({
         memberName: context.config.name,
         clock: context.clock,
@@ -289,6 +290,8 @@ async function runAgent(
       ),
     openRemoteSource: (member, resource, object) =>
       openRemoteSource(findEndpoint({ endpoint, peers }, member), resource, object),
+    openLinkedSource: (link, metadata) =>
+      openRemoteSource(linkEndpoint(endpoint, link), snapshots, { metadata }),
     isReady: (until) => readiness.isReady(until),
     databaseDisk: {
       level: () => disk.report.level,

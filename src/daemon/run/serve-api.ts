@@ -1,3 +1,5 @@
+import { replicators } from '../../api/generated/resources.ts';
+import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { createApiServer, type ApiServer } from '../../apiserver/api-server.ts';
 import { createLinks } from '../../apiserver/authn/links.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
@@ -17,6 +19,7 @@ import { createStandingRoutes } from '../../membership/standing/standing-route.t
 import { createTrustRoute } from '../../membership/trust/trust-route.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { formatPools } from '../../subresources/format-pools.ts';
+import { formatReplicators } from '../../subresources/format-replicators.ts';
 import { formatUsage } from '../../subresources/format-usage.ts';
 import { createBackupRoute } from '../backup/backup-route.ts';
 import { describeAudit } from './audit-options.ts';
@@ -62,7 +65,8 @@ export async function serveApi(
     readUsage: hostAgent.usage.read,
     formatMetrics: async () =>
       formatUsage(memberName, await hostAgent.usage.readOwn()) +
-      formatPools(memberName, hostAgent.listPools()),
+      formatPools(memberName, hostAgent.listPools()) +
+      formatReplicators(viewStore(store).list(replicators), clock.now()),
     extraRoutes: [
       createReachRoute(deps),
       createJoinRoute(deps),

@@ -1,3 +1,4 @@
+import type { Namespace } from '../../api/builtin.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -43,6 +44,7 @@ export interface InstanceInformers {
   /** Of the whole cluster. */
   readonly ports: Informer<NetworkPort>;
   readonly clusters: Informer<Cluster>;
+  readonly namespaces: Informer<Namespace>;
   /** This member alone. */
   readonly members: Informer<Member>;
 }

@@ -15,6 +15,7 @@ import { leave } from '../move/leave.ts';
 import { settleCopy } from '../move/settle-copy.ts';
 import { endStaleNat } from './end-stale-nat.ts';
 import { takeUpDisk } from '../move/take-up-disk.ts';
+import { findHold } from './find-hold.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import { lookAfterStrays, lookAfterUnknown } from './look-after-strays.ts';
 import { instanceHostName, volumeName } from './names.ts';
@@ -94,6 +95,7 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
     stored,
     hostName,
     resolution: await withHostNodes(resolveInstance(stored, world), world.hostAccess),
+    hold: findHold(stored, world),
     observed: undefined,
     plan: { steps: [] },
   };

@@ -63,6 +63,8 @@ export interface InstanceDisks {
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
   /** Takes, restores or deletes one, or rebuilds or renames the volume, which takes its time; answers how far it is. */
   changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;
+  /** Ends what is being done to the volume. */
+  giveUp(volume: string): Promise<void>;
   /** Whether that is being done to the volume at this moment. */
   isAtWork(volume: string, doing: string): boolean;
   /** The root file system of a snapshot, as `StorageDriver.pack` has it. */
@@ -270,12 +272,14 @@ export function createInstanceDisks({
       return snapshots.some((known) => known.volume === volume && known.snapshot === snapshot);
     },
 
-    changeSnapshot: (pool, step, { doing, wake, after, around = (work) => work() }) =>
-      jobs.ensure({ on: step.volume, doing, wake }, async (tell, signal) => {
+    changeSnapshot: (pool, step, { after, around = (work) => work(), ...request }) =>
+      jobs.ensure({ on: step.volume, ...request }, async (tell, signal) => {
         const place = await requirePlace(pool);
         await around(() => place.driver.apply(place.pool, step, signal, tell));
         await after?.();
       }),
+
+    giveUp: (volume) => jobs.cancel(volume),
 
     isAtWork: (volume, doing) => jobs.find({ on: volume, doing }) !== undefined,
 

@@ -9,6 +9,8 @@ import type { InstanceWait } from './plan.ts';
 /** What is known at the end of one look, and how it came about. */
 export interface InstanceFacts {
   readonly wantsRunning: boolean;
+  /** Why not, if that is not for its owner's sake. */
+  readonly hold?: string | undefined;
   readonly wantsFrozen?: boolean;
   readonly prepared: Saying;
   readonly observed: InstanceObservation | undefined;
@@ -154,7 +156,7 @@ function sayReady(facts: InstanceFacts, running: Saying): Saying {
   const isUp = running.status === 'True' && running.reason === 'Running';
   if (!wantsRunning) {
     if (running.reason === 'Stopped')
-      return { status: 'True', reason: 'Stopped', message: 'stopped as wanted' };
+      return { status: 'True', reason: 'Stopped', message: facts.hold ?? 'stopped as wanted' };
     return { status: 'False', reason: running.reason, message: running.message };
   }
   if (!isUp) return { status: 'False', reason: running.reason, message: running.message };

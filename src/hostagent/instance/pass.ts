@@ -11,6 +11,8 @@ export interface Pass {
   resolution: Resolution;
   observed: InstanceObservation | undefined;
   plan: InstancePlan;
+  /** See `findHold`. */
+  readonly hold?: string | undefined;
   disk?: DiskRecord;
   /** How far its disk is, which is being made. */
   progress?: string;

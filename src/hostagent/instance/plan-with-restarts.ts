@@ -21,6 +21,7 @@ interface Looked {
   readonly resolution: Resolution;
   readonly observed: InstanceObservation | undefined;
   readonly plan: InstancePlan;
+  readonly hold?: string | undefined;
 }
 
 // Of one of which we do not know what its spec says.
@@ -29,7 +30,7 @@ const usualStopGraceMs = 30_000;
 /** The plan for what is known now. Without a resolution, what was written down last still can be stopped. */
 export function planWithRestarts(
   { clock, restarts }: PlanDeps,
-  { stored, hostName, resolution, observed }: Looked,
+  { stored, hostName, resolution, observed, hold }: Looked,
   rootfs: string | undefined,
 ): InstancePlan {
   const isUp = observed?.state === 'Running';
@@ -41,12 +42,16 @@ export function planWithRestarts(
   const wish: InstanceWish = {
     spec: isUp && !mayRefuseStop(stored) ? withoutTiedMemory(spec, observed.runsWith) : spec,
     // Nothing is started whose parts are not there; what runs goes on.
-    isRunning: wantsRunning(stored.spec) && !isHeld(stored) && (isUp || resolution.kind === 'resolved'),
+    isRunning: isWantedUp({ stored, hold }) && (isUp || resolution.kind === 'resolved'),
     isFrozen: wantsFrozen(stored.spec),
     stopGraceMs: isStopForced(stored) ? 0 : stopGraceOf(resolution),
     startNotBeforeMs: noteExit({ clock, restarts }, observed)?.notBeforeMs ?? 0,
   };
   return planInstance(wish, observed, clock.now());
+}
+
+export function isWantedUp({ stored, hold }: Pick<Looked, 'hold' | 'stored'>): boolean {
+  return wantsRunning(stored.spec) && !isHeld(stored) && hold === undefined;
 }
 
 /** Only that of its owner: an evacuation would wait for ever. */

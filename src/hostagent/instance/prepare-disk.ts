@@ -139,7 +139,7 @@ async function trySizing(
 }
 
 function sayOrigin({ from, image }: Instance['spec']): string {
-  if (from !== undefined) return `snapshot ${from.name}`;
+  if (from !== undefined) return `${from.kind.toLowerCase()} ${from.name}`;
   return image === undefined ? 'nothing' : `image ${image}`;
 }
 
@@ -164,18 +164,16 @@ async function findOrigin(
       message: `waits for ${spec.renamedFrom} to stop and hand over its disk`,
     };
   }
+  if (spec.from?.kind === 'Transfer' || (spec.from ?? spec.image) === undefined)
+    return { kind: 'found', from: { kind: 'nothing' }, digest: noImageDigest };
   if (spec.from === undefined) {
-    if (spec.image === undefined) return { kind: 'found', from: { kind: 'nothing' }, digest: noImageDigest };
+    const { image: name = '' } = spec;
     const image = imageDigest === undefined ? undefined : await disks.findImage(imageDigest);
     if (image !== undefined) {
       const { digest, file } = image;
       return { kind: 'found', from: { kind: 'image', digest, image: file }, digest };
     }
-    const message = sayAwaited(
-      spec.image,
-      informers.images.get(formatKey({ namespace, name: spec.image })),
-      memberName,
-    );
+    const message = sayAwaited(name, informers.images.get(formatKey({ namespace, name })), memberName);
     return { kind: 'blocked', reason: 'ImageNotHere', message };
   }
   const found = await findSnapshotOrigin(

@@ -48,6 +48,8 @@ export interface InstanceWorld {
   /** Those that a move is bringing along: their devices are left out. */
   readonly comingVolumes?: readonly string[];
   readonly cpuModel?: string | undefined;
+  /** Of its namespace. */
+  readonly isStandby?: boolean;
   /** Of this very instance. */
   readonly hostAccess: HostAccess;
 }

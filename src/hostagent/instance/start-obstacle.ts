@@ -37,6 +37,7 @@ export async function findStartObstacle(
   if (current === undefined || !isSamePlacement(stored, current, memberName) || isHeldStill(current)) {
     return { reason: 'PlacementChanged', message: 'its placement has changed in the meantime' };
   }
+  if (current.spec.hold !== undefined) return { reason: 'Held', message: 'a transfer keeps it stopped' };
   if (mayRun(guard, current)) return undefined;
   return { reason: 'NoRunLease', message: 'it starts when this member has renewed its run lease' };
 }

@@ -1,6 +1,5 @@
 import { findCondition, type Saying } from '../../api/conditions.ts';
-import { wantsFrozen, wantsRunning } from '../../api/defaults.ts';
-import { isHeld } from '../../api/evacuation.ts';
+import { wantsFrozen } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { recheckStalledMs } from '../../api/report-condition.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -19,7 +18,7 @@ import {
   explainHold,
 } from './instance-status.ts';
 import type { Pass } from './pass.ts';
-import { describeWait } from './plan-with-restarts.ts';
+import { describeWait, isWantedUp } from './plan-with-restarts.ts';
 import type { Resolution } from './resolve-instance.ts';
 import { sayCarriedOut } from './say-carried-out.ts';
 import { findChanges } from './spec-changes.ts';
@@ -88,7 +87,8 @@ async function gatherFacts(
   const { observed, plan, resolution } = pass;
   const isUp = observed?.state === 'Running';
   return {
-    wantsRunning: wantsRunning(pass.stored.spec) && !isHeld(pass.stored),
+    wantsRunning: isWantedUp(pass),
+    hold: pass.hold,
     wantsFrozen: wantsFrozen(pass.stored.spec),
     prepared: sayPrepared(pass, failure),
     observed,

@@ -2,6 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { findHostAccess } from '../../api/host-access.ts';
 import { findCpuBaseline } from '../../api/live-move.ts';
 import { clusterName } from '../../api/names.ts';
+import { readReplicaState } from '../../api/replica.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import type { InstanceWorld } from './resolve-instance.ts';
@@ -25,6 +26,7 @@ export function worldOf(
       // One that leaves with another instance is as good as gone: what this one wrote would stay behind.
       return (found?.status?.move?.instance ?? name) === name ? found : undefined;
     },
+    isStandby: readReplicaState(informers.namespaces.get(namespace)).mode === 'standby',
     cpuModel: findCpuBaseline(informers.clusters.get(clusterName), informers.members.get(memberName)),
     hostAccess: findHostAccess(informers.clusters.get(clusterName), { namespace, name }),
   };

@@ -23,15 +23,19 @@ import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
+import { findForeignOrigin, type ForeignDeps } from './find-foreign-origin.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 
-export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps {
+export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDeps {
   /** Those that are on this member. */
   readonly snapshots: Informer<Snapshot>;
   readonly images: Pick<Informer<Image>, 'get'>;
   readonly store: Pick<ImageStore, 'find'>;
-  readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'find' | 'hasSnapshot' | 'isAtWork' | 'isBusy'>;
+  readonly disks: Pick<
+    InstanceDisks,
+    'changeSnapshot' | 'find' | 'giveUp' | 'hasSnapshot' | 'isAtWork' | 'isBusy'
+  >;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'memory' | 'observe' | 'whileStill'>;
@@ -101,7 +105,7 @@ async function keep(
     return { recheckMs: resyncMs };
   }
   const doing = describeTaking(stored);
-  const image = await findImage(deps, stored);
+  const image = (await findForeignOrigin(deps, stored, place)) ?? (await findImage(deps, stored));
   if (image === 'missing') {
     const message = `image ${stored.spec.image ?? ''} is not on this member`;
     await tell(deps, stored, { status: 'False', reason: 'ImageNotHere', message }, signal);
@@ -113,8 +117,15 @@ async function keep(
   const step = { action: 'createSnapshot', ...place, from: image } as const;
   // Once more, with no wait before the job: whoever holds the instance still waits for jobs that have begun.
   if (isHeld(deps, stored)) return { recheckMs: progressRecheckMs };
-  const message = deps.disks.changeSnapshot(pool, step, { doing, wake, around });
-  await tell(deps, stored, { status: 'False', reason: 'Taking', message }, signal);
+  const message = deps.disks.changeSnapshot(pool, step, {
+    doing,
+    wake,
+    around,
+    isForeign: image?.kind === 'foreign',
+  });
+  // A further try does not hide why the last one failed, until it gets somewhere.
+  if (message !== doing || findCondition(stored.status, readyCondition)?.reason !== 'Failed')
+    await tell(deps, stored, { status: 'False', reason: 'Taking', message }, signal);
   return { recheckMs: progressRecheckMs };
 }
 
@@ -204,7 +215,7 @@ async function copyAtRest(
   users: readonly string[],
   copy: () => Promise<void>,
 ): Promise<void> {
-  if (stored.spec.stateful === true) {
+  if (stored.spec.stateful === true && stored.spec.from === undefined) {
     const [user] = users;
     const { namespace = 'default' } = stored.metadata;
     const owner = placed.get(formatKey({ namespace, name: stored.spec.of.name }));
@@ -252,7 +263,10 @@ async function remove(
   const { finalizers = [], name } = stored.metadata;
   if (!finalizers.includes(snapshotFinalizer)) return undefined;
   // It is not in the pool yet, and would turn up there after its object has gone.
-  if (deps.disks.isAtWork(place.volume, describeTaking(stored))) return { recheckMs: progressRecheckMs };
+  if (deps.disks.isBusy(place.volume) && deps.disks.isAtWork(place.volume, describeTaking(stored))) {
+    if (stored.spec.from === undefined) return { recheckMs: progressRecheckMs };
+    await deps.disks.giveUp(place.volume);
+  }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
   // Without a record the disk is gone, and its snapshots went with it.
   const pool = await findPool(deps, stored, place);
@@ -280,7 +294,7 @@ async function tell(
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
   if (ready.status === 'True')
-    status.takenAt ??= stored.spec.renamedFrom?.takenAt ?? formatTimestamp(clock.now());
+    status.takenAt ??= (stored.spec.renamedFrom ?? stored.spec.from)?.takenAt ?? formatTimestamp(clock.now());
   say(draft, status, readyCondition, ready, clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
   const before = findCondition(stored.status, readyCondition)?.reason;

@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { Tell } from '../jobs.ts';
+import type { ForeignOrigin } from '../transfer/foreign-snapshot.ts';
 import type { Reception, TransferCall } from '../transfer/volume-transfer.ts';
 import type { DiskRoom } from './room-for-disk.ts';
 
@@ -96,7 +97,7 @@ export type StorageStep =
   | ({
       readonly action: 'createSnapshot';
       /** It holds this instead, as one that was taken elsewhere. */
-      readonly from?: Extract<VolumeOrigin, { kind: 'image' }> | undefined;
+      readonly from?: Extract<VolumeOrigin, { kind: 'image' }> | ForeignOrigin | undefined;
     } & SnapshotRef)
   | ({ readonly action: 'deleteSnapshot' } & SnapshotRef)
   /** The volume becomes what it was. Nothing may use it meanwhile; the snapshot stays. */

@@ -2,6 +2,9 @@ import { join } from 'node:path';
 import { HostError } from '../exec/host-error.ts';
 import { withRevert } from '../exec/revert.ts';
 import type { Tell } from '../jobs.ts';
+import { receiveForeign } from '../transfer/foreign-snapshot.ts';
+import { counted } from '../transfer/receive-tree.ts';
+import { copyMs } from './copy-files.ts';
 import { diskProgram } from './disk-program.ts';
 import type {
   PoolObservation,
@@ -32,7 +35,7 @@ import {
   volumeOfPart,
   withDraft,
 } from './tree-entries.ts';
-import { giveTo, readIds, readOwned, sharedIds } from './tree-owners.ts';
+import { giveTo, readIds, readOwned, sharedIds, workerOf } from './tree-owners.ts';
 import type { TreeDriverDeps, TreeDriver } from './trees.ts';
 import { growDisk } from './grow-disk.ts';
 
@@ -180,7 +183,16 @@ async function createSnapshot(
   const own = await readIds(deps, volume, signal);
   await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
     if (step.from === undefined) await trees.copy(volume, draft, own, signal);
-    else {
+    else if (step.from.kind === 'foreign') {
+      const { source, sizeBytes } = step.from;
+      await trees.copy(volume, draft, own, signal);
+      if (sizeBytes !== undefined) await trees.limit(draft, sizeBytes, signal);
+      const storedAs = trees.rootOf(own);
+      await giveTo(files, { base: storedAs }, draft, signal);
+      const tree = { folder: draft, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
+      await receiveForeign(deps, tree, { ...step.from, source: counted(deps, source, tell) }, signal);
+      await giveTo(files, own, draft, signal);
+    } else {
       await fill(deps, pool, { from: step.from, draft, own, entries }, tell, signal);
       await giveTo(files, own, draft, signal);
     }
@@ -205,6 +217,8 @@ async function restoreSnapshot(
       await files.exchange(draft, volume, signal);
       await trees.remove(draft, signal);
     } else await files.run('mv', ['-T', '--', draft, volume], signal);
+    // Once this is told, another cluster may delete the original.
+    await files.run('sync', ['--', volumesOf(pool)], signal, copyMs);
   });
 }
 

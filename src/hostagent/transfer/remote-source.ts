@@ -1,13 +1,12 @@
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { isApiError } from '../../api/api-error.ts';
 import type { LiveLimits } from '../../api/live-move.ts';
-import type { KubernetesObject } from '../../api/meta.ts';
+import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
-import { resourcePath } from '../../runtime/request.ts';
+import { readText, resourcePath } from '../../runtime/request.ts';
 import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { VolumeSource } from './volume-transfer.ts';
@@ -20,6 +19,9 @@ export type OpenRemoteSource = (
   object: KubernetesObject,
 ) => RemoteSource;
 
+/** A Snapshot of a linked cluster, through whichever of its members answers. */
+export type OpenLinkedSource = (link: string, snapshot: ObjectMeta) => Omit<RemoteSource, 'machine'>;
+
 export interface RemoteSource extends Disposable {
   readonly source: VolumeSource;
   /** The virtual machine that runs on it. */
@@ -31,12 +33,13 @@ export const outcomeTrailer = 'muster-outcome';
 export const completeOutcome = 'complete';
 /** A transfer may take any time, but not without a byte in either direction. */
 export const transferSilenceMs = 150_000;
+const mostRefusalBytes = 65_536;
 
 /** Each call is one request for the sub-resource `transfer`, whose body and answer flow at the same time. */
 export function openRemoteSource(
   endpoint: ApiEndpoint,
   resource: Resource<KubernetesObject>,
-  { metadata: { name, namespace = 'default', uid = '' } }: KubernetesObject,
+  { metadata: { name, namespace = 'default', uid = '' } }: Pick<KubernetesObject, 'metadata'>,
 ): RemoteSource {
   const connection = openApiConnection(endpoint);
   const doing = `fetching ${resource.kind} ${name} from ${endpoint.server}`;
@@ -55,7 +58,7 @@ export function openRemoteSource(
     try {
       const [response] = (await once(request, 'response')) as [IncomingMessage]; // what the event carries
       if (response.statusCode !== 200)
-        throw refusalFrom(response.statusCode ?? 0, await text(response), doing);
+        throw refusalFrom(response.statusCode ?? 0, await readText(response, mostRefusalBytes), doing);
       yield* response as AsyncIterable<Buffer>;
       const outcome = response.trailers[outcomeTrailer] ?? 'it was cut off';
       if (outcome !== completeOutcome)

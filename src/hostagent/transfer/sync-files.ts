@@ -112,16 +112,20 @@ export interface FilesPass {
   /** The draft is empty. */
   readonly isFirst: boolean;
   readonly isChanging: boolean;
+  /** The draft began as a copy of something else than the source, so times and inodes tell nothing. */
+  readonly isUnrelated?: boolean;
 }
 
 /** Makes the draft hold what the source holds. Only what differs travels, and rsync checks each such file by its digest. */
 export async function receiveFiles(
   sessions: SessionRunner,
-  { draft, source, offer: { hasDisk = false }, snapshot, isFirst, isChanging }: FilesPass,
+  pass: FilesPass,
   signal: AbortSignal,
 ): Promise<void> {
+  const { draft, source, snapshot, isFirst, isChanging, isUnrelated = false } = pass;
+  const { hasDisk = false } = pass.offer;
   const doing = `receiving ${draft.folder}`;
-  if (snapshot === undefined && (isChanging || !isFirst)) {
+  if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst)) {
     const mark = asRootOf(draft, ['bash', '-c', markScript, 'mark', draft.folder]);
     await feedCommand(
       sessions,
@@ -145,6 +149,7 @@ export async function receiveFiles(
     snapshot,
     isChanging,
     isInPlace: isFirst || snapshot !== undefined,
+    ...(isUnrelated && !hasDisk ? { isCompared: true } : {}),
   };
   const args = [
     everything,
@@ -166,6 +171,10 @@ export async function receiveFiles(
 }
 
 /** Both sides need them. With a timeout, a side that is busy for long shows that it is alive. */
-function optionsOf({ isInPlace }: FilesCall): readonly string[] {
-  return ['--numeric-ids', '--timeout=120', ...compression, ...(isInPlace ? ['--inplace'] : [])];
+function optionsOf({ isInPlace, isCompared }: FilesCall): readonly string[] {
+  return [
+    ...['--numeric-ids', '--timeout=120', ...compression],
+    ...(isInPlace ? ['--inplace'] : []),
+    ...(isCompared === true ? ['--checksum'] : []),
+  ];
 }

@@ -25,6 +25,8 @@ export type TransferCall =
       readonly snapshot: string | undefined;
       readonly isChanging: boolean;
       readonly isInPlace: boolean;
+      /** Files are compared by their digests, whatever their times say. */
+      readonly isCompared?: boolean;
     }
   /** The disk of a machine, before the other files: a conversation of `muster-blocks`. */
   | { readonly kind: 'blocks'; readonly snapshot: string | undefined }
@@ -107,7 +109,7 @@ export function aboutSnapshot(call: TransferCall, snapshot: string): TransferCal
 
 export function parseCall(text: string): TransferCall {
   const call: unknown = JSON.parse(text);
-  const { kind, snapshot, tag, parent, isChanging, isInPlace } = isRecord(call) ? call : {};
+  const { kind, snapshot, tag, parent, isChanging, isInPlace, isCompared } = isRecord(call) ? call : {};
   switch (kind) {
     case 'offer':
       return { kind };
@@ -119,6 +121,7 @@ export function parseCall(text: string): TransferCall {
         snapshot: readOptional(snapshot),
         isChanging: isChanging === true,
         isInPlace: isInPlace === true,
+        ...(isCompared === true ? { isCompared } : {}),
       };
     case 'blocks':
     case 'state':

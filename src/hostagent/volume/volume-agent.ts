@@ -173,7 +173,7 @@ async function findOrigin(
   { metadata: { namespace = 'default' }, spec }: StorageVolume,
   signal: AbortSignal,
 ): Promise<DiskOrigin | Saying> {
-  if (spec.from === undefined) return { kind: 'nothing' };
+  if (spec.from === undefined || spec.from.kind === 'Transfer') return { kind: 'nothing' };
   const { kind, name } = spec.from;
   if (kind === 'Image') {
     const digest = deps.images.get(formatKey({ namespace, name }))?.status?.digest;

@@ -42,7 +42,8 @@ export const placement: Step<Draft<Instance>, PlacementDeps> = {
 function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps): Place {
   const { from, placement: target } = draft.spec;
   // A copy is made where its snapshot is, unless the spec says where.
-  if (from === undefined || Object.keys(target ?? {}).length > 0) return findPlace(draft, { reason: 'new' });
+  if (from?.kind !== 'Snapshot' || Object.keys(target ?? {}).length > 0)
+    return findPlace(draft, { reason: 'new' });
   const member = memberOfSnapshot(from.name);
   if (member === undefined)
     return {

@@ -77,7 +77,7 @@ function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Block
   if (draft.spec.renamedFrom !== undefined) return undefined;
   // The image may be gone since; once it is made, so may the snapshot.
   if (from !== undefined) {
-    return draft.status?.member === undefined
+    return draft.status?.member === undefined && from.kind === 'Snapshot'
       ? firstMissing(draft, 'snapshot', [from.name], snapshots)
       : undefined;
   }

@@ -10,6 +10,8 @@ export interface VolumeDeps {
   readonly listInstances: () => readonly Instance[];
   /** The object that has the volume's name in its pool on that member. */
   readonly findNamesake: (member: string) => string | undefined;
+  /** One that has its pool; the same for a whole namespace, whose volumes may have users in common. */
+  readonly findAnyMember: () => string | undefined;
   /** Where a snapshot of the volume's namespace is. */
   readonly memberOfSnapshot: (name: string) => string | undefined;
 }
@@ -53,7 +55,7 @@ export const placement: Step<Draft<StorageVolume>, VolumeDeps> = {
 
 function chooseMember(
   { spec: { from } }: StorageVolume,
-  { listInstances, memberOfSnapshot }: VolumeDeps,
+  { listInstances, memberOfSnapshot, findAnyMember }: VolumeDeps,
 ): Outcome | string {
   if (from?.kind === 'Snapshot') {
     return (
@@ -62,8 +64,12 @@ function chooseMember(
     );
   }
   const user = listInstances().find((instance) => instance.status?.member !== undefined);
+  // Its files have to be kept before anybody uses it.
+  const keeper = from?.kind === 'Transfer' && listInstances().length === 0 ? findAnyMember() : undefined;
   return (
-    user?.status?.member ?? blocked('Unused', 'it is made on the member of the first instance that uses it')
+    user?.status?.member ??
+    keeper ??
+    blocked('Unused', 'it is made on the member of the first instance that uses it')
   );
 }
 

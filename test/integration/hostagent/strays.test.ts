@@ -44,6 +44,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
     const list = (): string[] => (pool.isThere ? [...pool.volumes] : []);
     const disks: InstanceDisks = {
       find: (_pool, volume) => Promise.resolve(list().find((one) => one === volume)),
+      giveUp: () => Promise.resolve(),
       isAtWork: () => false,
       findImage: () => Promise.resolve(undefined),
       create: () => assert.fail('nothing is made here'),
@@ -98,6 +99,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
         clusterVolumes: cacheOf<never>(() => undefined),
         networks: cacheOf<never>(() => undefined),
         ports: cacheOf<never>(() => undefined),
+        namespaces: cacheOf<never>(() => undefined),
         clusters: cacheOf<never>(() => undefined),
       },
     });

@@ -99,6 +99,9 @@ const running = runHostAgent(
       },
     },
     uploads: createUploads(clock),
+    openLinkedSource() {
+      throw new Error('this host is of no linked cluster');
+    },
     openRemoteSource(member) {
       throw new Error(`there is no member ${member}`);
     },

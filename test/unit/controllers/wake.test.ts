@@ -26,6 +26,8 @@ import { createWorld, type World } from '../../../src/controllers/views/world.ts
 import { buildCondition, buildImage, buildInstance, buildMember } from '../../support/build-objects.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { InformerCache } from '../../support/informer-cache.ts';
+import type { Replicator } from '../../../src/api/generated/replicator.ts';
+import type { Transfer } from '../../../src/api/generated/transfer.ts';
 
 const names = ['one', 'two', 'three'];
 const secondMs = 1_000;
@@ -49,6 +51,8 @@ function createInformers() {
     instanceSets: new InformerCache<InstanceSet>(),
     maintenanceReviews: new InformerCache<MaintenanceReview>(),
     disruptionBudgets: new InformerCache<DisruptionBudget>(),
+    replicators: new InformerCache<Replicator>(),
+    transfers: new InformerCache<Transfer>(),
     profiles: new InformerCache<Profile>(),
     snapshots: new InformerCache<Snapshot>(),
     storagePools: new InformerCache<StoragePool>(),

@@ -31,10 +31,12 @@ describe('crds', () => {
       'NetworkZone',
       'PlacementGroup',
       'Profile',
+      'Replicator',
       'Restriction',
       'Snapshot',
       'StoragePool',
       'StorageVolume',
+      'Transfer',
     ]);
   });
 

@@ -1,4 +1,5 @@
 import { isHostError } from '../../exec/host-error.ts';
+import { receiveForeign, type ForeignOrigin } from '../../transfer/foreign-snapshot.ts';
 import { counted, dropIndexScript } from '../../transfer/receive-tree.ts';
 import { receiveFiles, receiveState } from '../../transfer/sync-files.ts';
 import { nameArriving, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
@@ -9,8 +10,9 @@ import { giveTo, sharedIds, workerOf } from '../tree-owners.ts';
 import type { DiskStreams, StreamPart } from './disk-streams.ts';
 import { clone, discard, place, withDraft } from './drafts.ts';
 import { createEmpty, markOwner } from './fill-disk.ts';
-import { mount, unmount } from './mounts.ts';
+import { attach, mount, unmount } from './mounts.ts';
 import { findDisk, look, requireDisk, type Turn } from './pool-work.ts';
+import { readShape } from './sizes.ts';
 
 /** The snapshots that are not here yet, and then the volume. Each gets its name only when it is whole. */
 export async function receiveDisk(turn: Turn, reception: Reception): Promise<void> {
@@ -60,6 +62,28 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
   if (offer.hasState) await receiveState(sessions, pass, signal);
   await files.run('sh', ['-c', dropIndexScript, 'tidy', folder], signal);
   await place(turn, await markOwner(turn, disk, offer), name);
+}
+
+/** A snapshot that begins as a clone of its volume, and so has no more room than that. */
+export async function receiveForeignDisk(
+  turn: Turn,
+  volume: string,
+  name: string,
+  from: ForeignOrigin,
+): Promise<void> {
+  const { files, fileSystems, idMap, pool, signal } = turn;
+  await attach(turn, volume);
+  const origin = requireDisk(turn, volume);
+  const shape = await readShape(turn, origin);
+  await withDraft(turn, name, async (draft) => {
+    const disk = await clone(turn, origin, draft);
+    if (fileSystems.room.kind === 'quotas') await fileSystems.room.limit(pool, disk, from.sizeBytes, signal);
+    const folder = await mount(turn, disk);
+    await giveTo(files, sharedIds, folder, signal);
+    const tree = { folder, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) };
+    await receiveForeign(turn, tree, { ...from, source: counted(turn, from.source, turn.tell) }, signal);
+    return markOwner(turn, disk, shape);
+  });
 }
 
 async function receiveByStream(

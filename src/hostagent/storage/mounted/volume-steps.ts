@@ -8,6 +8,7 @@ import { clone, discard, inTurn, inTurnAsFound, withDraft } from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';
 import { attach, listHeld, unmount } from './mounts.ts';
 import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { receiveForeignDisk } from './receive-disk.ts';
 import { limitVolume, makeRoom, readShape } from './sizes.ts';
 
 type VolumeStep = Exclude<StorageStep, PoolStep>;
@@ -70,6 +71,7 @@ async function createSnapshot(
 ): Promise<void> {
   const name = nameSnapshot(step);
   if (findDisk(turn, name) !== undefined) return;
+  if (step.from?.kind === 'foreign') return receiveForeignDisk(turn, step.volume, name, step.from);
   await (step.from === undefined
     ? copy(turn, step.volume, name)
     : fillLike(turn, step.volume, name, step.from));

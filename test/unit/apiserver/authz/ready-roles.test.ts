@@ -18,6 +18,8 @@ type Word = (typeof ofCluster)[number] | 'nobody';
 type Least = readonly [Word, Word, Word, Word];
 
 const workload: Least = ['viewer', 'operator', 'viewer', 'operator'];
+// In a namespace they are of no use without the right to a link.
+const forLinks: Least = ['viewer', 'operator', 'viewer', 'admin'];
 const limit: Least = ['viewer', 'nobody', 'viewer', 'manager'];
 const ofAll = (writer: Word): Least => ['nobody', 'nobody', 'viewer', writer];
 
@@ -42,10 +44,12 @@ const kinds: Readonly<Record<string, Least>> = {
   networkzones: ofAll('manager'),
   placementgroups: workload,
   profiles: workload,
+  replicators: forLinks,
   restrictions: limit,
   snapshots: workload,
   storagepools: ofAll('manager'),
   storagevolumes: workload,
+  transfers: forLinks,
 };
 
 describe('apiserver/authz: the ready-made roles', () => {

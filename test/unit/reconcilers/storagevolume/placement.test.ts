@@ -16,6 +16,7 @@ const depsWith = (...members: readonly (string | undefined)[]) => ({
   hasMember: (name: string) => ['a', 'b', 'c'].includes(name),
   findNamesake: (member: string) => (member === 'c' ? 'data-2' : undefined),
   memberOfSnapshot: (name: string) => (name === 'old.a' ? 'b' : undefined),
+  findAnyMember: () => 'b',
   listInstances: () => members.map((member, index) => buildInstance(`web-${index}`, { status: { member } })),
 });
 
@@ -62,6 +63,18 @@ describe('reconcilers/storagevolume/placement', () => {
       volume: build({ member: 'b' }, { member: 'a' }),
       users: [],
       want: 'settled: Placed: on member a',
+    },
+    {
+      name: 'goes to any member when it comes from another cluster and nobody names it',
+      volume: build({ from: { kind: 'Transfer', name: 'away' } }),
+      users: [],
+      want: 'settled: Placed: on member b',
+    },
+    {
+      name: 'waits for the instance that comes with it from another cluster',
+      volume: build({ from: { kind: 'Transfer', name: 'away' } }),
+      users: [undefined],
+      want: 'blocked: Unused: it is made on the member of the first instance that uses it',
     },
     {
       name: 'waits for somebody who uses it',

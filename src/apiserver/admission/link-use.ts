@@ -1,0 +1,99 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Replicator } from '../../api/generated/replicator.ts';
+import { clusterLinks, replicators, snapshots, transfers } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { Transfer } from '../../api/generated/transfer.ts';
+import { linkOfUser } from '../../api/link.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { transferUser } from '../../api/replica.ts';
+import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
+import { checkRight } from '../authz/authorizer.ts';
+import { fieldCause, invalidObject } from '../schema/field-cause.ts';
+import type { AdmissionRequest, AdmissionRule, Admitted, WriteDeps } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
+
+/**
+ * What is done over a link is done as the link, so it takes the right `use` on it, and the rights to do the local half by hand.
+ * That right counts for the whole cluster only: a tenant who has "*" in a namespace cannot give it to himself.
+ */
+export const admitLinkUse: AdmissionRule = (request, deps) => {
+  const { kind, object, stored, subresource } = request;
+  if (kind.served.group !== musterGroup || object === undefined || subresource !== undefined)
+    return undefined;
+  const { plural } = kind.served;
+  if (plural === snapshots.plural) return stored === undefined ? admitFetch(request, deps) : undefined;
+  if (plural !== transfers.plural && plural !== replicators.plural) return undefined;
+  if (isDeepStrictEqual(object['spec'], stored?.['spec'])) return undefined;
+  if (plural === transfers.plural) admitTransfer(request, deps);
+  else admitReplicator(request, deps);
+  return undefined;
+};
+
+function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | undefined {
+  const { object, user, kind, place } = request;
+  const { spec } = object as unknown as Snapshot; // validated before admission
+  if (spec.from === undefined) return undefined;
+  const cluster = linkOfUser(user.name);
+  // The other cluster does not know what it is called here, and reaches no third one through this.
+  if (cluster !== undefined)
+    return { object: { ...object, spec: { ...spec, of: { ...spec.of }, from: { ...spec.from, cluster } } } };
+  if (spec.from.cluster === undefined)
+    throw invalidObject(kind.served, place.name, [
+      fieldCause.required('spec.from.cluster', 'name a ClusterLink'),
+    ]);
+  if (user.name !== transferUser) checkUse(request, deps, spec.from.cluster);
+  return undefined;
+}
+
+function admitTransfer(request: AdmissionRequest, deps: WriteDeps): void {
+  const { from, to, mode } = (request.object as unknown as Transfer).spec; // validated before admission
+  checkUse(request, deps, from ?? to ?? '');
+  checkRights(request, deps, from === undefined ? toSend : toReceive);
+  if (from === undefined && mode === 'Move') checkRights(request, deps, toGiveAway);
+}
+
+function admitReplicator(request: AdmissionRequest, deps: WriteDeps): void {
+  const { kind, place, object } = request;
+  const { cluster, schedule = '' } = (object as unknown as Replicator).spec; // validated before admission
+  checkUse(request, deps, cluster);
+  checkRights(request, deps, [...toSend, ...toReceive]);
+  const refuse = (field: string, value: string, problem: string): Error =>
+    invalidObject(kind.served, place.name, [fieldCause.invalid(`spec.${field}`, value, problem)]);
+  const other = viewStore(deps.store)
+    .list(replicators, place.namespace)
+    .find(({ metadata, spec }) => spec.cluster === cluster && metadata.name !== place.name);
+  if (other !== undefined)
+    throw refuse(
+      'cluster',
+      cluster,
+      `replicator ${other.metadata.name} of this namespace goes there already`,
+    );
+  try {
+    parseSchedule(schedule, '');
+  } catch (error) {
+    throw error instanceof ScheduleError ? refuse('schedule', schedule, error.message) : error;
+  }
+}
+
+type Right = readonly [verb: string, resource: string, subresource?: string];
+
+const onDisks = (...verbs: readonly string[]): readonly Right[] =>
+  verbs.flatMap((verb) => ['instances', 'storagevolumes'].map((resource) => [verb, resource] as const));
+const toSend: readonly Right[] = [...onDisks('get'), ['get', 'snapshots', 'content']];
+const toReceive: readonly Right[] = [...onDisks('create', 'patch'), ['create', 'profiles']];
+const toGiveAway = onDisks('delete');
+
+function checkUse({ user }: AdmissionRequest, { authorizer }: WriteDeps, name: string): void {
+  checkRight(authorizer, user, { verb: 'use', group: musterGroup, resource: clusterLinks.plural, name });
+}
+
+function checkRights(
+  { user, place: { namespace = '' } }: AdmissionRequest,
+  { authorizer }: WriteDeps,
+  rights: readonly Right[],
+): void {
+  for (const [verb, resource, subresource] of rights) {
+    const part = subresource === undefined ? {} : { subresource };
+    checkRight(authorizer, user, { verb, group: musterGroup, resource, namespace, ...part });
+  }
+}

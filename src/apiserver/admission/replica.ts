@@ -1,0 +1,97 @@
+import { wantsRunning } from '../../api/defaults.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances, storageVolumes } from '../../api/generated/resources.ts';
+import { linkOfUser } from '../../api/link.ts';
+import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
+import {
+  readReplicaState,
+  replicaModeLabel,
+  replicatedAtAnnotation,
+  standbySinceAnnotation,
+  transferUser,
+} from '../../api/replica.ts';
+import { formatMicroTime } from '../../api/timestamp.ts';
+import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
+import { namespacePrefix } from '../registry/storage-key.ts';
+import { decodeStoredJson } from '../schema/decode-json.ts';
+import { fieldCause, invalidObject } from '../schema/field-cause.ts';
+import type { JsonObject } from '../schema/json-object.ts';
+import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
+
+/** Stamps each demotion. By the stamp a replica is told from what has run since, whatever the clocks of two clusters say. */
+export const admitReplicaMode: AdmissionRule = ({ kind, place, object, stored, subresource }, { clock }) => {
+  if (kind.prefix !== namespacePrefix || object === undefined || subresource !== undefined) return undefined;
+  const metadata = metadataOf(object);
+  const word = metadata.labels?.[replicaModeLabel];
+  const { mode } = readReplicaState(asObject(object));
+  if (word !== mode) {
+    const cause = fieldCause.invalid(
+      `metadata.labels[${replicaModeLabel}]`,
+      word ?? '',
+      'say leader or standby',
+    );
+    throw invalidObject(kind.served, place.name, [cause]);
+  }
+  const { [standbySinceAnnotation]: said, ...others } = metadata.annotations ?? {};
+  const before = readReplicaState(stored && asObject(stored)).since;
+  const since = mode === 'standby' ? (before ?? formatMicroTime(clock.now())) : undefined;
+  if (since === said) return undefined;
+  const annotations = since === undefined ? others : { ...others, [standbySinceAnnotation]: since };
+  return { object: withMetadata(object, { ...metadata, annotations }) };
+};
+
+/** A standby takes new instances and volumes only from its link, and a replica is written only while its namespace is one. */
+export const admitReplica: AdmissionRule = (request, { store }) => {
+  const { kind, place, object, subresource } = request;
+  const { group, plural } = kind.served;
+  if (group !== musterGroup || (plural !== instances.plural && plural !== storageVolumes.plural))
+    return undefined;
+  const entry = store.get(namespacePrefix + (place.namespace ?? ''));
+  if (object === undefined || subresource !== undefined || entry === undefined) return undefined;
+  const isReplication = isReplicating(request, object);
+  const namespace = decodeStoredJson(entry.value) as KubernetesObject; // validated when written
+  const problem = isReplication ? judgeReplication(request, namespace) : judgeOther(request, namespace);
+  if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
+  // A promotion in this very moment comes before it, or after.
+  return isReplication ? { conditions: [{ key: entry.key, revision: entry.revision }] } : undefined;
+};
+
+function isReplicating({ user, stored }: AdmissionRequest, object: JsonObject): boolean {
+  if (user.name !== transferUser && linkOfUser(user.name) === undefined) return false;
+  const [before, after] = [stored, object].map((one) => (one && metadataOf(one).annotations) ?? {});
+  return [standbySinceAnnotation, replicatedAtAnnotation].some((key) => before?.[key] !== after?.[key]);
+}
+
+function judgeReplication(
+  { user, object = {} }: AdmissionRequest,
+  namespace: KubernetesObject,
+): string | undefined {
+  const { cluster, since } = readReplicaState(namespace);
+  const { name } = namespace.metadata;
+  if (since === undefined || metadataOf(object).annotations?.[standbySinceAnnotation] !== since)
+    return `namespace ${name} is not the standby that this replica was meant for: it has been promoted since`;
+  return user.name === transferUser || linkOfUser(user.name) === cluster
+    ? undefined
+    : `namespace ${name} takes replicas only from the link that its replica.cluster names`;
+}
+
+function judgeOther(
+  { user, kind, object, stored }: AdmissionRequest,
+  namespace: KubernetesObject,
+): string | undefined {
+  if (readReplicaState(namespace).mode !== 'standby') return undefined;
+  const { name } = namespace.metadata;
+  if (stored === undefined)
+    return `namespace ${name} is a standby, and takes new instances and volumes only from its replicator`;
+  if (kind.served.plural !== instances.plural) return undefined;
+  const [before, after] = [stored, object].map((one) => (one as unknown as Instance).spec.running); // validated before
+  const isPerson = user.name !== transferUser && linkOfUser(user.name) === undefined;
+  return isPerson && !wantsRunning({ running: before }) && wantsRunning({ running: after })
+    ? `namespace ${name} is a standby, and starts nothing; "muster project promote-replica ${name}" makes it the leader`
+    : undefined;
+}
+
+function asObject(object: JsonObject): KubernetesObject {
+  return object as unknown as KubernetesObject; // validated before admission
+}

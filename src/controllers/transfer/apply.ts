@@ -1,0 +1,84 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import {
+  finalAnnotation,
+  replicaOfAnnotation,
+  replicatedAtAnnotation,
+  standbySinceAnnotation,
+} from '../../api/replica.ts';
+import { carryInstance, carryMarks, carryVolume } from '../../reconcilers/transfer/carry-over.ts';
+import { isAtRest, isInstance, sayDisk, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
+import { namePassSnapshot } from './fetch-disks.ts';
+import {
+  listPairs,
+  requireCopy,
+  requireOriginal,
+  TransferRefused,
+  waitFor,
+  type Pair,
+  type Passage,
+  type Phase,
+} from './passage.ts';
+import { requireSameStandby } from './prepare.ts';
+
+/** All disks are whole there: each copy goes back to its snapshot, which its member does in one step and without this cluster. */
+export const apply: Phase = async (passage) => {
+  const { spec, status, target } = passage;
+  await requireSameStandby(passage);
+  const pending: Disk[] = [];
+  // Volumes first: the instance may name one that is new.
+  for (const pair of listPairs(passage).toReversed()) {
+    const copy = await requireCopy(passage, pair);
+    const restore = { snapshot: namePassSnapshot(passage, pair.copy) };
+    if (isDeepStrictEqual(copy.status?.restored, restore)) continue;
+    requireUnused(passage, copy, restore.snapshot);
+    await target.changeDisk(copy, await describeCopy(passage, pair, copy));
+    pending.push(copy);
+  }
+  const [first] = pending;
+  if (first !== undefined) return waitFor(`${sayDisk(first)} to take its new disk`, target, first);
+  if (spec.mode !== 'Move') status.copiedAt = status.passAt;
+  return 'Snapshots';
+};
+
+function requireUnused({ spec, run, target }: Passage, copy: Disk, snapshot: string): void {
+  if (copy.spec.hold === run || spec.mode === 'Replicate' || copy.spec.restore?.snapshot === snapshot) return;
+  if (spec.mode !== 'Refresh' || (isInstance(copy) && !isAtRest(copy)))
+    throw new TransferRefused(`somebody has taken ${sayDisk(copy)} into use ${target.where} meanwhile`);
+}
+
+async function describeCopy(passage: Passage, pair: Pair, existing: Disk): Promise<Disk> {
+  const { spec, status, run, target } = passage;
+  const original = await requireOriginal(passage, pair);
+  const { labels, annotations } = carryMarks(original.metadata);
+  const replica = {
+    [standbySinceAnnotation]: status.targetSince,
+    [replicaOfAnnotation]: pair.original.uid,
+    [replicatedAtAnnotation]: status.passAt,
+    [finalAnnotation]: status.sourceSince,
+  } as Record<string, string>; // what is undefined is taken away
+  const metadata = {
+    ...existing.metadata,
+    labels: { ...existing.metadata.labels, ...labels },
+    annotations: {
+      ...existing.metadata.annotations,
+      ...annotations,
+      ...(spec.mode === 'Replicate' ? replica : {}),
+    },
+  };
+  // A restore that is due comes before any start, so the hold can go with the same write.
+  const wish = {
+    restore: { snapshot: namePassSnapshot(passage, pair.copy) },
+    hold: spec.mode === 'Move' ? run : undefined,
+  };
+  if (!isInstance(existing))
+    return {
+      ...existing,
+      metadata,
+      spec: { ...carryVolume(original as StorageVolume, { existing }), ...wish },
+    }; // of one kind
+  const carried = carryInstance(original as Instance, { existing }, await target.readProfiles()); // of one kind
+  const isTwin = spec.mode !== 'Move' && spec.mode !== 'Replicate';
+  return { ...existing, metadata, spec: { ...carried, ...wish, ...(isTwin ? { running: false } : {}) } };
+}

@@ -1,0 +1,155 @@
+import { findCondition } from '../../api/conditions.ts';
+import { snapshots } from '../../api/generated/resources.ts';
+import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { carryMarks } from '../../reconcilers/transfer/carry-over.ts';
+import {
+  listHistory,
+  nameOwnSnapshot,
+  overwrittenLabel,
+  renameSnapshot,
+  transferLabel,
+} from '../../reconcilers/transfer/name-snapshots.ts';
+import {
+  listPairs,
+  requireCopy,
+  requireOriginal,
+  TransferRefused,
+  waitFor,
+  type Pair,
+  type Passage,
+  type Phase,
+  type Waiting,
+} from './passage.ts';
+import { requireSameStandby } from './prepare.ts';
+import type { Side } from './side.ts';
+
+// For when the other cluster never comes back to remove them.
+const keptMs = 14 * 24 * 3_600_000;
+
+export function namePassSnapshot({ run, status }: Passage, of: SnapshotOf): string {
+  return nameOwnSnapshot(of, `transfer-${run}${status.final === true ? '-final' : ''}`);
+}
+
+/** Takes a snapshot of each original, and has each fetched into a snapshot of its copy: the copy itself is not touched yet. */
+export const fetchDisks: Phase = async (passage) => {
+  const { source, target } = passage;
+  const pairs = listPairs(passage);
+  const taken: Snapshot[] = [];
+  // All are asked for before any is waited for, so that they are of nearly one moment.
+  for (const pair of pairs) taken.push(await ensureSnapshot(passage, source, pair.original));
+  const waits: Waiting[] = [];
+  for (const [index, pair] of pairs.entries()) {
+    const original = taken[index];
+    if (original === undefined) continue;
+    const isTaken = original.status?.takenAt !== undefined;
+    const fetched = isTaken ? await ensureSnapshot(passage, target, pair.copy, original) : undefined;
+    if (fetched?.status?.takenAt !== undefined) continue;
+    const wait =
+      fetched === undefined
+        ? waitFor(`a snapshot of ${pair.original.name}`, source, original)
+        : waitFor(`the disk of ${pair.copy.name}`, target, fetched);
+    if (wait.isTrouble === true || findCondition((fetched ?? original).status, 'Placed')?.status !== 'True')
+      await requireStillWanted(passage, pair, original);
+    waits.push(wait);
+  }
+  return waits.find(({ isTrouble }) => isTrouble) ?? waits[0] ?? 'Applying';
+};
+
+async function requireStillWanted(
+  passage: Passage,
+  pair: Pair,
+  { metadata, status }: Snapshot,
+): Promise<void> {
+  await requireOriginal(passage, pair);
+  await requireCopy(passage, pair);
+  await requireSameStandby(passage);
+  if (findCondition(status, 'Ready')?.reason === 'Gone')
+    throw new TransferRefused(`snapshot ${metadata.name} is lost ${passage.source.where}`);
+}
+
+async function ensureSnapshot(
+  passage: Passage,
+  side: Side,
+  { kind, name: of }: SnapshotOf,
+  original?: Snapshot,
+): Promise<Snapshot> {
+  const name = namePassSnapshot(passage, { kind, name: of });
+  const found = await side.get(snapshots, name);
+  if (found !== undefined) {
+    const isOwn =
+      found.spec.of.kind === kind &&
+      found.spec.of.name === of &&
+      found.spec.from?.uid === original?.metadata.uid;
+    if (isOwn && found.metadata.deletionTimestamp === undefined) return found;
+    throw new TransferRefused(`somebody has deleted or replaced snapshot ${name} ${side.where}`);
+  }
+  return side.create(snapshots, {
+    metadata: { name, labels: { [transferLabel]: passage.run } },
+    spec: {
+      of: { kind, name: of },
+      expiresAt: formatTimestamp(passage.nowMs + keptMs),
+      from: original && pointAt(passage, original),
+    },
+  });
+}
+
+/** Where the other cluster is the one that fetches, it fills in what it calls this one. */
+function pointAt({ spec }: Passage, { metadata: { name, uid = '' }, status }: Snapshot) {
+  return { cluster: spec.from, name, uid, takenAt: status?.takenAt };
+}
+
+/** The snapshots of the originals, after the disks: each begins as a copy of its disk, so that only the difference travels. */
+export const fetchHistory: Phase = async (passage) => {
+  const { spec, status, source, target } = passage;
+  const isMove = spec.mode === 'Move';
+  const next = !isMove ? 'Tidying' : status.final === true ? 'HandingOver' : 'Stopping';
+  if (spec.withoutSnapshots === true) return next;
+  const [theirs, ours] = [await source.list(snapshots), await target.list(snapshots)];
+  const byName = new Map(ours.map((one) => [one.metadata.name, one]));
+  const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
+  for (const pair of listPairs(passage)) {
+    await requireCopy(passage, pair);
+    // A move arrives with what the original has in the end. Otherwise only what can never become whole is deleted.
+    const stale = listHistory(ours, pair.copy, passage.nowMs).find(
+      ({ spec: { from }, status }) =>
+        from !== undefined && !uids.has(from.uid) && (isMove || status?.takenAt === undefined),
+    );
+    if (stale !== undefined) {
+      await target.delete(snapshots, stale);
+      return { waitsFor: `snapshot ${stale.metadata.name} to go ${target.where}` };
+    }
+    for (const original of listHistory(theirs, pair.original, passage.nowMs)) {
+      const wait = await fetchOne(passage, pair, original, byName);
+      if (wait?.isTrouble === true) await requireSameStandby(passage);
+      if (wait !== undefined) return wait;
+    }
+  }
+  return next;
+};
+
+async function fetchOne(
+  passage: Passage,
+  pair: Pair,
+  original: Snapshot,
+  ours: ReadonlyMap<string, Snapshot>,
+): Promise<Waiting | undefined> {
+  const { spec, source, target } = passage;
+  const isMove = spec.mode === 'Move';
+  if (!isMove && original.metadata.labels?.[overwrittenLabel] !== undefined) return undefined;
+  if (original.status?.takenAt === undefined)
+    return isMove ? waitFor(`snapshot ${original.metadata.name}`, source, original) : undefined;
+  const name = renameSnapshot(original.metadata.name, pair.original, pair.copy);
+  const { description, expiresAt } = original.spec;
+  const found =
+    ours.get(name) ??
+    (await target.create(snapshots, {
+      metadata: { name, ...carryMarks(original.metadata) },
+      spec: { of: pair.copy, description, expiresAt, from: pointAt(passage, original) },
+    }));
+  const isSame = found.spec.from?.uid === original.metadata.uid;
+  if (!isSame && isMove && found.metadata.deletionTimestamp === undefined)
+    throw new TransferRefused(`there is another snapshot ${name} ${target.where}`);
+  const isDone = isSame ? found.status?.takenAt !== undefined : !isMove;
+  return isDone ? undefined : waitFor(`snapshot ${name}`, target, found);
+}

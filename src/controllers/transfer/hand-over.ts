@@ -1,0 +1,141 @@
+import { wantsRunning } from '../../api/defaults.ts';
+import { snapshots } from '../../api/generated/resources.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import {
+  isAtRest,
+  isInstance,
+  judgeOriginal,
+  listVolumesAlong,
+  sayDisk,
+  type Disk,
+} from '../../reconcilers/transfer/judge-plan.ts';
+import { transferLabel } from '../../reconcilers/transfer/name-snapshots.ts';
+import { listPairs, requireOriginal, TransferRefused, waitFor, type Passage, type Phase } from './passage.ts';
+import { resourceOf, type Side } from './side.ts';
+
+/** Holds the originals of a move, and waits until their member has said that the instance does not run. */
+export const stop: Phase = async (passage) => {
+  const { spec, status, run, source } = passage;
+  const origin = await source.readOrigin();
+  const added = listVolumesAlong(spec, origin).find(
+    (name) => !status.disks?.slice(1).some((one) => one.name === name),
+  );
+  if (added !== undefined) throw new TransferRefused(`it has been given volume ${added} meanwhile`);
+  for (const pair of listPairs(passage)) {
+    const original = await requireOriginal(passage, pair);
+    if (original.spec.hold !== run) {
+      const problem = judgeOriginal(spec, original, origin);
+      if (problem !== undefined) throw new TransferRefused(problem);
+      await source.changeDisk(original, withHold(original, run));
+      if (isInstance(original)) return { waitsFor: `${sayDisk(original)} to stop ${source.where}` };
+    }
+    if (isInstance(original) && !isAtRest(original))
+      return waitFor(`${sayDisk(original)} to stop`, source, original);
+  }
+  Object.assign(status, { final: true, passAt: formatTimestamp(passage.nowMs) });
+  return 'Copying';
+};
+
+/** The last look before the point of no return: whoever has taken the hold away may have started it. */
+export async function requireHeld(passage: Passage): Promise<void> {
+  for (const pair of listPairs(passage)) {
+    const original = await requireOriginal(passage, pair);
+    if (original.spec.hold !== passage.run)
+      throw new TransferRefused(
+        `somebody has taken the hold off ${sayDisk(original)} ${passage.source.where}`,
+      );
+  }
+}
+
+/** The originals stay held from here on. They are deleted once the instance runs there; until then they are all that a person can go back to. */
+export const handOver: Phase = async (passage) => {
+  const { status, run, source, target, stored } = passage;
+  const pairs = listPairs(passage);
+  const copies = await releaseAll(passage, target, 'copy');
+  const wait = pairs.flatMap(({ copy: { name } }, index) => {
+    const copy = copies[index];
+    if (copy === undefined) return [{ waitsFor: `${name}, which is gone ${target.where}`, isTrouble: true }];
+    return isThere(copy) ? [] : [waitFor(`${sayDisk(copy)} to start`, target, copy)];
+  })[0];
+  if (wait !== undefined && stored.metadata.deletionTimestamp === undefined) return wait;
+  if (wait !== undefined) {
+    passage.warn(
+      'OriginalKept',
+      `it has not started ${target.where}; the original is kept ${source.where}, held`,
+    );
+    return 'Tidying';
+  }
+  for (const { original } of pairs) {
+    const found = await source.getDisk(original);
+    if (found?.metadata.uid === original.uid && found.spec.hold === run)
+      await source.delete(resourceOf(found), found);
+  }
+  status.copiedAt = status.passAt;
+  return 'Tidying';
+};
+
+function isThere(copy: Disk): boolean {
+  if (copy.metadata.deletionTimestamp !== undefined || copy.spec.hold !== undefined) return false;
+  return (
+    !isInstance(copy) || !wantsRunning(copy.spec) || ['Frozen', 'Running'].includes(copy.status?.state ?? '')
+  );
+}
+
+/** Answers them as they were found. */
+async function releaseAll(
+  passage: Passage,
+  side: Side,
+  which: 'copy' | 'original',
+): Promise<readonly (Disk | undefined)[]> {
+  const all = [];
+  for (const pair of listPairs(passage).toReversed()) {
+    const found = await side.getDisk(pair[which]);
+    if (found?.spec.hold === passage.run) await side.changeDisk(found, withHold(found, undefined));
+    all.unshift(found);
+  }
+  return all;
+}
+
+function withHold<T extends Disk>(disk: T, hold: string | undefined): T {
+  return { ...disk, spec: { ...disk.spec, hold } };
+}
+
+/** Removes what only the transfer needed. One that has failed lets the originals run again, and deletes the copies that it still holds. */
+export const tidy: Phase = async (passage) => {
+  const { spec, status, source, target } = passage;
+  const hasFailed = status.failure !== undefined;
+  const tidySource = async (): Promise<void> => {
+    if (hasFailed && spec.mode === 'Move') await releaseAll(passage, source, 'original');
+    await deleteSnapshots(passage, source);
+  };
+  const tidyTarget = async (): Promise<void> => {
+    for (const { copy } of hasFailed ? listPairs(passage) : []) {
+      const found = await target.getDisk(copy);
+      if (found?.spec.hold === passage.run) await deleteHeld(target, found);
+    }
+    await deleteSnapshots(passage, target);
+  };
+  // The one that answers does not wait for the other.
+  const ends = status.disks === undefined ? [] : await Promise.allSettled([tidySource(), tidyTarget()]);
+  for (const end of ends) if (end.status === 'rejected') throw end.reason as Error;
+  return hasFailed ? 'Failed' : 'Completed';
+};
+
+/** It has nothing yet that its protection is meant for. */
+async function deleteHeld(side: Side, held: Disk): Promise<void> {
+  if (isInstance(held)) {
+    const security = { ...held.spec.security, protectedFromDeletion: false };
+    await side.changeDisk(held, { ...held, spec: { ...held.spec, security } });
+  }
+  await side.delete(resourceOf(held), held);
+}
+
+async function deleteSnapshots({ run }: Passage, side: Side): Promise<void> {
+  for (const snapshot of await side.list(snapshots, `${transferLabel}=${run}`)) {
+    const { name, labels } = snapshot.metadata;
+    const disk = snapshot.spec.from === undefined ? undefined : await side.getDisk(snapshot.spec.of);
+    // It would never start again. The snapshot expires by itself.
+    const isAwaited = disk?.spec.restore?.snapshot === name && disk.status?.restored?.snapshot !== name;
+    if (!isAwaited && labels?.[transferLabel] === run) await side.delete(snapshots, snapshot);
+  }
+}

@@ -1,0 +1,73 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { SnapshotOf } from '../../api/generated/snapshot.ts';
+import type { Transfer, TransferSpec, TransferStatus } from '../../api/generated/transfer.ts';
+import type { Condition } from '../../api/meta.ts';
+import { readyCondition } from '../../api/report-condition.ts';
+import { nameSource } from '../../api/snapshot-source.ts';
+import type { Disk } from '../../reconcilers/transfer/judge-plan.ts';
+import type { Side } from './side.ts';
+
+/** One look at a transfer. Each phase can be done again from any point: it sees on both sides what is done already. */
+export interface Passage {
+  readonly stored: Transfer;
+  readonly spec: TransferSpec;
+  /** The draft. It is written before the next phase begins. */
+  readonly status: TransferStatus;
+  readonly run: string;
+  readonly source: Side;
+  readonly target: Side;
+  readonly nowMs: number;
+  readonly warn: (reason: string, message: string) => void;
+}
+
+export type PhaseName = NonNullable<TransferStatus['phase']>;
+
+export interface Waiting {
+  readonly waitsFor: string;
+  /** Something has gone wrong, and is tried again. */
+  readonly isTrouble?: boolean;
+}
+
+export type Phase = (passage: Passage) => Promise<PhaseName | Waiting>;
+
+/** No further try would end differently. */
+export class TransferRefused extends Error {
+  override readonly name = 'TransferRefused';
+}
+
+export interface Pair {
+  readonly original: SnapshotOf & { readonly uid: string };
+  readonly copy: SnapshotOf;
+}
+
+/** What the transfer is of comes first. */
+export function listPairs({ spec, status }: Passage): readonly Pair[] {
+  return (status.disks ?? []).map((original, index) => ({
+    original,
+    copy: { kind: original.kind, name: index === 0 ? (spec.name ?? original.name) : original.name },
+  }));
+}
+
+export async function requireOriginal({ source }: Passage, { original }: Pair): Promise<Disk> {
+  const found = await source.getDisk(original);
+  if (found?.metadata.uid === original.uid && found.metadata.deletionTimestamp === undefined) return found;
+  throw new TransferRefused(`${nameSource(original)} was deleted ${source.where}`);
+}
+
+export async function requireCopy({ target }: Passage, { copy }: Pair): Promise<Disk> {
+  const found = await target.getDisk(copy);
+  if (found !== undefined && found.metadata.deletionTimestamp === undefined) return found;
+  throw new TransferRefused(`${nameSource(copy)} was deleted ${target.where}`);
+}
+
+/** With what the object itself says. */
+export function waitFor(
+  what: string,
+  { where }: Side,
+  { status }: { readonly status?: { conditions?: Condition[] | undefined } | undefined },
+): Waiting {
+  const ready = findCondition(status, readyCondition);
+  const why = ready?.status === 'True' || !ready?.message ? '' : `: ${ready.message}`;
+  const isTrouble = ready?.reason === 'Failed' || findCondition(status, 'Stalled') !== undefined;
+  return { waitsFor: `${what} ${where}${why}`, isTrouble };
+}

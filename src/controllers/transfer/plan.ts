@@ -1,0 +1,62 @@
+import { isMereReplica, judgeModes } from '../../api/replica.ts';
+import { nameSource } from '../../api/snapshot-source.ts';
+import {
+  isAtRest,
+  judgeExisting,
+  judgeOriginal,
+  listVolumesAlong,
+  type Origin,
+} from '../../reconcilers/transfer/judge-plan.ts';
+import { listPairs, TransferRefused, type Passage, type Phase } from './passage.ts';
+
+const mostVolumes = 100;
+
+/** Finds what belongs to it, and refuses what cannot end well before anything is written. */
+export const plan: Phase = async (passage) => {
+  const { spec, status, source, target } = passage;
+  Object.assign(status, await requireModes(passage));
+  const origin = await source.readOrigin();
+  // Only what a demotion has stopped is copied without a loss.
+  const busy = status.sourceSince === undefined ? undefined : origin.instances.find((one) => !isAtRest(one));
+  if (busy !== undefined) return { waitsFor: `instance ${busy.metadata.name} to stop ${source.where}` };
+  const originals = await readOriginals(passage, origin);
+  // It holds only what it was given, which may be older than what it would overwrite.
+  if (originals.some(({ found }) => isMereReplica(found, status.sourceSince))) return 'Tidying';
+  status.disks = originals.map(({ kind, name, found }) => ({ kind, name, uid: found.metadata.uid ?? '' }));
+  for (const [index, { copy }] of listPairs(passage).entries()) {
+    const [original, existing] = [originals[index]?.found, await target.getDisk(copy)];
+    refuse(original && existing && judgeExisting(spec, original, existing));
+  }
+  return 'Preparing';
+};
+
+async function readOriginals({ spec, source }: Passage, origin: Origin) {
+  const volumes = listVolumesAlong(spec, origin);
+  if (volumes.length > mostVolumes) refuse(`it has more than ${mostVolumes} volumes`);
+  const originals = [];
+  for (const disk of [spec.of, ...volumes.map((name) => ({ kind: 'StorageVolume', name }) as const)]) {
+    const found = await source.getDisk(disk);
+    if (found === undefined) throw new TransferRefused(`there is no ${nameSource(disk)} ${source.where}`);
+    refuse(judgeOriginal(spec, found, origin));
+    originals.push({ ...disk, found });
+  }
+  return originals;
+}
+
+export async function requireModes({ spec, source, target }: Passage) {
+  const there = await target.readState();
+  if (spec.mode !== 'Replicate') {
+    if (there.mode === 'standby')
+      refuse(`the namespace is a standby ${target.where}, and takes only replicas`);
+    return {};
+  }
+  const here = await source.readState();
+  const isRestore = spec.from !== undefined;
+  const [local, remote] = isRestore ? [there.mode, here.mode] : [here.mode, there.mode];
+  refuse(judgeModes({ local, remote, isRestore }, spec.from ?? spec.to ?? ''));
+  return { targetSince: there.since, sourceSince: here.since };
+}
+
+function refuse(problem: string | undefined): void {
+  if (problem !== undefined) throw new TransferRefused(problem);
+}

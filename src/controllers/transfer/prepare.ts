@@ -1,0 +1,150 @@
+import { instanceProfiles, wantsRunning } from '../../api/defaults.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { profiles, snapshots } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isMereReplica, replicaOfAnnotation, standbySinceAnnotation } from '../../api/replica.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { carryInstance, carryMarks, carryVolume, findRoot } from '../../reconcilers/transfer/carry-over.ts';
+import { isAtRest, isInstance, isMade, sayDisk, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
+import { digestOf, nameOwnSnapshot, overwrittenLabel } from '../../reconcilers/transfer/name-snapshots.ts';
+import {
+  listPairs,
+  requireOriginal,
+  TransferRefused,
+  waitFor,
+  type Pair,
+  type Passage,
+  type Phase,
+  type Waiting,
+} from './passage.ts';
+import { requireModes } from './plan.ts';
+import { resourceOf } from './side.ts';
+
+/** On a Profile that a transfer has brought: replicators keep it like its original. */
+const carriedAnnotation = 'muster.dev/carried';
+
+/** Makes each object there with an empty disk, held. So all that it refers to, its place and its quota are settled before a byte travels. */
+export const prepare: Phase = async (passage) => {
+  const { spec, status, target } = passage;
+  await requireSameStandby(passage);
+  const waits: (Waiting | undefined)[] = [];
+  let member = spec.member;
+  let isRunning = false;
+  for (const pair of listPairs(passage)) {
+    const original = await requireOriginal(passage, pair);
+    if (isInstance(original)) await carryProfiles(passage, original);
+    const existing = await target.getDisk(pair.copy);
+    const copy = existing ?? (await create(passage, pair, original, member));
+    if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));
+    if (!isMade(copy)) waits.push(waitFor(`${sayDisk(copy)} to be made`, target, copy));
+    // A volume that is new to it is made where it is.
+    if (isInstance(copy) && copy.spec.hold === undefined) member = copy.status?.member;
+    isRunning ||= isInstance(original) && wantsRunning(original.spec);
+  }
+  const wait = waits.find((one) => one?.isTrouble === true) ?? waits.find((one) => one !== undefined);
+  if (wait !== undefined) return wait;
+  status.passAt = formatTimestamp(passage.nowMs);
+  return spec.mode === 'Move' && !isRunning ? 'Stopping' : 'Copying';
+};
+
+export async function requireSameStandby(passage: Passage): Promise<void> {
+  const { targetSince } = await requireModes(passage);
+  if (targetSince !== passage.status.targetSince)
+    throw new TransferRefused(`the namespace has been the leader ${passage.target.where} meanwhile`);
+}
+
+/** A profile of the other cluster's own is never changed: it says what pools and networks are called there. */
+async function carryProfiles({ spec, source, target }: Passage, original: Instance): Promise<void> {
+  const [theirs, ours] = [await source.readProfiles(), await target.readProfiles()];
+  for (const name of instanceProfiles(original.spec)) {
+    const [wanted, existing] = [theirs(name), ours(name)];
+    if (wanted === undefined) continue;
+    if (existing === undefined) {
+      const metadata = { name, annotations: { [carriedAnnotation]: 'true' } };
+      await target.create(profiles, { metadata, spec: wanted.spec });
+    } else if (spec.mode === 'Replicate' && existing.metadata.annotations?.[carriedAnnotation] === 'true')
+      await target.change(profiles, existing, { ...existing, spec: wanted.spec });
+  }
+}
+
+async function create(
+  passage: Passage,
+  pair: Pair,
+  original: Disk,
+  member: string | undefined,
+): Promise<Disk> {
+  const { spec, status, run, stored, target } = passage;
+  const { labels, annotations } = carryMarks(original.metadata);
+  const since = status.targetSince;
+  const marks = since === undefined ? {} : { [standbySinceAnnotation]: since };
+  const metadata = { name: pair.copy.name, labels, annotations: { ...annotations, ...marks } };
+  const destination = { existing: undefined, member, pool: spec.pool };
+  const begun = { from: { kind: 'Transfer', name: stored.metadata.name }, hold: run } as const;
+  const copy = isInstance(original)
+    ? { metadata, spec: { ...carryInstance(original, destination, await target.readProfiles()), ...begun } }
+    : { metadata, spec: { ...carryVolume(original, destination), ...begun } };
+  return target.create(resourceOf(original), copy);
+}
+
+/** Keeps what it holds of its own in a snapshot, and gives it the room that its original has by now. */
+async function prepareExisting(
+  passage: Passage,
+  pair: Pair,
+  original: Disk,
+  copy: Disk,
+): Promise<Waiting | undefined> {
+  const { spec, status, target, run } = passage;
+  if ((spec.mode !== 'Refresh' && spec.mode !== 'Replicate') || copy.spec.hold !== undefined)
+    throw new TransferRefused(`somebody else has made ${sayDisk(copy)} ${target.where} meanwhile`);
+  const isExpendable =
+    spec.mode === 'Refresh'
+      ? copy.spec.from?.kind === 'Transfer'
+      : isMereReplica(copy, status.targetSince) &&
+        copy.metadata.annotations?.[replicaOfAnnotation] === pair.original.uid;
+  if (!isExpendable && isMade(copy)) {
+    if (isInstance(copy) && !isAtRest(copy)) return { waitsFor: `${sayDisk(copy)} to stop ${target.where}` };
+    const wait = await keepOverwritten(passage, pair, digestOf(status.targetSince ?? run, pair.original.uid));
+    if (wait !== undefined) return wait;
+  }
+  await (isInstance(copy)
+    ? sizeInstance(passage, original as Instance, copy)
+    : sizeVolume(passage, original as StorageVolume, copy)); // of one kind
+  return undefined;
+}
+
+async function keepOverwritten(
+  { target, warn }: Passage,
+  { copy }: Pair,
+  id: string,
+): Promise<Waiting | undefined> {
+  const name = nameOwnSnapshot(copy, `overwritten-${id}`);
+  const found = await target.get(snapshots, name);
+  if (found?.status?.takenAt !== undefined) return undefined;
+  if (found !== undefined) return waitFor(`snapshot ${name}`, target, found);
+  const description = 'what it held before a copy from another cluster took its place';
+  await target.create(snapshots, {
+    metadata: { name, labels: { [overwrittenLabel]: 'true' } },
+    spec: { of: copy, description },
+  });
+  warn('Overwriting', `${copy.name} may have changed ${target.where}; snapshot ${name} keeps what it held`);
+  return { waitsFor: `snapshot ${name} ${target.where}` };
+}
+
+/** Its other settings change together with its disk. */
+async function sizeInstance({ target }: Passage, original: Instance, existing: Instance): Promise<void> {
+  const getProfile = await target.readProfiles();
+  const [, wanted] = findRoot(carryInstance(original, { existing }, getProfile), getProfile) ?? [];
+  const [name, root] = findRoot(existing.spec, getProfile) ?? [];
+  const size = wanted?.disk?.size;
+  if (name === undefined || root === undefined || root.disk?.size === size) return;
+  const devices = { ...existing.spec.devices, [name]: { ...root, disk: { ...root.disk, size } } };
+  await target.changeDisk(existing, { ...existing, spec: { ...existing.spec, devices } });
+}
+
+function sizeVolume(
+  { target }: Passage,
+  { spec: { size } }: StorageVolume,
+  existing: StorageVolume,
+): Promise<void> {
+  return target.changeDisk(existing, { ...existing, spec: { ...existing.spec, size } });
+}

@@ -1,0 +1,161 @@
+import { findCondition, type Saying } from '../../api/conditions.ts';
+import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
+import { replicators as resource } from '../../api/generated/resources.ts';
+import type { Transfer } from '../../api/generated/transfer.ts';
+import { controllerComponent } from '../../api/names.ts';
+import { readReplicaState, replicatorLabel } from '../../api/replica.ts';
+import { readyCondition, reportCondition } from '../../api/report-condition.ts';
+import { keyBeside, parseKey } from '../../api/resource.ts';
+import { parseSchedule } from '../../api/schedule.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { isDeleting } from '../../reconcilers/finalizers.ts';
+import { findDueMs, findOldestCopy, judgeLag, reportRun } from '../../reconcilers/replicator/report.ts';
+import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
+import { commit } from '../../runtime/commit.ts';
+import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { createQueueController, type Controller } from '../controller.ts';
+import type { ControllerInformers } from '../informers.ts';
+import { beginRun } from './begin-run.ts';
+import type { TransferTools } from './transfer.ts';
+
+interface ReplicatorTools extends TransferTools {
+  readonly informers: Pick<ControllerInformers, 'namespaces' | 'replicators' | 'transfers'>;
+  /** By key. To find a time that is due can take a year of minutes. */
+  readonly times: Map<string, Times>;
+}
+
+interface Times {
+  readonly schedule: string;
+  readonly nextMs: number | undefined;
+  readonly earlierDueMs: number | undefined;
+}
+
+const lookEveryMs = 15_000;
+const quietMs = 250;
+
+/** Begins runs, by the clock or by hand, and sums up what their Transfers say. */
+export function createReplicatorController(
+  informers: ReplicatorTools['informers'],
+  given: TransferTools,
+): Controller {
+  const tools: ReplicatorTools = { ...given, informers, times: new Map() };
+  const { clock, random, logger } = tools;
+  const queue = createWorkQueue({
+    ...{ name: resource.plural, workers: 2, spareWorkers: 4, deadlineMs: 300_000, clock, random, logger },
+    handle: (key, signal) => reconcile(tools, key, signal),
+  });
+  const ofTransfers = relatedKeys(
+    informers.transfers,
+    ({ before, after: one = before }) => {
+      const name = one?.metadata.labels?.[replicatorLabel];
+      return one === undefined || name === undefined ? [] : [keyBeside(one, name)];
+    },
+    { quietMs, clock },
+  );
+  return createQueueController(
+    resource.plural,
+    queue,
+    mergeKeys(ownKeys(informers.replicators, isOtherSpec), ofTransfers),
+  );
+}
+
+async function reconcile(
+  tools: ReplicatorTools,
+  key: string,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { clusterApi, clock, informers } = tools;
+  // Not from the cache: a run must not begin twice.
+  const stored = await clusterApi.get(resource, parseKey(key), signal);
+  if (stored === undefined || isDeleting(stored.metadata)) {
+    tools.times.delete(key);
+    return undefined;
+  }
+  const draft = structuredClone(stored);
+  const status = (draft.status ??= {});
+  const { name, namespace = 'default' } = stored.metadata;
+  const isLeader = readReplicaState(informers.namespaces.get(namespace)).mode === 'leader';
+  const { nextMs, earlierDueMs } = readTimes(tools, key, stored);
+  await beginDue(tools, { stored, status, isLeader }, signal);
+  status.nextRunAt = nextMs === undefined ? undefined : formatTimestamp(nextMs);
+
+  const own = informers.transfers
+    .list()
+    .filter(
+      ({ metadata }) => metadata.namespace === namespace && metadata.labels?.[replicatorLabel] === name,
+    );
+  const { lastRunStatus, ready } = reportRun(status, own);
+  const outgoing = own.filter((one: Transfer) => one.spec.to !== undefined && !isDeleting(one.metadata));
+  const fresh: Saying = isLeader
+    ? judgeLag(stored, outgoing, { nowMs: clock.now(), earlierDueMs })
+    : {
+        status: 'Unknown',
+        reason: 'NotLeader',
+        message: 'its namespace is not the leader, so it does not run by itself',
+      };
+  Object.assign(status, { lastRunStatus, copiedAt: isLeader ? findOldestCopy(outgoing) : undefined });
+  reportCondition(stored.metadata, status, readyCondition, ready, clock.now());
+  reportCondition(stored.metadata, status, 'Fresh', fresh, clock.now());
+  await commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
+  announce(tools, stored, status, { ready, fresh });
+  return { recheckMs: Math.max(0, Math.min(lookEveryMs, (nextMs ?? Infinity) - clock.now())) };
+}
+
+function readTimes(
+  { clock, times }: ReplicatorTools,
+  key: string,
+  { metadata, spec: { schedule = '' } }: Replicator,
+): Times {
+  const nowMs = clock.now();
+  const known = times.get(key);
+  if (known?.schedule === schedule && nowMs < (known.nextMs ?? Infinity)) return known;
+  if (schedule === '') return { schedule, nextMs: undefined, earlierDueMs: undefined };
+  const isDue = parseSchedule(schedule, metadata.uid ?? '');
+  const lastMs = findDueMs(isDue, nowMs, -1);
+  const earlierDueMs = lastMs === undefined ? undefined : findDueMs(isDue, lastMs - 1, -1);
+  const found = { schedule, nextMs: findDueMs(isDue, nowMs, 1), earlierDueMs };
+  times.set(key, found);
+  return found;
+}
+
+/** A time that was missed, as without a majority, is made up for once. */
+async function beginDue(
+  tools: ReplicatorTools,
+  {
+    stored,
+    status,
+    isLeader,
+  }: { readonly stored: Replicator; readonly status: ReplicatorStatus; readonly isLeader: boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  const nowMs = tools.clock.now();
+  const { run: wish } = stored.spec;
+  const isByHand = wish !== undefined && wish.request !== status.request;
+  if (!isByHand && !(isLeader && Date.parse(status.nextRunAt ?? '') <= nowMs)) return;
+  const run = {
+    id: digestOf(status.run?.id, isByHand ? wish.request : status.nextRunAt),
+    restore: isByHand && wish.restore,
+  };
+  Object.assign(status, { request: wish?.request, lastRunAt: formatTimestamp(nowMs) });
+  try {
+    status.run = { ...run, count: await beginRun(tools, stored, run, signal) };
+  } catch (error) {
+    signal.throwIfAborted();
+    status.run = { ...run, refusal: describeError(error).slice(0, 1_000).toWellFormed() };
+  }
+}
+
+function announce(
+  { events }: ReplicatorTools,
+  stored: Replicator,
+  { lastRunStatus }: ReplicatorStatus,
+  { ready, fresh }: { readonly ready: Saying; readonly fresh: Saying },
+): void {
+  if (lastRunStatus === 'Failed' && stored.status?.lastRunStatus !== 'Failed')
+    events.record(stored, 'Warning', 'RunFailed', ready.message);
+  if (fresh.status === 'False' && findCondition(stored.status, 'Fresh')?.status !== 'False')
+    events.record(stored, 'Warning', 'Lagging', fresh.message);
+}

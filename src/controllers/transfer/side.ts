@@ -1,0 +1,115 @@
+import { isApiError } from '../../api/api-error.ts';
+import { namespaces } from '../../api/builtin.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
+import type { SnapshotOf } from '../../api/generated/snapshot.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { readReplicaState, type ReplicaState } from '../../api/replica.ts';
+import type { Resource } from '../../api/resource.ts';
+import { snapshotSources } from '../../api/snapshot-source.ts';
+import type { Disk, Origin } from '../../reconcilers/transfer/judge-plan.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
+
+/** How transfers reach clusters. Neither way has the rights of a controller. */
+export interface Clusters {
+  readonly own: ClusterApi;
+  /** The other cluster of a link, as that link. */
+  readonly linked: (link: string) => ClusterApi;
+}
+
+const fieldManager = 'muster-transfer';
+
+/** One namespace of one cluster, for one pass. Names from the other side lead to nothing outside it. */
+export class Side {
+  /** For people: "here", or "in cluster paris". */
+  readonly where: string;
+  readonly #api: ClusterApi;
+  readonly #namespace: string;
+  readonly #signal: AbortSignal;
+
+  constructor(clusters: Clusters, link: string | undefined, namespace: string, signal: AbortSignal) {
+    this.where = link === undefined ? 'here' : `in cluster ${link}`;
+    this.#api = link === undefined ? clusters.own : clusters.linked(link);
+    this.#namespace = namespace;
+    this.#signal = signal;
+  }
+
+  get<T extends KubernetesObject>(resource: Resource<T>, name: string): Promise<T | undefined> {
+    return this.#ask(this.#api.get(resource, { namespace: this.#namespace, name }, this.#signal));
+  }
+
+  async getDisk({ kind, name }: SnapshotOf): Promise<Disk | undefined> {
+    const found = await this.get<Disk>(snapshotSources[kind], name);
+    // Whatever it claims to be.
+    return found && ({ ...found, kind, metadata: { ...found.metadata, name } } as Disk); // of the kind that was asked for
+  }
+
+  async list<T extends KubernetesObject>(
+    resource: Resource<T>,
+    labelSelector?: string,
+  ): Promise<readonly T[]> {
+    const options = { namespace: this.#namespace, ...(labelSelector === undefined ? {} : { labelSelector }) };
+    return (await this.#ask(this.#api.list(resource, options, this.#signal))).items;
+  }
+
+  async readProfiles(): Promise<(name: string) => Profile | undefined> {
+    const all = new Map((await this.list(profiles)).map((profile) => [profile.metadata.name, profile]));
+    return (name) => all.get(name);
+  }
+
+  async readOrigin(): Promise<Origin> {
+    return { instances: await this.list(instances), getProfile: await this.readProfiles() };
+  }
+
+  async readState(): Promise<ReplicaState> {
+    const namespace = await this.#ask(this.#api.get(namespaces, { name: this.#namespace }, this.#signal));
+    if (namespace === undefined) throw new Error(`there is no namespace ${this.#namespace} ${this.where}`);
+    return readReplicaState(namespace);
+  }
+
+  create<T extends KubernetesObject>(
+    resource: Resource<T>,
+    object: Omit<T, 'apiVersion' | 'kind'>,
+  ): Promise<T> {
+    const { apiVersion, kind } = resource;
+    const metadata = { ...object.metadata, namespace: this.#namespace };
+    return this.#ask(
+      this.#api.create(resource, { ...object, apiVersion, kind, metadata } as T, this.#signal),
+    ); // all of it
+  }
+
+  /** Sends what differs, if nobody has changed the object since it was read. */
+  async change<T extends KubernetesObject>(resource: Resource<T>, stored: T, draft: T): Promise<void> {
+    const patch = mergeDiff(stored, draft) as Partial<T> | undefined; // a diff of two objects is an object
+    if (patch === undefined) return;
+    const { name, resourceVersion } = stored.metadata;
+    const body = { ...patch, metadata: { ...patch.metadata, resourceVersion } };
+    const place = { namespace: this.#namespace, name };
+    await this.#ask(this.#api.mergePatch(resource, place, body, { fieldManager }, this.#signal));
+  }
+
+  changeDisk(stored: Disk, draft: Disk): Promise<void> {
+    return this.change(resourceOf(stored), stored, draft);
+  }
+
+  async delete<T extends KubernetesObject>(resource: Resource<T>, { metadata }: T): Promise<void> {
+    const { name, uid = '', deletionTimestamp } = metadata;
+    if (deletionTimestamp !== undefined) return;
+    await this.#ask(this.#api.delete(resource, { namespace: this.#namespace, name }, { uid }, this.#signal));
+  }
+
+  /** People have to know which of the two has refused. */
+  async #ask<T>(answer: Promise<T>): Promise<T> {
+    try {
+      return await answer;
+    } catch (error) {
+      if (isApiError(error, 'AlreadyExists', 'Conflict')) throw error;
+      throw new Error(this.where, { cause: error });
+    }
+  }
+}
+
+export function resourceOf({ kind }: Disk): Resource<Disk> {
+  return snapshotSources[kind === 'Instance' ? 'Instance' : 'StorageVolume'];
+}

@@ -1,0 +1,183 @@
+import { isApiError } from '../../api/api-error.ts';
+import type { Saying } from '../../api/conditions.ts';
+import { transfers as resource } from '../../api/generated/resources.ts';
+import type { Transfer, TransferStatus } from '../../api/generated/transfer.ts';
+import { controllerComponent, transferFinalizer } from '../../api/names.ts';
+import { readyCondition, recheckStalledMs, reportCondition } from '../../api/report-condition.ts';
+import { parseKey } from '../../api/resource.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { addFinalizer, hasFinalizer, isDeleting, removeFinalizer } from '../../reconcilers/finalizers.ts';
+import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { commit } from '../../runtime/commit.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { ownKeys } from '../../runtime/key-stream.ts';
+import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import { apply } from './apply.ts';
+import { fetchDisks, fetchHistory } from './fetch-disks.ts';
+import { handOver, requireHeld, stop, tidy } from './hand-over.ts';
+import { TransferRefused, type Passage, type Phase, type PhaseName, type Waiting } from './passage.ts';
+import { plan } from './plan.ts';
+import { prepare } from './prepare.ts';
+import { Side, type Clusters } from './side.ts';
+
+export interface TransferTools extends ControllerTools {
+  readonly clusterApi: ClusterApi;
+  readonly clusters: Clusters;
+}
+
+const phases: Readonly<Partial<Record<PhaseName, Phase>>> = {
+  Pending: plan,
+  Preparing: prepare,
+  Copying: fetchDisks,
+  Applying: apply,
+  Snapshots: fetchHistory,
+  Stopping: stop,
+  HandingOver: handOver,
+  Tidying: tidy,
+};
+
+const lookEveryMs = 500;
+const troubleRecheckMs = 5_000;
+// A cluster that is gone for good must not keep a namespace from being deleted.
+const farewellMs = 120_000;
+const longestMessage = 1_000;
+
+/** Drives both sides through their APIs, so it is the same whichever of them is this cluster. */
+export function createTransferController(transfers: Informer<Transfer>, tools: TransferTools): Controller {
+  const { clock, random, logger } = tools;
+  const queue = createWorkQueue({
+    ...{ name: resource.plural, workers: 4, spareWorkers: 4, deadlineMs: 120_000, clock, random, logger },
+    handle: (key, signal) => reconcile(tools, key, signal),
+  });
+  const keys = ownKeys(
+    transfers,
+    (change) =>
+      isOtherSpec(change) ||
+      change.before?.metadata.deletionTimestamp !== change.after?.metadata.deletionTimestamp,
+  );
+  return createQueueController(resource.plural, queue, keys);
+}
+
+async function reconcile(
+  tools: TransferTools,
+  key: string,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { clusterApi, clock } = tools;
+  // Not from the cache: a phase that is over must not be done again.
+  const stored = await clusterApi.get(resource, parseKey(key), signal);
+  if (stored === undefined) return undefined;
+  const draft = structuredClone(stored);
+  const write = () =>
+    commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
+  if (!isDeleting(stored.metadata)) addFinalizer(draft.metadata, transferFinalizer);
+  else if (!hasFinalizer(stored.metadata, transferFinalizer)) return undefined;
+  else if (mayGo(tools, stored)) removeFinalizer(draft.metadata, transferFinalizer);
+  if ((await write()) !== stored) return { recheckMs: 0 };
+
+  const status = (draft.status ??= {});
+  const wait = begin(stored, status) ? undefined : await advance(tools, stored, status, signal);
+  const saying = describe(status, wait);
+  reportCondition(stored.metadata, status, readyCondition, saying, clock.now());
+  await write();
+  if (status.phase !== stored.status?.phase) return announce(tools, stored, status);
+  const recheckMs =
+    wait === undefined ? recheckStalledMs(saying, status) : wait.isTrouble ? troubleRecheckMs : lookEveryMs;
+  return recheckMs === undefined ? undefined : { recheckMs };
+}
+
+function hasEnded({ phase }: TransferStatus = {}): boolean {
+  return phase === undefined || phase === 'Completed' || phase === 'Failed';
+}
+
+function mayGo({ clock, events }: TransferTools, stored: Transfer): boolean {
+  if (hasEnded(stored.status)) return true;
+  if (clock.now() - Date.parse(stored.metadata.deletionTimestamp ?? '') < farewellMs) return false;
+  events.record(
+    stored,
+    'Warning',
+    'NotTidied',
+    'the other cluster does not answer: what it holds stays held',
+  );
+  return true;
+}
+
+/** Begins a run, or calls one off. That is written before anything follows from it. */
+function begin({ metadata, spec }: Transfer, status: TransferStatus): boolean {
+  const { phase } = status;
+  if (isDeleting(metadata)) {
+    if (phase === 'HandingOver' || phase === 'Tidying') return false;
+    Object.assign(status, { phase: 'Tidying', failure: 'it was called off' });
+    return true;
+  }
+  if (!hasEnded(status) || (phase !== undefined && status.request === spec.request)) return false;
+  const run = digestOf(metadata.uid, status.run, spec.request);
+  const forgotten = { final: undefined, disks: undefined, failure: undefined, passAt: undefined };
+  Object.assign(status, { phase: 'Pending', request: spec.request, run, ...forgotten });
+  return true;
+}
+
+async function advance(
+  { clock, clusters, events }: TransferTools,
+  stored: Transfer,
+  status: TransferStatus,
+  signal: AbortSignal,
+): Promise<Waiting | undefined> {
+  const { spec } = stored;
+  const { namespace = 'default' } = stored.metadata;
+  const passage: Passage = {
+    ...{ stored, spec, status, run: status.run ?? '', nowMs: clock.now() },
+    source: new Side(clusters, spec.from, namespace, signal),
+    target: new Side(clusters, spec.to, namespace, signal),
+    warn: (reason, message) => events.record(stored, 'Warning', reason, message),
+  };
+  try {
+    const next = await phases[status.phase ?? 'Pending']?.(passage);
+    if (typeof next !== 'string') return next;
+    if (next === 'HandingOver') await requireHeld(passage);
+    status.phase = next;
+    return undefined;
+  } catch (error) {
+    signal.throwIfAborted();
+    if (isApiError(error, 'AlreadyExists', 'Conflict')) return { waitsFor: 'a change that has come between' };
+    const message = describeError(error).slice(0, longestMessage);
+    if (!isLasting(error, status)) return { waitsFor: `another try after: ${message}`, isTrouble: true };
+    Object.assign(status, { phase: 'Tidying', failure: message });
+    return undefined;
+  }
+}
+
+/** A refusal, as by a role, a quota or a schema, ends what can still be called off. */
+function isLasting(error: unknown, { phase }: TransferStatus): boolean {
+  if (phase === 'HandingOver' || phase === 'Tidying') return false;
+  return (
+    error instanceof TransferRefused ||
+    (error instanceof Error && isApiError(error.cause, 'Forbidden', 'Invalid'))
+  );
+}
+
+function describe({ phase = 'Pending', failure }: TransferStatus, wait: Waiting | undefined): Saying {
+  if (phase === 'Completed') return { status: 'True', reason: phase, message: '' };
+  if (phase === 'Failed') return { status: 'False', reason: phase, message: failure ?? '', isStalled: true };
+  const words = [failure, wait && `waits for ${wait.waitsFor}`].filter((word) => word !== undefined);
+  const message = words
+    .join('; ')
+    .slice(0, 2 * longestMessage)
+    .toWellFormed();
+  return { status: 'False', reason: wait?.isTrouble === true ? 'Retrying' : phase, message };
+}
+
+function announce(
+  { events }: TransferTools,
+  stored: Transfer,
+  { phase, failure = '' }: TransferStatus,
+): WorkResult {
+  const { of, mode = 'Copy' } = stored.spec;
+  if (phase === 'Failed') events.record(stored, 'Warning', 'Failed', failure);
+  if (phase === 'Completed' && mode !== 'Replicate')
+    events.record(stored, 'Normal', 'Completed', `${of.name} has arrived`);
+  return { recheckMs: 0 };
+}

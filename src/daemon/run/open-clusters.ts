@@ -1,0 +1,26 @@
+import { transferUser } from '../../api/replica.ts';
+import type { Clusters } from '../../controllers/transfer/side.ts';
+import type { ApiEndpoint } from '../../runtime/api-connection.ts';
+import { createClusterApi, type ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
+import { leaderHeaders } from '../../runtime/leader-run.ts';
+import { linkEndpoint } from '../../runtime/link-connection.ts';
+
+const mostAnswerBytes = 32 * 2 ** 20;
+
+/** This cluster and the linked ones as Transfers reach them, for one term. */
+export function openClusters(endpoint: ApiEndpoint, term: number): Clusters & Disposable {
+  const asTransfers = { 'impersonate-user': transferUser, 'impersonate-group': transferUser };
+  const own = createClusterApi({ ...endpoint, extraHeaders: { ...leaderHeaders(term), ...asTransfers } });
+  const linked = new Map<string, ClusterApiConnection>();
+  return {
+    own,
+    linked(link) {
+      const api = linked.get(link) ?? createClusterApi({ ...linkEndpoint(endpoint, link), mostAnswerBytes });
+      linked.set(link, api);
+      return api;
+    },
+    [Symbol.dispose]() {
+      for (const api of [own, ...linked.values()]) void api.close();
+    },
+  };
+}

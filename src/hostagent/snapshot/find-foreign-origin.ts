@@ -1,0 +1,49 @@
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { keyBeside } from '../../api/resource.ts';
+import type { InstanceRecords } from '../instance/instance-records.ts';
+import type { RecordStore } from '../record-store.ts';
+import type { SnapshotRef } from '../storage/driver.ts';
+import type { ForeignOrigin } from '../transfer/foreign-snapshot.ts';
+import type { OpenLinkedSource } from '../transfer/remote-source.ts';
+import type { VolumeSource } from '../transfer/volume-transfer.ts';
+import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
+import type { VolumeRecord } from '../volume/volume-record.ts';
+
+export interface ForeignDeps extends HeldVolumeDeps {
+  readonly openLinkedSource: OpenLinkedSource;
+  readonly records: Pick<InstanceRecords, 'get'>;
+  readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
+}
+
+/** What a snapshot is to hold of a linked cluster, always from the namespace of the same name; undefined where it is not such a one. */
+export async function findForeignOrigin(
+  deps: ForeignDeps,
+  snapshot: Snapshot,
+  { volume }: SnapshotRef,
+): Promise<ForeignOrigin | undefined> {
+  const { from } = snapshot.spec;
+  if (from === undefined) return undefined;
+  const { cluster = '', name, uid } = from;
+  const { namespace = 'default' } = snapshot.metadata;
+  const source: VolumeSource = async function* (call, signal, input) {
+    using remote = deps.openLinkedSource(cluster, { namespace, name, uid });
+    yield* remote.source(call, signal, input);
+  };
+  return { kind: 'foreign', source, ...(await findShape(deps, snapshot, volume)) };
+}
+
+async function findShape(
+  { placed, records, volumeRecords, volumes }: ForeignDeps,
+  snapshot: Snapshot,
+  volume: string,
+): Promise<Pick<ForeignOrigin, 'isDisk' | 'sizeBytes'>> {
+  const { kind, name } = snapshot.spec.of;
+  const key = keyBeside(snapshot, name);
+  if (kind === 'StorageVolume') {
+    const isDisk = (volumes.get(key)?.spec.contentType ?? 'filesystem') !== 'filesystem';
+    return { isDisk, sizeBytes: isDisk ? undefined : (await volumeRecords.get(volume))?.sizeBytes };
+  }
+  const record = await records.get(volume);
+  const sizeBytes = record === 'unreadable' ? undefined : record?.disk?.sizeBytes;
+  return { isDisk: placed.get(key)?.spec.type === 'virtual-machine', sizeBytes };
+}

@@ -1,0 +1,43 @@
+import type { SessionRunner } from '../exec/session.ts';
+import { flushFiles } from '../storage/copy-files.ts';
+import type { OwnedTree } from '../storage/as-root-of.ts';
+import type { PoolFiles } from '../storage/pool-files.ts';
+import { receiveFiles, receiveState } from './sync-files.ts';
+import type { VolumeSource } from './volume-transfer.ts';
+
+/** A snapshot of another cluster. Nothing that it says of itself is asked for: all that shapes the disk is known here. */
+export interface ForeignOrigin {
+  readonly kind: 'foreign';
+  readonly source: VolumeSource;
+  /** The root disk of a machine, or a volume that is a disk. */
+  readonly isDisk: boolean;
+  /** How much the volume may hold. */
+  readonly sizeBytes?: number | undefined;
+}
+
+// Root of the host opens what lies beside rootfs/, and mounts rootfs/ itself. Saved memory would be read by QEMU.
+const sealScript = `
+[ -d "$1/rootfs" ] && [ ! -L "$1/rootfs" ] || { echo 'what has arrived has no root file system' >&2; exit 1; }
+exec find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs \\( ! -type f -o -links +1 -o -name memory -o -name memory.json \\) \\
+  -exec rm -rf --one-file-system -- {} +
+`;
+
+/**
+ * Makes a copy of the volume hold what the other cluster's snapshot holds. Only files travel, written with the rights of root inside:
+ * a stream of btrfs or ZFS would be read by the kernel and by root, and neither is made for one that lies.
+ */
+export async function receiveForeign(
+  { files, sessions }: { readonly files: PoolFiles; readonly sessions: SessionRunner },
+  draft: OwnedTree,
+  { source, isDisk }: ForeignOrigin,
+  signal: AbortSignal,
+): Promise<void> {
+  const pass = {
+    ...{ draft, source, offer: { hasDisk: isDisk }, snapshot: undefined },
+    ...{ isFirst: false, isChanging: false, isUnrelated: true },
+  };
+  await receiveFiles(sessions, pass, signal);
+  await receiveState(sessions, pass, signal);
+  await files.run('sh', ['-c', sealScript, 'seal', draft.folder], signal);
+  await flushFiles(files, draft.folder, signal);
+}

@@ -1,0 +1,87 @@
+import { findCondition, type Saying } from '../../api/conditions.ts';
+import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
+import type { Transfer } from '../../api/generated/transfer.ts';
+import type { Schedule } from '../../api/schedule.ts';
+
+const minuteMs = 60_000;
+const yearMinutes = 367 * 24 * 60;
+// For the copying itself.
+const allowanceMs = 5 * minuteMs;
+
+/** The nearest minute that is due, after the given time or (`direction` -1) not after it; undefined when none is within a year. */
+export function findDueMs(isDue: Schedule, fromMs: number, direction: -1 | 1): number | undefined {
+  const startMs = Math.floor(fromMs / minuteMs) * minuteMs + (direction === 1 ? minuteMs : 0);
+  for (let minutes = 0; minutes < yearMinutes; minutes += 1) {
+    const atMs = startMs + direction * minutes * minuteMs;
+    if (isDue(atMs)) return atMs;
+  }
+  return undefined;
+}
+
+export interface RunReport {
+  readonly lastRunStatus: NonNullable<ReplicatorStatus['lastRunStatus']>;
+  readonly ready: Saying;
+}
+
+export function reportRun({ run }: ReplicatorStatus, transfers: readonly Transfer[]): RunReport {
+  if (run === undefined)
+    return {
+      lastRunStatus: 'Pending',
+      ready: { status: 'True', reason: 'Pending', message: 'it has not run yet' },
+    };
+  if (run.refusal !== undefined) return failed('Refused', run.refusal);
+  const own = transfers.filter(({ spec }) => spec.request === run.id);
+  const troubles = own.flatMap(({ spec, status }) => {
+    const ready = findCondition(status, 'Ready');
+    const isFailed = status?.request === run.id && status.failure !== undefined;
+    return isFailed || ready?.reason === 'Retrying' ? [`${spec.of.name}: ${ready?.message ?? ''}`] : [];
+  });
+  const { count = 0 } = run;
+  const done = own.filter(({ status }) => status?.request === run.id && status.phase === 'Completed').length;
+  const ended = own.filter(({ status }) => status?.request === run.id && status.phase === 'Failed').length;
+  const [trouble] = troubles;
+  if (trouble !== undefined && done + Math.max(ended, troubles.length) >= count)
+    return failed('Failed', `${troubles.length} of ${count} not copied; ${trouble}`);
+  if (done >= count)
+    return { lastRunStatus: 'Completed', ready: { status: 'True', reason: 'Completed', message: '' } };
+  return {
+    lastRunStatus: 'Running',
+    ready: { status: 'False', reason: 'Running', message: `${done} of ${count} copied` },
+  };
+}
+
+function failed(reason: string, message: string): RunReport {
+  return { lastRunStatus: 'Failed', ready: { status: 'False', reason, message, isStalled: true } };
+}
+
+/** The moment that the oldest copy holds; undefined while there is one that has none. */
+export function findOldestCopy(transfers: readonly Transfer[]): string | undefined {
+  const times = transfers.map(({ status }) => status?.copiedAt ?? '');
+  return times.toSorted()[0] || undefined;
+}
+
+/** One run may fail or be slow before anybody is warned. `earlierDueMs` is the last time but one that it was due. */
+export function judgeLag(
+  { metadata, spec: { maxLagSeconds } }: Replicator,
+  transfers: readonly Transfer[],
+  { nowMs, earlierDueMs }: { readonly nowMs: number; readonly earlierDueMs: number | undefined },
+): Saying {
+  const leastMs =
+    maxLagSeconds === undefined ? (earlierDueMs ?? -Infinity) - allowanceMs : nowMs - maxLagSeconds * 1_000;
+  // What never had a copy has lacked one since somebody wanted it.
+  const ages = transfers.map(({ metadata: { creationTimestamp }, spec, status }) => ({
+    since: status?.copiedAt ?? creationTimestamp ?? '',
+    name: spec.of.name,
+  }));
+  const late = ages
+    .filter(({ since }) => Date.parse(since) < leastMs)
+    .toSorted((a, b) => (a.since < b.since ? -1 : 1));
+  const [oldest] = late;
+  if (oldest !== undefined) {
+    const message = `${late.length} of ${ages.length} copies are too old: nothing of ${oldest.name} has been copied since ${oldest.since}`;
+    return { status: 'False', reason: 'Lagging', message };
+  }
+  return ages.length === 0 && Date.parse(metadata.creationTimestamp ?? '') < leastMs
+    ? { status: 'Unknown', reason: 'NoCopies', message: 'it has copied nothing' }
+    : { status: 'True', reason: 'Fresh', message: '' };
+}

@@ -1,0 +1,60 @@
+import { expandPresent } from '../../api/expand-instance.ts';
+import type { Instance, InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import type { StorageVolume, StorageVolumeSpec } from '../../api/generated/storage-volume.ts';
+import type { TransferSpec } from '../../api/generated/transfer.ts';
+import { musterGroup, type ObjectMeta } from '../../api/meta.ts';
+
+/** Where the copy is to be: what the transfer says, or what is there already. */
+export interface Destination<T> extends Pick<TransferSpec, 'member' | 'pool'> {
+  readonly existing: T | undefined;
+}
+
+type Marks = Pick<ObjectMeta, 'annotations' | 'labels'>;
+
+/** Labels and annotations, but none that Muster or kubectl act on. Owners and finalizers mean nothing in another cluster. */
+export function carryMarks({ labels = {}, annotations = {} }: Marks): Required<Marks> {
+  const keep = (marks: Readonly<Record<string, string>>) =>
+    Object.fromEntries(
+      Object.entries(marks).filter(
+        ([key]) => !key.includes(`${musterGroup}/`) && !key.startsWith('kubectl.kubernetes.io/'),
+      ),
+    );
+  return { labels: keep(labels), annotations: keep(annotations) };
+}
+
+/** The settings of the original. What names members, and what was done once to one disk, stays that of the copy. */
+export function carryInstance(
+  { spec }: Instance,
+  { existing, member, pool }: Destination<Instance>,
+  getProfile: (name: string) => Profile | undefined,
+): InstanceSpec {
+  const own = existing?.spec ?? { placement: member === undefined ? undefined : { member } };
+  const { from, hold, placement, rebuild, renamedFrom, restore, standby } = own;
+  const carried: InstanceSpec = {
+    ...{ ...spec, from, hold, placement, rebuild, renamedFrom, restore },
+    image: existing === undefined ? spec.image : existing.spec.image,
+    standby: standby ?? (spec.standby && { ...spec.standby, member: undefined }),
+  };
+  const wanted = existing === undefined ? pool : findRoot(existing.spec, getProfile)?.[1].disk?.pool;
+  const [name, root] = findRoot(carried, getProfile) ?? [];
+  if (wanted === undefined || name === undefined || root?.disk?.pool === wanted) return carried;
+  const moved: InstanceDevice = { type: 'disk', disk: { ...root?.disk, pool: wanted } };
+  return { ...carried, devices: { ...carried.devices, [name]: moved } };
+}
+
+export function findRoot(
+  spec: InstanceSpec,
+  getProfile: (name: string) => Profile | undefined,
+): readonly [string, InstanceDevice] | undefined {
+  return [...expandPresent({ spec }, getProfile).devices].find(([, { disk }]) => disk?.path === '/');
+}
+
+export function carryVolume(
+  { spec }: StorageVolume,
+  { existing, member, pool = spec.pool }: Destination<StorageVolume>,
+): StorageVolumeSpec {
+  const own = existing?.spec ?? { pool, member };
+  const { from, hold, restore, volumeName } = own;
+  return { ...spec, from, hold, restore, volumeName, pool: own.pool, member: own.member };
+}

@@ -1,0 +1,105 @@
+import { findCondition } from '../../api/conditions.ts';
+import { instanceType } from '../../api/defaults.ts';
+import { expandPresent } from '../../api/expand-instance.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { TransferSpec } from '../../api/generated/transfer.ts';
+import { volumesOf } from '../instance/devices.ts';
+
+export type Disk = Instance | StorageVolume;
+
+/** The namespace that things come from. */
+export interface Origin {
+  readonly instances: readonly Instance[];
+  readonly getProfile: (name: string) => Profile | undefined;
+}
+
+export function isInstance(disk: Disk): disk is Instance {
+  return disk.kind === 'Instance';
+}
+
+export function sayDisk({ kind, metadata }: Pick<Disk, 'kind' | 'metadata'>): string {
+  return `${kind === 'Instance' ? 'instance' : 'volume'} ${metadata.name}`;
+}
+
+/** The names of the instances that name each volume. */
+export function mapUsers({ instances, getProfile }: Origin): ReadonlyMap<string, readonly string[]> {
+  const uses = instances.flatMap((instance) =>
+    volumesOf(expandPresent(instance, getProfile).devices).map((volume) => ({ volume, instance })),
+  );
+  return new Map(
+    [...Map.groupBy(uses, ({ volume }) => volume)].map(([volume, all]) => [
+      volume,
+      all.map(({ instance }) => instance.metadata.name),
+    ]),
+  );
+}
+
+/** A replicator makes a transfer of its own for a volume that several instances name. */
+export function listVolumesAlong({ of, mode }: TransferSpec, origin: Origin): readonly string[] {
+  if (of.kind !== 'Instance') return [];
+  return [...mapUsers(origin)]
+    .filter(([, users]) => users.includes(of.name) && (mode !== 'Replicate' || users.length === 1))
+    .map(([volume]) => volume);
+}
+
+/** Why an original cannot travel in this way. */
+export function judgeOriginal(
+  { of, mode }: TransferSpec,
+  original: Disk,
+  origin: Origin,
+): string | undefined {
+  const what = sayDisk(original);
+  if (original.metadata.deletionTimestamp !== undefined) return `${what} is being deleted`;
+  if (original.spec.hold !== undefined) return `${what} is held by another transfer`;
+  if (!isMade(original)) return `${what} has no disk yet`;
+  if (mode !== 'Move') return undefined;
+  const [owner] = original.metadata.ownerReferences ?? [];
+  if (owner !== undefined) return `${what} belongs to ${owner.kind} ${owner.name}, which would make it anew`;
+  if (isInstance(original)) return judgeLeaving(original, origin);
+  const other = mapUsers(origin)
+    .get(original.metadata.name)
+    ?.find((user) => of.kind !== 'Instance' || user !== of.name);
+  return other && `${what} is also used by instance ${other}, which stays`;
+}
+
+function judgeLeaving(original: Instance, { getProfile }: Origin): string | undefined {
+  const what = sayDisk(original);
+  if (expandPresent(original, getProfile).security.protectedFromDeletion === true)
+    return `${what} is protected from deletion; set its spec.security.protectedFromDeletion to false first`;
+  return original.spec.statefulStop === true
+    ? `${what} keeps its memory when it stops, which does not travel between clusters; take spec.statefulStop away`
+    : undefined;
+}
+
+/** Why what has the name of the copy cannot be overwritten. */
+export function judgeExisting({ mode }: TransferSpec, original: Disk, existing: Disk): string | undefined {
+  const what = sayDisk(existing);
+  if (mode !== 'Refresh' && mode !== 'Replicate')
+    return `${what} exists there already; choose another name, or refresh it`;
+  if (existing.metadata.deletionTimestamp !== undefined) return `${what} is being deleted there`;
+  if (typeOf(existing) !== typeOf(original))
+    return `${what} is of type ${typeOf(existing)} there, not ${typeOf(original)}`;
+  if (existing.spec.hold !== undefined) return `${what} is held by another transfer there`;
+  return mode === 'Refresh' && isInstance(existing) && !isAtRest(existing)
+    ? `${what} runs there; stop it first`
+    : undefined;
+}
+
+function typeOf(disk: Disk): string {
+  return isInstance(disk) ? instanceType(disk.spec) : (disk.spec.contentType ?? 'filesystem');
+}
+
+export function isMade(disk: Disk): boolean {
+  return (isInstance(disk) ? disk.status?.imageDigest : disk.status?.path) !== undefined;
+}
+
+/** Its member has said so of the spec as it is now. One that is offline says nothing, and may run it. */
+export function isAtRest({ metadata, status }: Instance): boolean {
+  if (status?.member === undefined) return true;
+  const running = findCondition(status, 'Running');
+  const isUnsure =
+    ['Starting', 'Stopping', 'Unknown'].includes(status.state ?? '') || status.move !== undefined;
+  return running?.status === 'False' && running.observedGeneration === metadata.generation && !isUnsure;
+}

@@ -1,0 +1,38 @@
+import { createHash } from 'node:crypto';
+import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import { isTrue } from '../../api/conditions.ts';
+import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
+import { standbyLabel } from '../../api/standby.ts';
+
+/** On the Snapshots that a transfer deletes when it is done: its `status.run`. */
+export const transferLabel = 'muster.dev/transfer';
+/** On a Snapshot of what a transfer has overwritten. It stays where it is. */
+export const overwrittenLabel = 'muster.dev/overwritten';
+
+export function digestOf(...words: readonly (string | undefined)[]): string {
+  return createHash('sha256').update(JSON.stringify(words)).digest('hex').slice(0, 12);
+}
+
+export function nameOwnSnapshot({ kind, name }: SnapshotOf, own: string): string {
+  return kind === 'Instance' ? `${name}.${own}` : nameVolumeSnapshot(name, own);
+}
+
+/** Those that people and schedules have taken, as far as they are there and will be for a while. */
+export function listHistory(all: readonly Snapshot[], of: SnapshotOf, nowMs: number): readonly Snapshot[] {
+  return all.filter(
+    ({ metadata: { labels = {}, deletionTimestamp }, spec, status }) =>
+      spec.of.kind === of.kind &&
+      spec.of.name === of.name &&
+      deletionTimestamp === undefined &&
+      [transferLabel, standbyLabel].every((label) => labels[label] === undefined) &&
+      (status?.takenAt === undefined || isTrue(status, 'Ready')) &&
+      !(Date.parse(spec.expiresAt ?? '') <= nowMs),
+  );
+}
+
+/** `web.before` of `web` becomes `shop.before` of `shop`. */
+export function renameSnapshot(name: string, original: SnapshotOf, copy: SnapshotOf): string {
+  if (original.name === copy.name) return name;
+  const prefix = nameOwnSnapshot(original, '');
+  return nameOwnSnapshot(copy, name.startsWith(prefix) ? name.slice(prefix.length) : name);
+}

@@ -1,0 +1,177 @@
+import assert from 'node:assert/strict';
+import { namespaces } from '../../../src/api/builtin.ts';
+import { snapshots } from '../../../src/api/generated/resources.ts';
+import {
+  readReplicaState,
+  replicaClusterAnnotation,
+  replicaModeLabel,
+  replicatedAtAnnotation,
+  standbySinceAnnotation,
+} from '../../../src/api/replica.ts';
+import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
+import { createTestClient, type TestClient } from '../../support/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
+import { neverAborted } from '../../support/build-objects.ts';
+import { createTenant, type Tenant } from '../../support/tenant.ts';
+
+const rbac = '/apis/rbac.authorization.k8s.io/v1';
+const root = '/apis/muster.dev/v1alpha1/namespaces/shop';
+const of = { kind: 'Instance', name: 'web' };
+const kinds: Readonly<Record<string, string>> = {
+  instances: 'Instance',
+  replicators: 'Replicator',
+  snapshots: 'Snapshot',
+  transfers: 'Transfer',
+};
+
+describe('apiserver: who may use a link, and what a standby takes', () => {
+  let server: TestApiServer;
+  let admin: TestClient;
+  let tenant: Tenant;
+  const asLink = (link: string) => ({ 'impersonate-user': `system:link:${link}` });
+
+  async function create(
+    client: TestClient,
+    plural: string,
+    name: string,
+    spec: object,
+    { annotations = {}, headers = {} } = {},
+  ) {
+    const object = {
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: kinds[plural],
+      metadata: { name, annotations },
+      spec,
+    };
+    const { code, text } = await client.send('POST', `${root}/${plural}`, object, headers);
+    return `${code} ${text}`;
+  }
+  async function patch(path: string, body: object, headers = {}) {
+    const { code, text } = await admin.send('PATCH', path, body, {
+      'content-type': 'application/merge-patch+json',
+      ...headers,
+    });
+    return `${code} ${text}`;
+  }
+  const bind = (path: string, user: string, role: string) =>
+    admin.send('POST', `${rbac}/${path}`, {
+      metadata: { name: `${role}-${user}` },
+      subjects: [{ kind: 'User', name: user }],
+      roleRef: { kind: 'ClusterRole', name: role },
+    });
+  const setMode = (mode: string, annotations = {}) =>
+    patch('/api/v1/namespaces/shop', { metadata: { labels: { [replicaModeLabel]: mode }, annotations } });
+  async function read<T>(ask: (api: ReturnType<typeof createClusterApi>) => Promise<T>): Promise<T> {
+    const api = createClusterApi({ server: server.url, ...server.adminTls });
+    return ask(api).finally(() => api.close());
+  }
+  const readSince = async () =>
+    readReplicaState(await read((api) => api.get(namespaces, { name: 'shop' }, neverAborted))).since;
+
+  before(async () => {
+    server = await startTestApiServer();
+    admin = createTestClient(server.url, server.adminTls);
+    tenant = await createTenant({ ...server, namespace: 'shop' });
+    for (const link of ['paris', 'rome'])
+      await bind('namespaces/shop/rolebindings', `system:link:${link}`, 'muster:link-peer');
+  });
+  after(async () => {
+    await Promise.all([tenant.close(), admin.close()]);
+    await server.close();
+  });
+
+  const overLink = (link: string, name: string) =>
+    Promise.all([
+      create(tenant.api, 'transfers', name, { of, from: link }),
+      create(tenant.api, 'replicators', name, { cluster: link }),
+      create(tenant.api, 'snapshots', name, { of, from: { cluster: link, name: 'x', uid: 'u' } }),
+    ]);
+
+  it('lets no tenant use a link, not even with all rights in the namespace', async () => {
+    await bind('namespaces/shop/rolebindings', tenant.user, 'cluster-admin');
+    for (const answer of await overLink('paris', 'a'))
+      assert.match(answer, /^403 .*cannot use resource \\"clusterlinks/);
+  });
+
+  it('lets a tenant use the link that was granted, and no other', async () => {
+    const rules = [
+      { verbs: ['use'], apiGroups: ['muster.dev'], resources: ['clusterlinks'], resourceNames: ['paris'] },
+    ];
+    await admin.send('POST', `${rbac}/clusterroles`, { metadata: { name: 'paris' }, rules });
+    await bind('clusterrolebindings', tenant.user, 'paris');
+    for (const answer of await overLink('paris', 'b')) assert.match(answer, /^201/);
+    for (const answer of await overLink('rome', 'c')) assert.match(answer, /^403/);
+  });
+
+  it('takes one replicator for each link, with a schedule and keys that make sense', async () => {
+    assert.match(
+      await create(admin, 'replicators', 'd', { cluster: 'paris' }),
+      /^422 .*replicator b .* goes there already/,
+    );
+    assert.match(
+      await create(admin, 'replicators', 'd', { cluster: 'rome', schedule: 'often' }),
+      /^422 .*not a schedule/,
+    );
+    assert.match(await create(admin, 'replicators', 'd', { cluster: 'rome', config: { other: '' } }), /^422/);
+    assert.match(await create(admin, 'replicators', 'd', {}), /^422/);
+  });
+
+  it('lets a linked cluster reach no third one', async () => {
+    const headers = asLink('paris');
+    assert.match(await create(admin, 'transfers', 'e', { of, to: 'rome' }, { headers }), /^403/);
+    assert.match(
+      await create(
+        admin,
+        'snapshots',
+        'e',
+        { of, from: { cluster: 'rome', name: 'x', uid: 'u' } },
+        { headers },
+      ),
+      /^201/,
+    );
+    const found = await read((api) => api.get(snapshots, { namespace: 'shop', name: 'e' }, neverAborted));
+    assert.equal(found?.spec.from?.cluster, 'paris');
+  });
+
+  it('stamps each demotion, and lets nobody else say since when', async () => {
+    assert.match(await setMode('spare'), /^422/);
+    await setMode('standby', { [replicaClusterAnnotation]: 'paris' });
+    const first = await readSince();
+    await setMode('standby', { [standbySinceAnnotation]: 'forged' });
+    assert.equal(await readSince(), first);
+    await setMode('leader');
+    await setMode('standby');
+    assert(![first, undefined].includes(await readSince()));
+  });
+
+  it('takes new instances only as replicas from its link, starts none, and takes none after a promotion', async () => {
+    const annotations = { [standbySinceAnnotation]: await readSince() };
+    const spec = { image: 'busybox', running: false };
+    assert.match(await create(admin, 'instances', 'web', spec, { annotations }), /^403 .*is a standby/);
+    assert.match(
+      await create(admin, 'instances', 'web', spec, { headers: asLink('paris') }),
+      /^403 .*is a standby/,
+    );
+    assert.match(
+      await create(admin, 'instances', 'web', spec, { annotations, headers: asLink('rome') }),
+      /^403 .*only from the link/,
+    );
+    assert.match(
+      await create(admin, 'instances', 'web', spec, { annotations, headers: asLink('paris') }),
+      /^201/,
+    );
+    assert.match(await patch(`${root}/instances/web`, { spec: { running: true } }), /^403 .*starts nothing/);
+    assert.match(await patch(`${root}/instances/web`, { spec: { description: 'edited' } }), /^200/);
+    const replicate = (at: string) =>
+      patch(
+        `${root}/instances/web`,
+        { metadata: { annotations: { [replicatedAtAnnotation]: at } }, spec: { restore: { snapshot: at } } },
+        asLink('paris'),
+      );
+    assert.match(await replicate('1'), /^200/);
+    await setMode('leader');
+    assert.match(await replicate('2'), /^403 .*promoted since/);
+    await setMode('standby');
+    assert.match(await replicate('3'), /^403 .*promoted since/);
+  });
+});

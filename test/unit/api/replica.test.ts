@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import {
+  finalAnnotation,
+  judgeModes,
+  judgePromotion,
+  standbySinceAnnotation,
+  type OtherNamespace,
+} from '../../../src/api/replica.ts';
+import { buildInstance } from '../../support/build-objects.ts';
+
+describe('api/replica', () => {
+  const runs = [
+    ['leader', 'standby', false, /^$/],
+    ['leader', 'leader', false, /leader both here and in cluster b/],
+    ['leader', undefined, false, /standby mode in cluster b/],
+    ['standby', 'standby', false, /leader mode here/],
+    [undefined, 'standby', false, /leader mode here/],
+    ['standby', 'leader', true, /^$/],
+    ['standby', 'standby', true, /^$/],
+    ['standby', undefined, true, /leader mode in cluster b/],
+    ['leader', 'standby', true, /standby mode here/],
+    ['leader', 'leader', true, /leader both/],
+  ] as const;
+  for (const [local, remote, isRestore, want] of runs) {
+    it(`judges a ${isRestore ? 'restore' : 'run'} of ${local ?? 'no mode'} with ${remote ?? 'no mode'}`, () => {
+      assert.match(judgeModes({ local, remote, isRestore }, 'b') ?? '', want);
+    });
+  }
+
+  const web = (annotations: Record<string, string> = {}) => [buildInstance('web', { annotations })];
+  const promotions: readonly (readonly [string, Partial<OtherNamespace>, RegExp])[] = [
+    ['refuses beside a leader', { mode: 'leader' }, /still in leader mode/],
+    [
+      'refuses where a replicator would find no standby',
+      { mode: undefined, isTarget: true },
+      /not in standby/,
+    ],
+    ['lets a namespace without a mode be', { mode: undefined, theirs: web() }, /^$/],
+    ['accepts a standby that holds only replicas', { theirs: web({ [standbySinceAnnotation]: 't2' }) }, /^$/],
+    [
+      'refuses what has run since it was a replica',
+      { theirs: web({ [standbySinceAnnotation]: 't1' }), ours: web() },
+      /Instance web may hold/,
+    ],
+    [
+      'accepts what was fetched after the demotion',
+      { theirs: web(), ours: web({ [finalAnnotation]: 't2' }) },
+      /^$/,
+    ],
+    [
+      'refuses what was fetched after an earlier one',
+      { theirs: web(), ours: web({ [finalAnnotation]: 't1' }) },
+      /may hold/,
+    ],
+  ];
+  for (const [name, other, want] of promotions) {
+    it(`at a promotion ${name}`, () => {
+      assert.match(
+        judgePromotion({ mode: 'standby', since: 't2', isTarget: false, theirs: [], ours: [], ...other }) ??
+          '',
+        want,
+      );
+    });
+  }
+});

@@ -1,0 +1,205 @@
+import assert from 'node:assert/strict';
+import type { Instance, InstanceSpec } from '../../../../src/api/generated/instance.ts';
+import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
+import type { TransferSpec } from '../../../../src/api/generated/transfer.ts';
+import { carryInstance, carryMarks, carryVolume } from '../../../../src/reconcilers/transfer/carry-over.ts';
+import {
+  isAtRest,
+  judgeExisting,
+  judgeOriginal,
+  listVolumesAlong,
+  type Disk,
+} from '../../../../src/reconcilers/transfer/judge-plan.ts';
+import {
+  digestOf,
+  listHistory,
+  renameSnapshot,
+} from '../../../../src/reconcilers/transfer/name-snapshots.ts';
+import {
+  buildCondition,
+  buildInstance,
+  buildProfile,
+  buildVolume,
+  type Differences,
+} from '../../../support/build-objects.ts';
+
+const of = { kind: 'Instance', name: 'web' } as const;
+const rootIn = (pool: string) => ({ root: { type: 'disk', disk: { path: '/', pool } } }) as const;
+const using = (...volumes: readonly string[]): Partial<InstanceSpec> => ({
+  devices: Object.fromEntries(
+    volumes.map((volume) => [volume, { type: 'disk', disk: { path: `/${volume}`, volume } }]),
+  ),
+});
+const web = (differences: Differences<Instance> = {}) =>
+  buildInstance('web', { status: { imageDigest: 'd' }, ...differences });
+const getProfile = () => buildProfile('default', { spec: { devices: rootIn('local') } });
+const origin = {
+  getProfile,
+  instances: [web({ spec: using('own', 'common') }), buildInstance('db', { spec: using('common') })],
+};
+const plain = (value: object): unknown => JSON.parse(JSON.stringify(value));
+const stopped = {
+  member: 'a',
+  state: 'Stopped' as const,
+  conditions: [buildCondition('Running', { status: 'False' })],
+};
+
+describe('reconcilers/transfer', () => {
+  it('carries no label or annotation that Muster or kubectl act on', () => {
+    const marks = {
+      app: 'x',
+      'muster.dev/restore': 'true',
+      'a.muster.dev/b': '',
+      'kubectl.kubernetes.io/c': '',
+    };
+    assert.deepEqual(carryMarks({ labels: marks, annotations: marks }), {
+      labels: { app: 'x' },
+      annotations: { app: 'x' },
+    });
+    assert.deepEqual(carryMarks({}), { labels: {}, annotations: {} });
+  });
+
+  const history = {
+    renamedFrom: 'db',
+    rebuild: '1',
+    restore: { snapshot: 's' },
+    hold: 'h',
+    placement: { member: 'n9' },
+  };
+  const carried = [
+    [
+      'leaves behind what would act on other objects or members',
+      { ...history, standby: { everySeconds: 60, member: 'n8' } },
+      {},
+      { standby: { everySeconds: 60 } },
+    ],
+    [
+      'puts a new one where the transfer says',
+      {},
+      { member: 'n1', pool: 'fast' },
+      { placement: { member: 'n1' }, devices: rootIn('fast') },
+    ],
+    ['needs no device where the profile there has the pool', {}, { pool: 'local' }, {}],
+    [
+      'leaves a copy its place, pool, image and history',
+      { image: 'other', devices: rootIn('fast'), description: 'new' },
+      { existing: web({ spec: history }), pool: 'slow' },
+      { ...history, devices: rootIn('local'), description: 'new' },
+    ],
+  ] as const;
+  for (const [name, spec, destination, want] of carried) {
+    it(name, () => {
+      const found = carryInstance(web({ spec }), { existing: undefined, ...destination }, getProfile);
+      assert.deepEqual(plain(found), { image: 'busybox', ...want });
+    });
+  }
+
+  it('gives a volume the size of its original, and nothing that names a place there', () => {
+    const original = buildVolume('data', {}, '2GiB');
+    Object.assign(original.spec, {
+      pool: 'fast',
+      member: 'n9',
+      volumeName: 'other',
+      restore: { snapshot: 's' },
+    });
+    assert.deepEqual(plain(carryVolume(original, { existing: undefined })), { pool: 'fast', size: '2GiB' });
+    assert.deepEqual(plain(carryVolume(original, { existing: buildVolume('data') })), {
+      pool: 'local',
+      size: '2GiB',
+    });
+  });
+
+  it('takes along all volumes, but for a replica only those that are its alone', () => {
+    assert.deepEqual(listVolumesAlong({ of }, origin), ['own', 'common']);
+    assert.deepEqual(listVolumesAlong({ of, mode: 'Replicate' }, origin), ['own']);
+    assert.deepEqual(listVolumesAlong({ of: { ...of, kind: 'StorageVolume' } }, origin), []);
+  });
+
+  const owner = { apiVersion: 'v', kind: 'InstanceSet', name: 'set', uid: 'u' };
+  const originals: readonly (readonly [TransferSpec['mode'], Disk, RegExp])[] = [
+    ['Copy', web({ ownerReferences: [owner] }), /^$/],
+    ['Copy', web({ deletionTimestamp: 'now' }), /being deleted/],
+    ['Copy', web({ spec: { hold: 'h' } }), /held by another/],
+    ['Copy', web({ status: {} }), /no disk yet/],
+    ['Copy', buildVolume('common'), /^$/],
+    ['Move', web(), /^$/],
+    ['Move', web({ ownerReferences: [owner] }), /belongs to InstanceSet set/],
+    ['Move', web({ spec: { security: { protectedFromDeletion: true } } }), /protected/],
+    ['Move', web({ spec: { statefulStop: true } }), /keeps its memory/],
+    ['Move', buildVolume('own'), /^$/],
+    ['Move', buildVolume('common'), /also used by instance db/],
+  ];
+  for (const [mode, original, want] of originals) {
+    it(`judges the original ${original.metadata.name} of a ${mode ?? ''}: ${want.source}`, () => {
+      assert.match(judgeOriginal({ of, mode }, original, origin) ?? '', want);
+    });
+  }
+
+  const existing: readonly (readonly [TransferSpec['mode'], Disk, RegExp])[] = [
+    [undefined, web(), /exists there already/],
+    ['Move', web(), /exists there already/],
+    ['Refresh', web({ status: stopped }), /^$/],
+    ['Refresh', web({ status: { member: 'a' } }), /runs there/],
+    ['Refresh', buildVolume('web'), /of type filesystem there/],
+    ['Replicate', web({ status: { member: 'a' } }), /^$/],
+    ['Replicate', web({ deletionTimestamp: 'now' }), /being deleted/],
+    ['Replicate', web({ spec: { type: 'virtual-machine' } }), /virtual-machine there, not container/],
+    ['Replicate', web({ spec: { hold: 'h' } }), /held by another/],
+  ];
+  for (const [mode, copy, want] of existing) {
+    it(`judges what a ${mode ?? 'Copy'} finds there: ${want.source}`, () => {
+      assert.match(judgeExisting({ of, mode }, web(), copy) ?? '', want);
+    });
+  }
+
+  const rests: readonly (readonly [string, Differences<Instance>, boolean])[] = [
+    ['on no member', {}, true],
+    ['stopped', { status: stopped }, true],
+    ['stopped before its spec changed', { generation: 2, status: stopped }, false],
+    ['on a member that is offline', { status: { ...stopped, state: 'Unknown' } }, false],
+    ['about to start', { status: { ...stopped, state: 'Starting' } }, false],
+    [
+      'on its way to another member',
+      { status: { ...stopped, move: { to: 'b', reason: 'Requested' } } },
+      false,
+    ],
+    ['running', { status: { ...stopped, conditions: [buildCondition('Running')] } }, false],
+  ];
+  for (const [name, differences, want] of rests)
+    it(`knows whether one is at rest that is ${name}`, () => assert.equal(isAtRest(web(differences)), want));
+
+  it('lists only the snapshots that people would miss', () => {
+    const build = (name: string, { spec, status, ...metadata }: Differences<Snapshot> = {}): Snapshot => ({
+      ...{ apiVersion: 'v', kind: 'Snapshot', metadata: { name, ...metadata }, spec: { of, ...spec } },
+      status: status ?? { takenAt: 'then', conditions: [buildCondition('Ready')] },
+    });
+    const all = [
+      build('kept'),
+      build('coming', { status: {} }),
+      build('lost', { status: { takenAt: 'then' } }),
+      build('expired', { spec: { expiresAt: '1970-01-01T00:00:00Z' } }),
+      build('going', { deletionTimestamp: 'now' }),
+      build('passing', { labels: { 'muster.dev/transfer': 'r' } }),
+      build('of-a-volume', { spec: { of: { ...of, kind: 'StorageVolume' } } }),
+    ];
+    assert.deepEqual(
+      listHistory(all, of, 1).map(({ metadata }) => metadata.name),
+      ['kept', 'coming'],
+    );
+  });
+
+  it('names snapshots after the copy', () => {
+    const volume = (name: string) => ({ kind: 'StorageVolume', name }) as const;
+    const shop = { ...of, name: 'shop' };
+    assert.deepEqual(
+      [
+        renameSnapshot('any', of, of),
+        renameSnapshot('web.a', of, shop),
+        renameSnapshot('any', of, shop),
+        renameSnapshot('volume-a.x', volume('a'), volume('b')),
+      ],
+      ['any', 'shop.a', 'shop.any', 'volume-b.x'],
+    );
+    assert.notEqual(digestOf('a', 'bc'), digestOf('ab', 'c'));
+  });
+});
