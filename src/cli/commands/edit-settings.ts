@@ -1,7 +1,14 @@
 import { text as readAll } from 'node:stream/consumers';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { clusterLinks, clusters, instances, members, profiles } from '../../api/generated/resources.ts';
+import {
+  clusterLinks,
+  clusters,
+  instances,
+  members,
+  profiles,
+  replicators,
+} from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import { keyOf, parseKey, type Resource } from '../../api/resource.ts';
@@ -14,6 +21,7 @@ import { getLink } from '../links/link-access.ts';
 import { getMember } from '../member-access.ts';
 import { openEditor } from '../../base/open-editor.ts';
 import type { GlobalFlags } from '../program/flags.ts';
+import { getReplicator } from '../replication/replicators.ts';
 import { UsageError } from '../usage-error.ts';
 
 type Editable = KubernetesObject & { readonly spec?: object | undefined };
@@ -46,6 +54,10 @@ export async function editProfile(connection: ClusterConnection, name: string): 
 
 export async function editLink(connection: ClusterConnection, name: string): Promise<void> {
   await edit(connection, clusterLinks, await getLink(connection, name));
+}
+
+export async function editReplicator(connection: ClusterConnection, name: string): Promise<void> {
+  await edit(connection, replicators, await getReplicator(connection, name));
 }
 
 async function edit<T extends Editable>(

@@ -12,6 +12,7 @@ import { getSnapshot, parseSnapshotWord } from '../instances/snapshot-access.ts'
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { withoutHistory } from '../instances/without-history.ts';
 import type { WaitFlags } from '../program/flags.ts';
+import { namesLink, transferInstance, type TransferFlags } from '../replication/transfer.ts';
 import { UsageError } from '../usage-error.ts';
 import { removeSnapshot, takeOne } from './instance-snapshots.ts';
 
@@ -22,8 +23,10 @@ export async function copyInstance(
   connection: ClusterConnection,
   source: string,
   name: string,
-  flags: PlaceFlags & WaitFlags,
+  flags: PlaceFlags & TransferFlags,
 ): Promise<void> {
+  if (namesLink(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
+  if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
   const { clusterApi, namespace, signal } = connection;
   const word = parseSnapshotWord(source);
   const instance = await getInstance(connection, word?.instance ?? source);

@@ -8,12 +8,12 @@ import { choosePlace, type PlaceFlags } from '../instances/choose-place.ts';
 import { getInstance } from '../instances/instance-access.ts';
 import { judgeProgress } from '../instances/progress.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
-import type { WaitFlags } from '../program/flags.ts';
 import { openProgressLine } from '../progress-line.ts';
+import { namesLink, transferInstance, type TransferFlags } from '../replication/transfer.ts';
 import { UsageError } from '../usage-error.ts';
 import { renameInstance } from './instance-copy.ts';
 
-interface MoveFlags extends PlaceFlags, WaitFlags {
+interface MoveFlags extends PlaceFlags, Pick<TransferFlags, 'instanceOnly' | 'live' | 'wait'> {
   readonly cancel?: boolean;
 }
 
@@ -28,6 +28,12 @@ export async function moveInstance(
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const { target, storage, cancel, wait } = flags;
+  if (namesLink(name, newName) && cancel !== true)
+    return transferInstance(connection, 'Move', [name, newName ?? ''], flags);
+  if (flags.instanceOnly === true || flags.live === true)
+    throw new UsageError(
+      'within a cluster the snapshots go along, and migration.stateful says whether it moves live',
+    );
   if (
     [newName, target, cancel].filter((given) => given !== undefined).length !== 1 ||
     (storage !== undefined && target === undefined)

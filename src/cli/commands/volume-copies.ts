@@ -9,6 +9,7 @@ import { chooseMember } from '../images/send-image.ts';
 import { requireExisting } from '../instances/require-existing.ts';
 import { getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';
+import { namesLink, transferVolume, type TransferFlags } from '../replication/transfer.ts';
 import { UsageError } from '../usage-error.ts';
 import { getVolume, makeVolume, type TargetFlags } from '../volume-access.ts';
 import { waitUntilReady } from '../wait-until-ready.ts';
@@ -22,8 +23,10 @@ export async function copyVolume(
   connection: ClusterConnection,
   source: string,
   target: string,
-  flags: TargetFlags & { readonly destinationTarget?: string },
+  flags: TargetFlags & TransferFlags & { readonly destinationTarget?: string },
 ): Promise<void> {
+  if (namesLink(source, target)) return transferVolume(connection, 'Copy', [source, target], flags);
+  if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
   const [fromPool = '', fromVolume = '', ...snapshot] = source.split('/');
   const [pool = '', name = '', ...more] = target.split('/');
   if (fromVolume === '' || name === '' || more.length > 0)

@@ -13,6 +13,7 @@ import { addInstanceCommands } from './instance-commands.ts';
 import { addClusterOption } from './link-commands.ts';
 import { addNetworkCommands } from './network-commands.ts';
 import { addProfileCommands } from './profile-commands.ts';
+import { addReplicaModeCommands, addReplicatorCommands } from './replication-commands.ts';
 import { addMoveCommands } from './move-commands.ts';
 import { addSnapshotCommands } from './snapshot-commands.ts';
 import { addSessionCommands } from './session-commands.ts';
@@ -41,6 +42,8 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addInstanceCommands(program);
   addSnapshotCommands(program);
   addMoveCommands(program);
+  addReplicatorCommands(program);
+  addReplicaModeCommands(program);
   addStorageCommands(program);
   addNetworkCommands(program);
   addSessionCommands(program);

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { doesInCluster, longestMs, namespaceOption, noWaitOption } from './flags.ts';
 
 /** `lxc copy`, `move`, `rename` and `rebuild`. */
@@ -7,9 +7,13 @@ export function addMoveCommands(program: Command): void {
   program
     .command('copy <source> <name>')
     .alias('cp')
-    .description('make an instance with the disk of another one, or of its snapshot: INSTANCE/SNAPSHOT')
+    .description(
+      'make an instance with the disk of another one, or of its snapshot: INSTANCE/SNAPSHOT; LINK:NAME is in a linked cluster',
+    )
     .option('--target <member>', 'where it goes, or @GROUP; by default to the same member')
     .option('-s, --storage <pool>', 'where its root disk is')
+    .option('--refresh', 'between clusters: bring a stopped copy that is there up to date')
+    .option('--instance-only', 'between clusters: without its snapshots')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).copyInstance, longestMs));
@@ -17,10 +21,12 @@ export function addMoveCommands(program: Command): void {
     .command('move <instance> [name]')
     .alias('mv')
     .description(
-      'move an instance with its snapshots and volumes to another member; it is restarted once, unless it moves live',
+      'move an instance with its snapshots and volumes to another member, or cluster (LINK:NAME); it is restarted once, unless it moves live',
     )
     .option('--target <member>', 'where it goes, or @GROUP')
     .option('-s, --storage <pool>', 'where its root disk is on that member')
+    .option('--instance-only', 'between clusters: without its snapshots')
+    .addOption(new Option('--live').hideHelp())
     .option('--cancel', 'let it stay where it is')
     .addOption(noWaitOption())
     .addOption(namespaceOption())

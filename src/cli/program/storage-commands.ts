@@ -115,11 +115,22 @@ function addVolumeCopyCommands(volume: Command): void {
   volume
     .command('copy <source> <target>')
     .alias('cp')
-    .description('copy POOL/VOLUME, or POOL/VOLUME/SNAPSHOT, to POOL/VOLUME')
+    .description(
+      'copy POOL/VOLUME, or POOL/VOLUME/SNAPSHOT, to POOL/VOLUME; LINK: before one names a linked cluster',
+    )
+    .option('--refresh', 'between clusters: bring a copy that is there up to date')
+    .option('--volume-only', 'between clusters: without its snapshots')
     .addOption(whoseOption())
     .option('--destination-target <member>', 'where the copy goes; by default to the same member')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).copyVolume, longestMs));
+  volume
+    .command('move <source> <target>')
+    .alias('mv')
+    .description('move POOL/VOLUME, which no instance uses, to or from a linked cluster: LINK:POOL/VOLUME')
+    .option('--destination-target <member>', 'where it goes')
+    .addOption(namespaceOption())
+    .action(doesInCluster(async () => (await import('../replication/transfer.ts')).moveVolume, longestMs));
   volume
     .command('export <pool> <volume> [file]')
     .description('write a volume with its snapshots into one file, also while it is used')

@@ -1,0 +1,131 @@
+import { isApiError } from '../../api/api-error.ts';
+import { namespaces } from '../../api/builtin.ts';
+import { instances, replicators, snapshots, storageVolumes } from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import {
+  judgePromotion,
+  readReplicaState,
+  replicaClusterAnnotation,
+  replicaModeLabel,
+  replicatedAtAnnotation,
+  type ReplicaMode,
+} from '../../api/replica.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { createClusterApi } from '../../runtime/create-cluster-api.ts';
+import { linkEndpoint } from '../../runtime/link-connection.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { UsageError } from '../usage-error.ts';
+import { requireLink } from './replicators.ts';
+
+interface ModeFlags {
+  readonly force?: boolean;
+}
+
+async function readState({ clusterApi, signal }: ClusterConnection, name: string) {
+  const found = await clusterApi.get(namespaces, { name }, signal);
+  if (found === undefined) throw new UsageError(`namespace "${name}" does not exist`);
+  return readReplicaState(found);
+}
+
+async function setMode(
+  { clusterApi, signal }: ClusterConnection,
+  name: string,
+  mode: ReplicaMode | null,
+  annotations: object = {},
+): Promise<void> {
+  const metadata = { labels: { [replicaModeLabel]: mode }, annotations };
+  await clusterApi.mergePatch(namespaces, { name }, { metadata }, {}, signal);
+}
+
+export async function promoteReplica(
+  connection: ClusterConnection,
+  name: string,
+  { force }: ModeFlags,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const { mode, cluster } = await readState(connection, name);
+  if (mode === 'leader') throw new UsageError(`namespace "${name}" is in leader mode already`);
+  const targets = (await clusterApi.list(replicators, { namespace: name }, signal)).items.map(
+    ({ spec }) => spec.cluster,
+  );
+  const links = new Set([...(cluster === undefined ? [] : [cluster]), ...targets]);
+  for (const link of force === true ? [] : links)
+    await checkOther(connection, name, { link, isTarget: targets.includes(link) });
+  await setMode(connection, name, 'leader');
+  // What was on its way can never take a disk's place now, and would keep that busy.
+  for (const { metadata, spec, status } of (await clusterApi.list(snapshots, { namespace: name }, signal))
+    .items) {
+    if (mode === 'standby' && spec.from !== undefined && status?.takenAt === undefined)
+      await clusterApi.delete(snapshots, metadata, {}, signal);
+  }
+  console.error(`Namespace ${name} is the leader.`);
+  for (const { metadata, spec } of mode === 'standby'
+    ? (await clusterApi.list(instances, { namespace: name }, signal)).items
+    : []) {
+    const at = metadata.annotations?.[replicatedAtAnnotation];
+    if (spec.hold !== undefined) console.error(`${metadata.name} has not arrived, and does not start`);
+    else if (at !== undefined) console.error(`${metadata.name} is as of ${at}`);
+  }
+}
+
+async function checkOther(
+  { clusterApi, endpoint, signal }: ClusterConnection,
+  name: string,
+  { link, isTarget }: { readonly link: string; readonly isTarget: boolean },
+): Promise<void> {
+  const other = createClusterApi(linkEndpoint(endpoint, link));
+  try {
+    const state = readReplicaState(await other.get(namespaces, { name }, signal));
+    const [theirs, ours] = [await listDisks(other, name, signal), await listDisks(clusterApi, name, signal)];
+    const problem = judgePromotion({ ...state, isTarget, theirs, ours });
+    if (problem !== undefined) throw new UsageError(`in cluster ${link} ${problem}, or pass --force`);
+  } catch (error) {
+    if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
+    console.error(`warning: ${describeError(error)}`);
+    console.error(`warning: if the instances still run in cluster ${link}, they now run twice`);
+  } finally {
+    await other.close();
+  }
+}
+
+async function listDisks(
+  api: ClusterApi,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<readonly KubernetesObject[]> {
+  return [
+    ...(await api.list(instances, { namespace }, signal)).items.filter(
+      ({ status }) => status?.imageDigest !== undefined,
+    ),
+    ...(await api.list(storageVolumes, { namespace }, signal)).items.filter(
+      ({ status }) => status?.path !== undefined,
+    ),
+  ];
+}
+
+export async function demoteReplica(
+  connection: ClusterConnection,
+  name: string,
+  { force, from }: ModeFlags & { readonly from?: string },
+): Promise<void> {
+  const { mode, cluster } = await readState(connection, name);
+  if (mode === 'standby' && (from ?? cluster) === cluster)
+    throw new UsageError(`namespace "${name}" is in standby mode already`);
+  if ((from ?? cluster) === undefined && force !== true)
+    throw new UsageError(
+      `namespace "${name}" names no cluster to take replicas from: pass --from LINK, or --force`,
+    );
+  if (from !== undefined) await requireLink(connection, from);
+  await setMode(connection, name, 'standby', { [replicaClusterAnnotation]: from });
+  console.error(
+    `Namespace ${name} is a standby: its instances are shut down, and start when it is promoted.`,
+  );
+}
+
+export async function clearReplica(connection: ClusterConnection, name: string): Promise<void> {
+  if ((await readState(connection, name)).mode === undefined)
+    throw new UsageError(`namespace "${name}" is not in a replica mode`);
+  await setMode(connection, name, null);
+  console.error(`Namespace ${name} is neither leader nor standby; its instances run as their specs say.`);
+}

@@ -1,0 +1,104 @@
+import { randomBytes } from 'node:crypto';
+import { transfers } from '../../api/generated/resources.ts';
+import type { TransferSpec } from '../../api/generated/transfer.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import type { WaitFlags } from '../program/flags.ts';
+import { UsageError } from '../usage-error.ts';
+import { waitUntil } from '../wait-until-ready.ts';
+
+export interface TransferFlags extends WaitFlags {
+  readonly target?: string | undefined;
+  readonly storage?: string | undefined;
+  readonly refresh?: boolean;
+  readonly instanceOnly?: boolean;
+  readonly volumeOnly?: boolean;
+  readonly live?: boolean;
+}
+
+/** `LINK:` before a name, as `lxc` has remotes. */
+export function namesLink(...words: readonly (string | undefined)[]): boolean {
+  return words.some((word) => word?.includes(':') === true);
+}
+
+function parseWords(source: string, target: string) {
+  const [from, to] = [source, target].map((word) => (word.includes(':') ? word.split(':')[0] : undefined));
+  if ((from === undefined) === (to === undefined))
+    throw new UsageError(
+      'one of the two is in this cluster, and the other has its link before it: LINK:NAME',
+    );
+  const [original = '', copy = ''] = [source, target].map((word) => word.slice(word.indexOf(':') + 1));
+  return { from, to, original, copy };
+}
+
+export function transferInstance(
+  connection: ClusterConnection,
+  mode: 'Copy' | 'Move',
+  [source, target]: readonly [string, string],
+  flags: TransferFlags,
+): Promise<void> {
+  const { from, to, original, copy } = parseWords(source, target);
+  if (original.includes('/'))
+    throw new UsageError(
+      'a snapshot is not copied to another cluster by itself; copy it to an instance first',
+    );
+  if (flags.live === true)
+    throw new UsageError('a live move to another cluster is not served; without --live it is shut down once');
+  const spec = { of: { kind: 'Instance', name: original }, from, to, mode, name: copy || undefined } as const;
+  return carryOut(connection, { ...spec, pool: flags.storage, member: flags.target }, flags);
+}
+
+/** `[LINK:]POOL/VOLUME` twice. */
+export function transferVolume(
+  connection: ClusterConnection,
+  mode: 'Copy' | 'Move',
+  [source, target]: readonly [string, string],
+  flags: TransferFlags & { readonly destinationTarget?: string },
+): Promise<void> {
+  const { from, to, original, copy } = parseWords(source, target);
+  const [[, name = '', ...snapshot], [pool = '', newName]] = [original.split('/'), copy.split('/')];
+  if (name === '' || pool === '' || snapshot.length > 0)
+    throw new UsageError('between clusters write POOL/VOLUME twice, and LINK: before one of them');
+  const spec = { of: { kind: 'StorageVolume', name }, from, to, mode, name: newName, pool } as const;
+  return carryOut(connection, { ...spec, member: flags.destinationTarget }, flags);
+}
+
+export function moveVolume(
+  connection: ClusterConnection,
+  source: string,
+  target: string,
+  flags: TransferFlags,
+): Promise<void> {
+  if (namesLink(source, target)) return transferVolume(connection, 'Move', [source, target], flags);
+  throw new UsageError(
+    'within a cluster a volume moves with its instance; "muster volume copy" makes another',
+  );
+}
+
+/** One write: the cluster does the rest, also when this program ends before. */
+async function carryOut(
+  connection: ClusterConnection,
+  given: TransferSpec,
+  flags: TransferFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  if (given.member?.startsWith('@') === true)
+    throw new UsageError('a cluster group cannot be named in another cluster; name a member, or none');
+  const spec: TransferSpec = {
+    ...given,
+    ...(flags.refresh === true ? { mode: 'Refresh' } : {}),
+    withoutSnapshots: flags.instanceOnly ?? flags.volumeOnly,
+  };
+  const { apiVersion, kind } = transfers;
+  const metadata = { namespace, name: `${spec.of.name}-${randomBytes(3).toString('hex')}` };
+  const created = await clusterApi.create(transfers, { apiVersion, kind, metadata, spec }, signal);
+  console.error(`"kubectl delete transfer -n ${namespace} ${metadata.name}" calls it off`);
+  if (flags.wait === false) return;
+  const { status } = await waitUntil(connection, transfers, created, (seen) =>
+    ['Completed', 'Failed'].includes(seen.status?.phase ?? ''),
+  );
+  await clusterApi.delete(transfers, metadata, {}, signal);
+  if (status?.phase === 'Failed') throw new Error(findCondition(status, 'Ready')?.message);
+  const where = spec.to === undefined ? 'here' : `in cluster ${spec.to}`;
+  console.error(`${spec.name ?? spec.of.name} is ${where}`);
+}

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { storageVolumes } from '../../src/api/generated/resources.ts';
+import { clusterTimeoutMs } from '../support/cluster.ts';
+import { applyImage } from '../support/instances.ts';
+import { useLinkedClusters } from '../support/linked-clusters.ts';
+import { launchDiarist, runInside } from '../support/moves.ts';
+import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support/replication.ts';
+import { runMuster } from '../support/run-muster.ts';
+
+describe('cluster: an instance goes to a linked cluster', function () {
+  this.timeout(clusterTimeoutMs);
+  const open = useLinkedClusters({
+    a: { name: 'xmova', subnet: 184, members: 1, prepare: applyImage },
+    b: { name: 'xmovb', subnet: 185, members: 1 },
+  });
+
+  it('is refused where the other cluster has given the link no role', async () => {
+    const { a } = open();
+    await launchDiarist(a, 'web', 'n1', 'local');
+    await assert.rejects(runMuster(a, ['move', 'web', 'b:']), /in cluster b: .*"system:link:a" cannot get/);
+  });
+
+  it('moves with its volume, its snapshot and its last write', async () => {
+    const { a, b } = open();
+    await Promise.all([letIn(a, 'b', 'muster:link-source'), letIn(b, 'a')]);
+    await runMuster(a, ['volume', 'create', 'local', 'data']);
+    await runMuster(a, ['volume', 'attach', 'local', 'data', 'web', '/srv']);
+    await runInside(a, 'web', 'grep -q /srv /proc/mounts; echo kept >/srv/note');
+    await runMuster(a, ['snapshot', 'web', 'before']);
+    await runMuster(a, ['move', 'web', 'b:']);
+    assert.equal(await runInside(b, 'web', 'cat /diary /srv/note'), 'start\nstop\nstart\nkept\n');
+    await Promise.all([untilStates(a, {}), untilSnapshots(a, []), untilSnapshots(b, [/^web\.before$/])]);
+    await a.kubectl(['wait', '--for=delete', 'storagevolume/data', '--timeout=30s']);
+    assert.equal((await b.list(storageVolumes)).length, 1);
+    assertNeverTwice(open(), 'web');
+  });
+
+  it('is replicated back, and starts there only after the promotion', async () => {
+    const { a, b } = open();
+    await letIn(a, 'b');
+    await runMuster(a, ['project', 'demote-replica', 'default', '--from', 'b']);
+    await runMuster(b, ['project', 'promote-replica', 'default']);
+    await runMuster(b, ['replicator', 'create', 'safe', 'cluster=a']);
+    await runMuster(b, ['replicator', 'run', 'safe']);
+    await untilStates(a, { web: 'Stopped' });
+    await assert.rejects(runMuster(a, ['project', 'promote-replica', 'default']), /still in leader mode/);
+    await runMuster(a, ['project', 'promote-replica', 'default', '--force']);
+    await untilStates(a, { web: 'Running' });
+    assert.equal(await runInside(a, 'web', 'cat /srv/note'), 'kept\n');
+    await assert.rejects(runMuster(b, ['replicator', 'run', 'safe']), /leader both here and in cluster a/);
+  });
+});

@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict';
+import { instances, storageVolumes, transfers } from '../../src/api/generated/resources.ts';
+import type { TransferSpec } from '../../src/api/generated/transfer.ts';
+import type { TestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { useLinkedClusters } from '../support/linked-clusters.ts';
+import { findTraces, launchDiarist, prepareMoves, runInside } from '../support/moves.ts';
+import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support/replication.ts';
+import { runMuster } from '../support/run-muster.ts';
+
+// Cluster a has the pool "fast" on btrfs, and b only "local". Both are asked through n1, and web is not there.
+describe('long: copies and moves between linked clusters', function () {
+  this.timeout(400_000);
+  const open = useLinkedClusters({
+    a: { name: 'xcopa', subnet: 184, members: 2, prepare: prepareMoves },
+    b: { name: 'xcopb', subnet: 185, members: 1 },
+  });
+  const begin = (cluster: TestCluster, name: string, spec: Omit<TransferSpec, 'of'>) =>
+    cluster.apply({
+      ...{ apiVersion: transfers.apiVersion, kind: transfers.kind, metadata: { name } },
+      spec: { of: { kind: 'Instance', name: 'web' }, ...spec },
+    });
+  const until = (cluster: TestCluster, name: string, wanted: RegExp) =>
+    eventually(`transfer ${name} at ${wanted.source}`, 180_000, async () => {
+      assert.match(JSON.stringify((await cluster.get(transfers, name)).status), wanted);
+    });
+
+  it('fetches a copy under another name into another driver, and refreshes it', async () => {
+    const { a, b } = open();
+    await letIn(a, 'b', 'muster:link-source');
+    await launchDiarist(a, 'web', 'n2', 'fast');
+    await runInside(a, 'web', 'echo early >/note');
+    await runMuster(a, ['snapshot', 'web', 'early']);
+    await runInside(a, 'web', 'echo first >/note');
+    const copy = ['copy', 'a:web', 'twin', '--storage', 'local'];
+    await runMuster(b, copy);
+    await untilStates(b, { twin: 'Stopped' });
+    await assert.rejects(runMuster(b, copy), /twin exists there already/);
+    await runInside(a, 'web', 'echo later >/note');
+    await runMuster(b, [...copy, '--refresh']);
+    await runMuster(b, ['start', 'twin']);
+    assert.equal(await runInside(b, 'twin', 'cat /note'), 'later\n');
+    await assert.rejects(runMuster(b, [...copy, '--refresh']), /twin runs there/);
+    await runMuster(b, ['restore', 'twin', 'early']);
+    assert.equal(await runInside(b, 'twin', 'cat /note'), 'early\n');
+    await runMuster(b, ['delete', 'twin', '--force']);
+  });
+
+  it('moves nothing for a link that may only read, and leaves nothing', async () => {
+    const { a, b } = open();
+    await assert.rejects(runMuster(b, ['move', 'a:web', 'web', '--storage', 'local']), /cannot patch/);
+    await Promise.all([untilStates(a, { web: 'Running' }), untilStates(b, {}), untilSnapshots(a, [/early/])]);
+    assert.deepEqual(await findTraces(b, 'web'), []);
+  });
+
+  it('counts against the quota there', async () => {
+    const { a, b } = open();
+    await Promise.all([letIn(a, 'b'), letIn(b, 'a')]);
+    await b.kubectl(['create', 'quota', 'none', '--hard=count/instances.muster.dev=0']);
+    await assert.rejects(runMuster(b, ['copy', 'a:web', 'web']), /exceeded quota/);
+    await assert.rejects(runMuster(a, ['copy', 'web', 'b:']), /exceeded quota/);
+    await b.kubectl(['delete', 'quota', 'none']);
+  });
+
+  it('says what is missing there before anything stops, and is called off', async () => {
+    const { a, b } = open();
+    await begin(a, 'stuck', { to: 'b', mode: 'Move' });
+    await until(a, 'stuck', /storage pool \\"fast\\" does not exist/);
+    await a.kubectl(['delete', 'transfer', 'stuck']);
+    await untilStates(b, {});
+    assert.equal(await runInside(a, 'web', 'cat /diary'), 'start\n');
+  });
+
+  it('loses nothing when the members of both clusters are killed in every phase', async () => {
+    const { a, b } = open();
+    await runInside(a, 'web', 'head -c 30000000 /dev/urandom >/large; md5sum /large >/sum');
+    await begin(a, 'away', { to: 'b', mode: 'Move', pool: 'local' });
+    const phases = ['Preparing', 'Copying', 'Applying', 'Snapshots', 'Stopping', 'HandingOver'];
+    const members = [
+      [a, 1],
+      [a, 2],
+      [b, 1],
+    ] as const;
+    const hit: string[] = [];
+    await eventually('the end of the move', 380_000, async () => {
+      const { phase = '', final = false } = (await a.get(transfers, 'away')).status ?? {};
+      const step = `${phase}${final ? ' again' : ''}`;
+      if (phases.includes(phase) && !hit.includes(step)) {
+        hit.push(step);
+        await Promise.all(members.map(([cluster, index]) => cluster.kill(cluster.lab.member(index))));
+        await Promise.all(members.map(([cluster, index]) => cluster.lab.start(cluster.lab.member(index))));
+      }
+      assert.equal(phase, 'Completed');
+    });
+    console.log(`      killed in: ${hit.join(', ')}`);
+    assert(hit.length >= 5);
+    assert.equal(await runInside(b, 'web', 'md5sum -cs /sum; cat /diary'), 'start\nstop\nstart\n');
+    await Promise.all([untilStates(a, {}), untilSnapshots(b, [/^web\.early$/])]);
+    assertNeverTwice(open(), 'web');
+  });
+
+  it('fetches it back onto btrfs, and moves a volume by itself', async () => {
+    const { a, b } = open();
+    await runMuster(a, ['move', 'b:web', 'web', '--storage', 'fast', '--target', 'n2']);
+    assert.equal(
+      await runInside(a, 'web', 'md5sum -cs /sum; cat /diary'),
+      'start\nstop\nstart\nstop\nstart\n',
+    );
+    assert.equal((await a.get(instances, 'web')).status?.member, 'n2');
+    assertNeverTwice(open(), 'web');
+    await runMuster(b, ['volume', 'create', 'local', 'data', '--target', 'n1']);
+    await runMuster(b, ['volume', 'move', 'local/data', 'a:fast/moved']);
+    assert.equal((await a.get(storageVolumes, 'moved')).spec.pool, 'fast');
+    await b.kubectl(['wait', '--for=delete', 'storagevolume/data', '--timeout=30s']);
+  });
+});
