@@ -10,7 +10,8 @@ data:
     muster.dev/*:
       health.lua: |
         local status = obj.status or {}
-        if status.observedGeneration ~= obj.metadata.generation then
+        -- Kinds without a controller have none. All others have one from the start.
+        if status.observedGeneration ~= nil and status.observedGeneration ~= obj.metadata.generation then
           return { status = "Progressing", message = "nobody has looked at it yet" }
         end
         for _, condition in ipairs(status.conditions or {}) do

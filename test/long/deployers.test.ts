@@ -133,9 +133,33 @@ describe('long: programs that deploy and wait', function () {
       await eventually('degraded instance', 30_000, async () => {
         assert.equal(await judgeAsArgo((await api.send('GET', target, undefined, headers)).body), 'Degraded');
       });
+      // Its way to prune: what the object owns goes first.
+      await api.send('DELETE', target, { propagationPolicy: 'Foreground' }, headers);
+      await eventually('end of what was pruned', 30_000, async () => {
+        assert.equal((await api.send('GET', target, undefined, headers)).code, 404);
+      });
     } finally {
       await api.close();
     }
+  });
+
+  it('Flux and Argo CD wait for nothing that a new cluster has, with a controller or without', async () => {
+    await cluster().apply({
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Identity',
+      metadata: { name: 'ann' },
+      spec: {},
+    });
+    await eventually('objects that are current and healthy', 30_000, async () => {
+      const { items } = JSON.parse(
+        await cluster().kubectl(['get', 'muster', '-n', 'kube-system', '-o', 'json']),
+      ) as TestBody; // a list
+      assert(items.some(({ kind }) => kind === 'ImageRemote'));
+      for (const item of items) {
+        const seen = [item.kind, readWaitStatus(item as unknown as Watched), await judgeAsArgo(item)]; // every kind has these fields
+        assert.deepEqual(seen, [item.kind, 'Current', 'Healthy']);
+      }
+    });
   });
 });
 

@@ -1,7 +1,7 @@
 import { apiError } from '../../api/api-error.ts';
 import { type Authorizer, checkRight } from '../authz/authorizer.ts';
 import { type AnyRequest, headerOf } from '../http/exchange.ts';
-import { type User, authenticatedGroup } from './user.ts';
+import { type User, authenticatedGroup, userOfAccount } from './user.ts';
 
 const unsupported = /^impersonate-(?:uid|extra-)/;
 
@@ -16,16 +16,25 @@ export function impersonate(user: User, request: AnyRequest, authorizer: Authori
     throw apiError('BadRequest', 'requested to impersonate groups without impersonating a user');
   }
   checkMayActAs(user, { name, groups }, authorizer);
+  // Flux and Argo CD name only the account, and count on the groups that its token would bring.
+  const account = groups.length === 0 ? parseAccount(name) : undefined;
+  if (account !== undefined) return userOfAccount(account.namespace, account.name);
   return { name, groups: [...groups, authenticatedGroup] };
 }
 
 /** Takes the right to act as that user, and as each of the groups. */
 export function checkMayActAs(user: User, { name, groups }: User, authorizer: Authorizer): void {
+  const account = parseAccount(name);
   const others = [
-    { resource: 'users', name },
+    account === undefined ? { resource: 'users', name } : { resource: 'serviceaccounts', ...account },
     ...groups.map((group) => ({ resource: 'groups', name: group })),
   ];
   for (const other of others) checkRight(authorizer, user, { verb: 'impersonate', group: '', ...other });
+}
+
+function parseAccount(user: string): { readonly namespace: string; readonly name: string } | undefined {
+  const [, namespace, name] = /^system:serviceaccount:([a-z0-9-]+):([a-z0-9.-]+)$/.exec(user) ?? [];
+  return namespace === undefined || name === undefined ? undefined : { namespace, name };
 }
 
 function splitGroups(header: string | undefined): string[] {

@@ -105,10 +105,11 @@ async function insertOnce(
   deps.ownerLimits.check(context, { write, object });
   const result = await commitWithinQuotas(deps, { write, kind, place, user, object }, exchange.signal);
   switch (result.kind) {
+    // As it will be read: without the default of its status, kstatus would call a new object current.
     case 'written':
-      return withRevision(object, result.revision);
+      return withRevision(kind.schema.applyDefaults(object), result.revision);
     case 'dry-run':
-      return object;
+      return kind.schema.applyDefaults(object);
     case 'conflict': {
       const entry = deps.store.get(key);
       const there = entry === undefined ? undefined : metadataOf(kind.codec.decode(entry));

@@ -1,0 +1,169 @@
+import assert from 'node:assert/strict';
+
+import { createTestClient, type TestBody, type TestClient } from '../support/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../support/api-server.ts';
+
+const rbac = 'rbac.authorization.k8s.io';
+const instances = '/apis/muster.dev/v1alpha1/namespaces/default/instances';
+const typed = (type: string) => ({ 'content-type': `application/${type}` });
+const buildInstance = (name: string, spec: object = {}) => ({
+  ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata: { name, namespace: 'default' } },
+  spec: { image: 'busybox', ...spec },
+});
+
+interface Owner {
+  readonly manager: string;
+  readonly operation: string;
+}
+
+/** Requests as the sources of fluxcd/pkg and argoproj/gitops-engine make them. What needs running instances is in long/deployers.test.ts. */
+describe('conformance: what Flux and Argo CD ask of a cluster', () => {
+  let server: TestApiServer;
+  let api: TestClient;
+
+  before(async () => {
+    server = await startTestApiServer();
+    api = createTestClient(server.url, server.adminTls);
+  });
+  after(async () => {
+    await api.close();
+    await server.close();
+  });
+
+  const applyAsFlux = (object: ReturnType<typeof buildInstance>, query = '') =>
+    api.send(
+      'PATCH',
+      `${instances}/${object.metadata.name}?fieldManager=kustomize-controller&force=true${query}`,
+      object,
+      typed('apply-patch+yaml'),
+    );
+
+  it('Flux tells new from changed from unchanged by a dry run', async () => {
+    const wanted = buildInstance('a');
+    assert.equal((await applyAsFlux(wanted, '&dryRun=All')).body.metadata.resourceVersion, undefined);
+    const { body: made } = await applyAsFlux(wanted);
+    assert.deepEqual((await applyAsFlux(wanted, '&dryRun=All')).body, made);
+    const { body: changed } = await applyAsFlux(buildInstance('a', { running: false }), '&dryRun=All');
+    assert.deepEqual(
+      [changed.metadata.resourceVersion, changed.spec['running']],
+      [made.metadata.resourceVersion, false],
+    );
+    assert.deepEqual((await api.send('GET', `${instances}/a`)).body, made);
+  });
+
+  it('Flux takes over the fields of kubectl by a patch of managedFields, and so removes what Git does not have', async () => {
+    const annotation = 'kubectl.kubernetes.io/last-applied-configuration';
+    const { metadata, ...rest } = buildInstance('b', { description: 'by hand' });
+    const byHand = { ...rest, metadata: { ...metadata, annotations: { [annotation]: '{}' } } };
+    const { body } = await api.send('POST', `${instances}?fieldManager=kubectl-client-side-apply`, byHand);
+    const ownersOf = (object: TestBody) =>
+      (object.metadata as unknown as { managedFields: Owner[] }).managedFields; // every object has them
+    const value = ownersOf(body).map((owner) => ({
+      ...owner,
+      manager: 'kustomize-controller',
+      operation: 'Apply',
+    }));
+    const patch = [
+      { op: 'remove', path: `/metadata/annotations/${annotation.replace('/', '~1')}` },
+      { op: 'replace', path: '/metadata/managedFields', value },
+    ];
+    const cleaned = await api.send(
+      'PATCH',
+      `${instances}/b?fieldManager=kustomize-controller`,
+      patch,
+      typed('json-patch+json'),
+    );
+    assert.equal(cleaned.code, 200, cleaned.text);
+    const { body: applied } = await applyAsFlux(buildInstance('b'));
+    const owners = ownersOf(applied).map(({ manager, operation }) => `${manager} ${operation}`);
+    assert.deepEqual([applied.spec, owners], [{ image: 'busybox' }, ['kustomize-controller Apply']]);
+  });
+
+  it('both act as a ServiceAccount by its name alone, with the right to that account and with its groups', async () => {
+    const post = (plural: string, object: object) =>
+      api.send('POST', `/apis/${rbac}/v1/namespaces/default/${plural}`, object);
+    const bind = (kind: string, name: string, subject: object) =>
+      post('rolebindings', {
+        metadata: { name },
+        roleRef: { apiGroup: rbac, kind, name },
+        subjects: [subject],
+      });
+    const rules = [
+      { apiGroups: [''], resources: ['serviceaccounts'], resourceNames: ['apps'], verbs: ['impersonate'] },
+    ];
+    await post('roles', { metadata: { name: 'act' }, rules });
+    await bind('Role', 'act', { kind: 'User', name: 'flux' });
+    await bind('ClusterRole', 'view', { kind: 'Group', name: 'system:serviceaccounts:default' });
+    const flux = createTestClient(server.url, await server.tlsFor('flux'));
+    const listAs = async (account: string, more = {}) =>
+      (
+        await flux.send('GET', instances, undefined, {
+          'impersonate-user': `system:serviceaccount:${account}`,
+          ...more,
+        })
+      ).code;
+    try {
+      const codes = [
+        await listAs('default:apps'),
+        await listAs('default:other'),
+        await listAs('muster-system:apps'),
+      ];
+      assert.deepEqual(
+        [...codes, await listAs('default:apps', { 'impersonate-group': 'system:masters' })],
+        [200, 403, 403, 403],
+      );
+    } finally {
+      await flux.close();
+    }
+  });
+
+  /** One kind that fails makes it call the whole cluster broken. */
+  it('Argo CD lists and watches every kind that discovery says it can, and keeps their objects apart by uid', async () => {
+    await applyAsFlux(buildInstance('c'));
+    const read = async <T>(path: string): Promise<T> => (await api.send('GET', path)).body as T; // as Kubernetes defines it
+    const { groups } = await read<{ groups: { preferredVersion: { groupVersion: string } }[] }>('/apis');
+    const uids: string[] = [];
+    for (const base of [
+      '/api/v1',
+      ...groups.map(({ preferredVersion }) => `/apis/${preferredVersion.groupVersion}`),
+    ]) {
+      const { resources } = await read<{ resources: { name: string; verbs: string[] }[] }>(base);
+      for (const { name } of resources.filter(
+        ({ verbs }) => verbs.includes('list') && verbs.includes('watch'),
+      )) {
+        const { metadata, items } = await read<TestBody>(`${base}/${name}?limit=500`);
+        assert.match(metadata.resourceVersion, /^[1-9]\d*$/, name);
+        uids.push(...items.map((item) => item.metadata.uid));
+        const opened = Promise.withResolvers<number>();
+        const stop = new AbortController();
+        const watch = `${base}/${name}?watch=true&allowWatchBookmarks=true&resourceVersion=${metadata.resourceVersion}`;
+        const watching = Array.fromAsync(api.watch(watch, stop.signal, {}, opened.resolve)).catch(() => []); // we end it
+        assert.equal(await opened.promise, 200, name);
+        stop.abort();
+        await watching;
+      }
+    }
+    assert.deepEqual([uids.length > 25, new Set(uids).size], [true, uids.length]);
+  });
+
+  it('Argo CD does not take the Pod of an Instance for an object of its own', async () => {
+    const { metadata, ...rest } = buildInstance('d');
+    const marks = {
+      labels: { 'app.kubernetes.io/instance': 'shop' },
+      annotations: { 'argocd.argoproj.io/tracking-id': 'shop' },
+    };
+    const { body: instance } = await api.send('POST', instances, {
+      ...rest,
+      metadata: { ...metadata, ...marks },
+    });
+    const { body: pod } = await api.send('GET', '/api/v1/namespaces/default/pods/d');
+    const { annotations, ownerReferences } = pod.metadata as unknown as {
+      annotations?: object;
+      ownerReferences: { uid: string }[];
+    }; // of any object
+    assert.deepEqual(
+      [annotations, ownerReferences.map(({ uid }) => uid)],
+      [undefined, [instance.metadata.uid]],
+    );
+  });
+});
