@@ -270,6 +270,18 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 2048
+                gitServers:
+                  description: >-
+                    Where GitRepositories of all namespaces may be fetched from although it is not on the public Internet.
+                    Passwords are sent over http:// only to these.
+                  type: array
+                  maxItems: 100
+                  x-kubernetes-list-type: set
+                  items:
+                    description: A repository or a folder of them, such as https://git.lan/ or ssh://git@10.0.0.5/teams/.
+                    type: string
+                    maxLength: 1024
+                    pattern: ^(https?|ssh)://[^\s/?#\\]+(/[^\s?#]*)?$
                 hostAccess:
                   description: >-
                     What instances may have of their members beyond their own disk, addresses and share. Without an entry

@@ -98,7 +98,7 @@ rules:
     resources: [instances, profiles, images, placementgroups, snapshots, storagevolumes]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
   - apiGroups: [muster.dev]
-    resources: [disruptionbudgets, instancesets, instancesets/scale]
+    resources: [disruptionbudgets, gitrepositories, instancesets, instancesets/scale]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
   - apiGroups: [muster.dev]
     resources: [networkacls, networkaddresssets, networkforwards]
@@ -168,6 +168,7 @@ rules:
       - clusterlinks
       - clusters
       - disruptionbudgets
+      - gitrepositories
       - identities
       - imageremotes
       - images

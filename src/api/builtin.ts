@@ -135,6 +135,9 @@ export const namespaces = define<Namespace>('v1', 'Namespace', 'namespaces', fal
 export const events = define<Event>('v1', 'Event', 'events', true);
 export const secrets = define<Secret>('v1', 'Secret', 'secrets', true);
 export const configMaps = define<ConfigMap>('v1', 'ConfigMap', 'configmaps', true);
+export const serviceAccounts = define<KubernetesObject>('v1', 'ServiceAccount', 'serviceaccounts', true);
+export const resourceQuotas = define<KubernetesObject>('v1', 'ResourceQuota', 'resourcequotas', true);
+export const limitRanges = define<KubernetesObject>('v1', 'LimitRange', 'limitranges', true);
 export const leases = define<Lease>('coordination.k8s.io/v1', 'Lease', 'leases', true);
 export const customResourceDefinitions = define<CustomResourceDefinition>(
   'apiextensions.k8s.io/v1',

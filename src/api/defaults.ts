@@ -9,7 +9,15 @@ import { isParentType } from './parent-network.ts';
 
 type PlainSettings = Omit<
   ClusterSpec,
-  'healing' | 'cpuBaselines' | 'hostAccess' | 'oidc' | 'ovn' | 'rebalancing' | 'placement' | 'virtualAddress'
+  | 'healing'
+  | 'cpuBaselines'
+  | 'gitServers'
+  | 'hostAccess'
+  | 'oidc'
+  | 'ovn'
+  | 'rebalancing'
+  | 'placement'
+  | 'virtualAddress'
 >;
 
 /**

@@ -27,6 +27,7 @@ export async function waitUntil<T extends HasConditions>(
   resource: Resource<T>,
   { metadata: { name, namespace, uid } }: T,
   isDone: (seen: T) => boolean,
+  isHopeless: (seen: T) => boolean = isStalled,
 ): Promise<T> {
   const what = `${resource.kind} ${name}`;
   using line = openProgressLine();
@@ -35,7 +36,7 @@ export async function waitUntil<T extends HasConditions>(
     const seen = await clusterApi.get(resource, named, signal);
     if (seen === undefined || seen.metadata.uid !== uid) throw new Error(`${what} was deleted meanwhile`);
     if (isDone(seen)) return seen;
-    if (isStalled(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
+    if (isHopeless(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
     if (findCondition(seen.status, 'Ready')?.status === 'False')
       line.show(`${what}: ${explainUnready(seen)}`);
     await sleep(lookEveryMs, undefined, { signal });

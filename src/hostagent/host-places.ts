@@ -4,6 +4,7 @@ import { join } from 'node:path';
 /** Directories of the agent, and a socket, below the member's data directory. */
 export interface HostPlaces {
   readonly bgp: string;
+  readonly git: string;
   readonly images: string;
   readonly imports: string;
   readonly instances: string;
@@ -19,10 +20,11 @@ export interface HostPlaces {
   readonly zones: string;
 }
 
-function describePlaces(dataDir: string): HostPlaces {
+export function describePlaces(dataDir: string): HostPlaces {
   const place = (name: string): string => join(dataDir, name);
   return {
     bgp: place('bgp'),
+    git: place('git'),
     images: place('images'),
     imports: place('import'),
     instances: place('instances'),

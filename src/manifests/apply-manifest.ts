@@ -74,7 +74,12 @@ function isSown(desired: KubernetesObject, live: KubernetesObject): boolean {
   );
 }
 
-function buildDesired({ object, origin, policy }: ApplyTarget): KubernetesObject {
+/** What is sent for an object of a file. */
+export function buildDesired({
+  object,
+  origin,
+  policy,
+}: Pick<ApplyTarget, 'object' | 'origin' | 'policy'>): KubernetesObject {
   // A status in a file is a left-over of "get -o yaml"; so are the fields that the server owns.
   const { status: _status, ...rest } = object as KubernetesObject & { status?: unknown };
   const { name, namespace, labels, annotations, finalizers, ownerReferences } = object.metadata;

@@ -1,17 +1,22 @@
-import type { ConfigMap } from '../api/builtin.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { configMaps, type ConfigMap } from '../api/builtin.ts';
 import { managedByLabel, managedByMuster, systemNamespace } from '../api/names.ts';
-import type { ObjectRef } from './object-ref.ts';
+import type { ClusterWriter } from '../runtime/cluster-api.ts';
+import { manifestFieldManager } from './apply-manifest.ts';
+import { formatRef, type ObjectRef } from './object-ref.ts';
 
 /** Which objects came from which file: what tells a vanished object from one that was never ours. */
 export type Inventory = ReadonlyMap<string, readonly ObjectRef[]>;
 
 const inventoryKey = 'inventory.json';
+/** Stands for a file: what no file has any more, and is still there. */
+export const vanishedFile = '(vanished)';
 
 export function inventoryName(source: string): { readonly name: string; readonly namespace: string } {
   return { namespace: systemNamespace, name: `manifests-${source}` };
 }
 
-export function buildInventory(source: string, directory: string, inventory: Inventory): ConfigMap {
+function buildInventory(source: string, directory: string, inventory: Inventory): ConfigMap {
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -33,4 +38,32 @@ export function parseInventory(stored: ConfigMap | undefined): Inventory {
   } catch {
     return new Map(); // Somebody has edited it by hand; a guess could delete what is not ours.
   }
+}
+
+export function mergeInventories(before: Inventory, after: Inventory): Inventory {
+  const files = new Set([...before.keys(), ...after.keys()]);
+  return new Map(
+    [...files].map((file) => {
+      const refs = [...(before.get(file) ?? []), ...(after.get(file) ?? [])];
+      return [file, [...new Map(refs.map((ref) => [formatRef(ref), ref])).values()]] as const;
+    }),
+  );
+}
+
+export function withVanished(inventory: Inventory, refs: readonly ObjectRef[]): Inventory {
+  return refs.length === 0 ? inventory : new Map([...inventory, [vanishedFile, refs]]);
+}
+
+/** Writes nothing where it says that already. */
+export async function writeInventory(
+  clusterApi: Pick<ClusterWriter, 'apply'>,
+  { id, directory }: { readonly id: string; readonly directory: string },
+  stored: ConfigMap | undefined,
+  inventory: Inventory,
+  signal: AbortSignal,
+): Promise<ConfigMap> {
+  const desired = buildInventory(id, directory, inventory);
+  if (stored !== undefined && isDeepStrictEqual(stored.data, desired.data)) return stored;
+  const options = { fieldManager: manifestFieldManager, isForced: true };
+  return clusterApi.apply(configMaps, desired, options, signal);
 }

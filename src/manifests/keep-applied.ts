@@ -9,7 +9,7 @@ import type { EventRecorder } from '../runtime/record-event.ts';
 import { inStep } from '../base/in-step.ts';
 import type { Logger } from '../base/logger.ts';
 import { inventoryName } from './inventory.ts';
-import type { FileProblem } from './plan-directory.ts';
+import { describeProblem, type FileProblem } from './plan-directory.ts';
 import { readDirectory } from './read-directory.ts';
 import { syncDirectory, type ManifestSource } from './sync-directory.ts';
 
@@ -138,12 +138,11 @@ function createReporter(
       metadata: { ...inventory.metadata, ...inventoryName(source.id) },
     };
     const now = new Set<string>();
-    for (const { file, line, problem } of problems) {
-      const place = line === undefined ? file : `${file}:${line}`;
-      const message = `${place}: ${problem}`;
+    for (const found of problems) {
+      const message = describeProblem(found);
       now.add(message);
       if (told.has(message)) continue;
-      logger.warn({ file, line, problem }, 'a manifest is not applied');
+      logger.warn({ ...found }, 'a manifest is not applied');
       events.record(about, 'Warning', 'ManifestNotApplied', message);
     }
     if (told.size > 0 && now.size === 0) logger.info({}, 'all manifests are applied again');

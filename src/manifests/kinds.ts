@@ -3,47 +3,58 @@ import * as generated from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace } from '../api/names.ts';
 import type { Resource } from '../api/resource.ts';
+import { isRecord } from '../base/is-record.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import type { ObjectRef } from './object-ref.ts';
 
+type AnyResource = Resource<KubernetesObject>;
+
 /** Where the kinds of manifests live in the API; users' own kinds included. */
 export interface Kinds {
-  find(ref: Pick<ObjectRef, 'apiVersion' | 'kind'>): Resource<KubernetesObject> | undefined;
-  /** Puts the default namespace where the kind needs one, and takes it away where it has none. */
-  complete(object: KubernetesObject): KubernetesObject;
+  find(ref: Pick<ObjectRef, 'apiVersion' | 'kind'>): AnyResource | undefined;
+  /** Puts the namespace where the kind needs one and none is said, and takes it away where the kind has none. */
+  complete(object: KubernetesObject, namespace?: string): KubernetesObject;
+  /** With those that are about to be defined. They take the place of none that there is. */
+  including(coming: readonly AnyResource[]): Kinds;
 }
 
-const known: readonly Resource<KubernetesObject>[] = [...Object.values(builtin), ...Object.values(generated)];
+const known: readonly AnyResource[] = [...Object.values(builtin), ...Object.values(generated)];
 
 export async function readKinds(
   clusterApi: Pick<ClusterReader, 'list'>,
   signal: AbortSignal,
 ): Promise<Kinds> {
   const { items } = await clusterApi.list(builtin.customResourceDefinitions, {}, signal);
-  const kinds = new Map(known.map((resource) => [formatKind(resource), resource]));
-  for (const { spec } of items) {
-    const { group, names, scope, versions } = spec;
-    for (const { name, served } of versions) {
-      const apiVersion = `${group}/${name}`;
-      const { kind, plural } = names;
-      const resource = { apiVersion, kind, plural, namespaced: scope === 'Namespaced' };
-      if (served) kinds.set(formatKind(resource), resource);
-    }
-  }
-  const find = (ref: Pick<ObjectRef, 'apiVersion' | 'kind'>): Resource<KubernetesObject> | undefined =>
-    kinds.get(formatKind(ref));
+  return createKinds([...known, ...items.flatMap(listDefined)]);
+}
+
+/** What an object serves, if it is a CustomResourceDefinition. Nobody need have checked it yet. */
+export function listDefined(object: KubernetesObject & { readonly spec?: unknown }): readonly AnyResource[] {
+  if (object.kind !== builtin.customResourceDefinitions.kind || !isRecord(object.spec)) return [];
+  const { group, names, scope, versions } = object.spec;
+  const { kind, plural } = isRecord(names) ? names : {};
+  if (typeof group !== 'string' || typeof kind !== 'string' || typeof plural !== 'string') return [];
+  return (Array.isArray(versions) ? versions : []).filter(isRecord).flatMap(({ name, served }) => {
+    if (served !== true || typeof name !== 'string') return [];
+    return [{ apiVersion: `${group}/${name}`, kind, plural, namespaced: scope === 'Namespaced' }];
+  });
+}
+
+function createKinds(resources: readonly AnyResource[]): Kinds {
+  const kinds = new Map(resources.map((resource) => [formatKind(resource), resource]));
+  const find: Kinds['find'] = (ref) => kinds.get(formatKind(ref));
   return {
     find,
-    complete(object) {
+    complete(object, usual = defaultNamespace) {
       const resource = find(object);
       if (resource === undefined) return object;
-      const { namespace, ...metadata } = object.metadata;
-      if (!resource.namespaced) return { ...object, metadata };
-      return { ...object, metadata: { ...metadata, namespace: namespace ?? defaultNamespace } };
+      const { namespace = usual, ...metadata } = object.metadata;
+      return { ...object, metadata: resource.namespaced ? { ...metadata, namespace } : metadata };
     },
+    including: (coming) => createKinds([...coming, ...resources]),
   };
 }
 
-function formatKind({ apiVersion, kind }: Pick<ObjectRef, 'apiVersion' | 'kind'>): string {
+export function formatKind({ apiVersion, kind }: Pick<ObjectRef, 'apiVersion' | 'kind'>): string {
   return `${apiVersion}/${kind}`;
 }

@@ -15,8 +15,20 @@ export type ParsedManifest =
 const schema = CORE_SCHEMA.withTags(mergeTag);
 const limits = { maxAliases: 200, maxDepth: 100 };
 
+const mostDepth = 1_000;
+
+/** How many characters the objects of some files may still have, with each alias written out. */
+export interface Room {
+  chars: number;
+}
+
+/** A few lines can name a tree of billions through aliases of aliases. */
+export function makeRoom(textChars: number): Room {
+  return { chars: 4 * 1024 * 1024 + 2 * textChars };
+}
+
 /** Reads one file. One broken document makes the whole file broken: half a file is nobody's intention. */
-export function parseManifest(text: string): ParsedManifest {
+export function parseManifest(text: string, room = makeRoom(text.length)): ParsedManifest {
   let documents: unknown[];
   try {
     documents = loadAll(text, { schema, ...limits });
@@ -28,6 +40,7 @@ export function parseManifest(text: string): ParsedManifest {
   const objects: ManifestObject[] = [];
   for (const [index, document] of documents.entries()) {
     const line = starts[index] ?? 1;
+    if (!fitsInto(room, document, 0)) return { problem: 'it grows too large through its aliases', line };
     for (const value of expandList(document)) {
       const problem = findProblem(value);
       if (problem !== undefined) return { problem, line };
@@ -36,6 +49,14 @@ export function parseManifest(text: string): ParsedManifest {
     }
   }
   return { objects };
+}
+
+function fitsInto(room: Room, value: unknown, depth: number): boolean {
+  room.chars -= 1 + (typeof value === 'string' ? value.length : 0);
+  if (room.chars < 0 || depth > mostDepth) return false;
+  if (typeof value !== 'object' || value === null) return true;
+  const inside: readonly unknown[] = Array.isArray(value) ? value : Object.entries(value).flat();
+  return inside.every((item) => fitsInto(room, item, depth + 1));
 }
 
 /** A document that holds only comments is null; a List stands for its items. */

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Inventory } from './inventory.ts';
 import { compareByDependency, describeRef, formatRef, refOf, type ObjectRef } from './object-ref.ts';
-import { parseManifest } from './parse-manifest.ts';
+import { makeRoom, parseManifest, type Room } from './parse-manifest.ts';
 import type { ManifestText, UnreadableFile } from './read-directory.ts';
 
 export interface DesiredObject {
@@ -42,9 +42,10 @@ export function planDirectory(
   const problems: FileProblem[] = [];
   const inventory = new Map<string, readonly ObjectRef[]>();
   const owners = new Map<string, string>();
+  const room = makeRoom(files.reduce((sum, file) => sum + ('text' in file ? file.text.length : 0), 0));
 
   for (const file of files) {
-    const { objects, problem } = readObjects(file);
+    const { objects, problem } = readObjects(file, room);
     if (problem !== undefined) {
       problems.push(problem);
       const kept = before.get(file.file) ?? [];
@@ -69,18 +70,31 @@ export function planDirectory(
     if (refs.length > 0) inventory.set(file.file, refs);
   }
 
-  const vanished = [...before.values()].flat().filter((ref) => !owners.has(formatRef(ref)));
   return {
     apply: apply.toSorted((left, right) => compareByDependency(refOf(left.object), refOf(right.object))),
-    prune: vanished.toSorted((left, right) => compareByDependency(right, left)),
+    prune: listVanished(before, owners),
     problems,
     inventory,
   };
 }
 
-function readObjects(file: ManifestText | UnreadableFile) {
+/** What the inventory has and the files have no more, by `formatRef`, in the order in which it is to be deleted. */
+export function listVanished(before: Inventory, present: Pick<ReadonlySet<string>, 'has'>): ObjectRef[] {
+  const refs = new Map([...before.values()].flat().map((ref) => [formatRef(ref), ref]));
+  return [...refs]
+    .filter(([key]) => !present.has(key))
+    .map(([, ref]) => ref)
+    .toSorted((left, right) => compareByDependency(right, left));
+}
+
+/** For people: `web.yaml:12: …`. */
+export function describeProblem({ file, line, problem }: FileProblem): string {
+  return `${line === undefined ? file : `${file}:${line}`}: ${problem}`;
+}
+
+function readObjects(file: ManifestText | UnreadableFile, room: Room) {
   if ('problem' in file) return { objects: [], problem: file };
-  const parsed = parseManifest(file.text);
+  const parsed = parseManifest(file.text, room);
   if (parsed.problem === undefined) return { objects: parsed.objects, problem: undefined };
   const { problem, line } = parsed;
   return { objects: [], problem: { file: file.file, line, problem } };

@@ -1,14 +1,19 @@
-import { isDeepStrictEqual } from 'node:util';
 import { configMaps, type ConfigMap } from '../api/builtin.ts';
-import { manifestAnnotation } from '../api/names.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { applyManifest, manifestFieldManager, type ManifestPolicy } from './apply-manifest.ts';
-import { buildInventory, inventoryName, parseInventory, type Inventory } from './inventory.ts';
+import { applyManifest, type ManifestPolicy } from './apply-manifest.ts';
+import {
+  inventoryName,
+  mergeInventories,
+  parseInventory,
+  withVanished,
+  writeInventory,
+} from './inventory.ts';
 import { readKinds, type Kinds } from './kinds.ts';
-import { describeRef, formatRef, refOf, type ObjectRef } from './object-ref.ts';
+import { describeRef, formatRef, refOf } from './object-ref.ts';
 import { planDirectory, type DesiredObject, type FileProblem } from './plan-directory.ts';
+import { pruneObjects } from './prune-objects.ts';
 import type { DirectoryFiles } from './read-directory.ts';
 
 export interface ManifestSource {
@@ -45,7 +50,7 @@ export async function syncDirectory(
   const isSeed = source.policy === 'seed';
   const covering = isSeed
     ? stored
-    : await writeInventory(clusterApi, source, stored, mergeInventories(before, plan), signal);
+    : await writeInventory(clusterApi, source, stored, mergeInventories(before, plan.inventory), signal);
   const unsown = new Set<string>();
   const known = new Set([...before.values()].flat().map(formatRef));
   const problems = [...plan.problems];
@@ -59,10 +64,13 @@ export async function syncDirectory(
   const listed = [...plan.inventory].map(
     ([file, refs]) => [file, refs.filter((ref) => !unsown.has(formatRef(ref)))] as const,
   );
-  const remaining = await pruneAll({ clusterApi, logger, kinds, source, problems }, plan.prune, signal);
-  const rest = remaining.length === 0 ? [] : [['(vanished)', remaining] as const];
-  const inventory = await writeInventory(clusterApi, source, covering, new Map([...listed, ...rest]), signal);
-  return { inventory, problems };
+  const pruning = await pruneObjects({ clusterApi, kinds, source: source.id }, plan.prune, signal);
+  for (const ref of pruning.deleted) {
+    logger.info({ object: describeRef(ref), source: source.id }, 'deleted what vanished from the manifests');
+  }
+  const after = withVanished(new Map(listed), pruning.remaining);
+  const inventory = await writeInventory(clusterApi, source, covering, after, signal);
+  return { inventory, problems: [...problems, ...pruning.problems] };
 }
 
 interface ApplyContext extends SyncDeps {
@@ -93,64 +101,4 @@ async function applyOne(
     signal.throwIfAborted();
     return { file, line, problem: `${describeRef(ref)}: ${describeError(error)}` };
   }
-}
-
-interface PruneContext extends SyncDeps {
-  readonly kinds: Kinds;
-  readonly source: ManifestSource;
-  readonly problems: FileProblem[];
-}
-
-/** Answers what could not be deleted; it stays in the inventory for the next time. */
-async function pruneAll(
-  { clusterApi, logger, kinds, source, problems }: PruneContext,
-  refs: readonly ObjectRef[],
-  signal: AbortSignal,
-): Promise<ObjectRef[]> {
-  const remaining: ObjectRef[] = [];
-  for (const ref of refs) {
-    const resource = kinds.find(ref);
-    // A kind that is gone has taken its objects with it.
-    if (resource === undefined) continue;
-    try {
-      const live = await clusterApi.get(resource, ref, signal);
-      const origin = live?.metadata.annotations?.[manifestAnnotation];
-      // Another source, or a person, has taken it over.
-      if (live === undefined || origin?.startsWith(`${source.id}/`) !== true) continue;
-      const { uid } = live.metadata;
-      await clusterApi.delete(resource, ref, uid === undefined ? {} : { uid }, signal);
-      logger.info(
-        { object: describeRef(ref), source: source.id },
-        'deleted what vanished from the manifests',
-      );
-    } catch (error) {
-      signal.throwIfAborted();
-      remaining.push(ref);
-      problems.push({ file: '(vanished)', problem: `deleting ${describeRef(ref)}: ${describeError(error)}` });
-    }
-  }
-  return remaining;
-}
-
-function mergeInventories(before: Inventory, { inventory }: { readonly inventory: Inventory }): Inventory {
-  const files = new Set([...before.keys(), ...inventory.keys()]);
-  return new Map(
-    [...files].map((file) => {
-      const refs = [...(before.get(file) ?? []), ...(inventory.get(file) ?? [])];
-      return [file, [...new Map(refs.map((ref) => [formatRef(ref), ref])).values()]] as const;
-    }),
-  );
-}
-
-async function writeInventory(
-  clusterApi: ClusterApi,
-  { id, directory }: ManifestSource,
-  stored: ConfigMap | undefined,
-  inventory: Inventory,
-  signal: AbortSignal,
-): Promise<ConfigMap> {
-  const desired = buildInventory(id, directory, inventory);
-  if (stored !== undefined && isDeepStrictEqual(stored.data, desired.data)) return stored;
-  const options = { fieldManager: manifestFieldManager, isForced: true };
-  return clusterApi.apply(configMaps, desired, options, signal);
 }

@@ -73,7 +73,7 @@ export interface WatchOptions extends ListOptions {
 export interface PatchOptions {
   readonly subresource?: 'peer' | 'status';
   /** Everything is checked, and nothing written. */
-  readonly isDryRun?: true;
+  readonly isDryRun?: boolean;
   readonly fieldManager?: string;
 }
 
@@ -81,6 +81,8 @@ export interface ApplyOptions {
   readonly fieldManager: string;
   /** Takes fields away from others instead of refusing. */
   readonly isForced: boolean;
+  /** Everything is checked, and nothing written. */
+  readonly isDryRun?: boolean;
 }
 
 export interface DeleteOptions {

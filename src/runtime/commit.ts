@@ -92,7 +92,7 @@ export function isSameWish(before: KubernetesObject, after: KubernetesObject): b
   return isDeepStrictEqual(wishOf(before), wishOf(after));
 }
 
-function wishOf(object: KubernetesObject): object {
+export function wishOf(object: KubernetesObject): object {
   const { metadata, ...rest } = object;
   const { name, namespace, labels, annotations, ownerReferences } = metadata;
   return { ...rest, status: undefined, metadata: { name, namespace, labels, annotations, ownerReferences } };

@@ -88,9 +88,13 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       return send({ method: 'PATCH', path, query, body: patch }, signal);
     },
 
-    apply(resource, object, { fieldManager, isForced }, signal) {
+    apply(resource, object, { fieldManager, isForced, isDryRun = false }, signal) {
       const path = resourcePath(resource, object.metadata);
-      const query = { fieldManager, ...(isForced ? { force: 'true' } : {}) };
+      const query = {
+        fieldManager,
+        ...(isForced ? { force: 'true' } : {}),
+        ...(isDryRun ? { dryRun: 'All' } : {}),
+      };
       const contentType = 'application/apply-patch+yaml';
       return send({ method: 'PATCH', path, query, body: object, contentType }, signal);
     },

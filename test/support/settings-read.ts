@@ -5,7 +5,7 @@ import ts from 'typescript';
 
 const source = path.join(import.meta.dirname, '../../src');
 // What acts on objects. Who only shows a setting, or carries it elsewhere, does not make it work.
-const folders = ['api', 'apiserver', 'controllers', 'daemon', 'hostagent', 'reconcilers'];
+const folders = ['api', 'apiserver', 'controllers', 'daemon', 'hostagent', 'manifests', 'reconcilers'];
 const generated = path.join(source, 'api/generated');
 /** Answers settings under the names that they have in the spec: who reads them there reads the spec. */
 const defaults = path.join(source, 'api/defaults.ts');

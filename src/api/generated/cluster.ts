@@ -55,6 +55,12 @@ export interface ClusterSpec {
   joinTokenExpiry?: string | undefined;
   placement?: ClusterPlacement | undefined;
   /**
+   * Where GitRepositories of all namespaces may be fetched from although it is not on the public Internet. Passwords are sent over http:// only to these.
+   *
+   * @maxItems 100
+   */
+  gitServers?: string[] | undefined;
+  /**
    * What instances may have of their members beyond their own disk, addresses and share. Without an entry here nobody gets any of it, whatever an Instance or Profile says. What is taken back stays with what runs until its next start. A Restriction can forbid a namespace more. LXD: restricted.devices.disk.paths.
    *
    * @maxItems 500

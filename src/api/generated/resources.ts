@@ -5,6 +5,7 @@ import type { ClusterLink } from './cluster-link.ts';
 import type { Cluster } from './cluster.ts';
 import type { DisruptionBudget } from './disruption-budget.ts';
 import type { FenceDevice } from './fence-device.ts';
+import type { GitRepository } from './git-repository.ts';
 import type { Identity } from './identity.ts';
 import type { ImageRemote } from './image-remote.ts';
 import type { Image } from './image.ts';
@@ -60,6 +61,13 @@ export const fenceDevices: Resource<FenceDevice> = {
   kind: 'FenceDevice',
   plural: 'fencedevices',
   namespaced: false,
+};
+
+export const gitRepositories: Resource<GitRepository> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'GitRepository',
+  plural: 'gitrepositories',
+  namespaced: true,
 };
 
 export const identities: Resource<Identity> = {

@@ -6,6 +6,7 @@ import type { JsonObject } from '../schema/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { admitDefinition } from './definition.ts';
 import { admitEvacuation } from './evacuation.ts';
+import { admitGitRepository } from './git-repository.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
 import { admitLinkUse } from './link-use.ts';
@@ -51,6 +52,7 @@ const rules: readonly AdmissionRule[] = [
   admitIdentity,
   admitLink,
   admitTokenSecret,
+  admitGitRepository,
   admitOwnership,
   admitEvacuation,
   admitInstanceSet,

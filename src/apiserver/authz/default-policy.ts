@@ -46,6 +46,7 @@ const viewing: readonly Partial<PolicyRule>[] = [
         'placementgroups',
         'instancesets',
         'disruptionbudgets',
+        'gitrepositories',
         'profiles',
         'replicators',
         'restrictions',
@@ -69,7 +70,7 @@ const editing: readonly Partial<PolicyRule>[] = [
   {
     verbs: allVerbs,
     apiGroups: ['muster.dev'],
-    resources: ['disruptionbudgets', 'instancesets', 'instancesets/scale'],
+    resources: ['disruptionbudgets', 'gitrepositories', 'instancesets', 'instancesets/scale'],
   },
   { verbs: allVerbs, apiGroups: ['muster.dev'], resources: networkPolicies },
   { verbs: allVerbs, apiGroups: ['muster.dev'], resources: ['replicators', 'transfers'] },

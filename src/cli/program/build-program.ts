@@ -6,6 +6,7 @@ import { addClusterCommands } from './cluster-commands.ts';
 import { addCompletionCommands } from './completion-commands.ts';
 import { addConfigCommands } from './config-commands.ts';
 import { addFileCommands } from './file-commands.ts';
+import { addGitCommands } from './git-commands.ts';
 import { addImageCommands } from './image-commands.ts';
 import { addHelpCommands } from './help-commands.ts';
 import { addInitCommand, addJoinCommand, dataDirOption } from './joining-commands.ts';
@@ -51,6 +52,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addImageCommands(program);
   addConfigCommands(program);
   addProfileCommands(program);
+  addGitCommands(program);
   addAuthCommands(program);
   addAuditCommand(program);
   addStrayCommands(program);

@@ -1,9 +1,11 @@
+import type { GitFetcher } from '../../api/git.ts';
 import { compilePlacementExpression } from '../../apiserver/cel/placement-expression.ts';
 import { createControllers } from '../../controllers/create-controllers.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import type { ControllerInformers } from '../../controllers/informers.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import type { Store } from '../../consensus/store/store.ts';
+import { keepRepositories } from '../../manifests/git/keep-repositories.ts';
 import { keepApplied } from '../../manifests/keep-applied.ts';
 import { createCrdSync, readCrds } from '../../manifests/sync-definitions.ts';
 import { createAuthorityControl } from '../../membership/authority/authority-control.ts';
@@ -17,7 +19,7 @@ import { keepLinks } from '../../membership/links/keep-links.ts';
 import { ovnSigner } from '../../membership/pki/ovn-signer.ts';
 import { runBetweenRenamings } from '../../membership/renaming/run-under-one-name.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
-import { createClusterApi } from '../../runtime/create-cluster-api.ts';
+import { createClusterApi, type ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
 import { leaderHeaders } from '../../runtime/leader-run.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import type { MemberContext } from './member-context.ts';
@@ -34,6 +36,7 @@ export interface LeadDeps {
   readonly informers: ControllerInformers;
   readonly events: EventRecorder;
   readonly runHook: RunHook;
+  readonly git: GitFetcher;
   /** Ends with the member, and not with a term. */
   readonly signal: AbortSignal;
 }
@@ -47,6 +50,8 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
   const clusterApi = createClusterApi({ ...endpoint, extraHeaders: leaderHeaders(term) });
   using clusters = openClusters(endpoint, term);
   const common = { clusterApi, store, peers, clock, random, logger: context.logger };
+  const connectAs = (user: string): ClusterApiConnection =>
+    createClusterApi({ ...endpoint, extraHeaders: { ...leaderHeaders(term), 'Impersonate-User': user } });
   try {
     const syncCrds = createCrdSync({ ...common, featureLevel: featureLevels.newest });
     const syncDefinitions = async (until: AbortSignal): Promise<void> =>
@@ -83,6 +88,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       (until) => runBetweenRenamings({ ...common, members: informers.members }, control, until),
       (until) => keepApplied({ ...common, events, revision: () => store.revision }, seeds, until),
       (until) => keepLinks({ ...common, members: informers.members, memberName: config.name }, until),
+      (until) => keepRepositories({ ...common, events, connectAs, git: deps.git }, until),
       (until) => keepEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
     ]);
   } finally {

@@ -2,6 +2,7 @@ import { load } from 'js-yaml';
 import { healingSettings } from '../../api/defaults.ts';
 import { clusters, images, instances, members, profiles, snapshots } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import type { GitFetcher } from '../../api/git.ts';
 import { agentComponent } from '../../api/names.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import type { DiskView } from '../../consensus/consensus.ts';
@@ -13,6 +14,8 @@ import type { HostAgentDeps as AgentDeps } from '../../hostagent/host-agent-deps
 import { createCommandBroker, type CommandBroker } from '../../hostagent/exec/command-broker.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import { runHook } from '../../hostagent/exec/run-hook.ts';
+import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
+import { describePlaces } from '../../hostagent/host-places.ts';
 import { announceShutdown } from '../../hostagent/lease/lease-agent.ts';
 import { createHost, type Host } from '../../hostagent/host.ts';
 import { createInstanceRecords } from '../../hostagent/instance/instance-records.ts';
@@ -58,6 +61,7 @@ export interface HostAgentPart {
   /** Makes this host match its objects until the signal aborts. Instances keep running. */
   run(deps: HostAgentDeps, signal: AbortSignal): Promise<void>;
   readonly runHook: RunHook;
+  readonly git: GitFetcher;
   /** Where the cluster heals: ends the agent, and says that the silence to come is planned. */
   announceShutdown(): Promise<void>;
   /** As the service manager sees it. */
@@ -151,6 +155,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       ]);
       await held.work;
     },
+    git: createGitFetcher(broker, describePlaces(context.dataDir.root).git),
     runHook: (program, input, signal) => runHook(broker, program, input, signal),
     async announceShutdown() {
       const { clock, config, logger } = context;

@@ -141,6 +141,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Readonly<Record<string
     events,
     signal,
     runHook: hostAgent.runHook,
+    git: hostAgent.git,
   };
   const underOwnName =
     (run: Run): Run =>

@@ -22,6 +22,7 @@ import { formatPools } from '../../subresources/format-pools.ts';
 import { formatReplicators } from '../../subresources/format-replicators.ts';
 import { formatUsage } from '../../subresources/format-usage.ts';
 import { createBackupRoute } from '../backup/backup-route.ts';
+import { createWebhookRoute } from '../git/webhook-route.ts';
 import { describeAudit } from './audit-options.ts';
 import type { MemberContext } from './member-context.ts';
 import type { HostAgentPart } from './open-host-agent.ts';
@@ -73,6 +74,7 @@ export async function serveApi(
       createTrustRoute(deps),
       createLinkRoute({ ...deps, links }),
       createBackupRoute(deps),
+      createWebhookRoute(deps),
       createRaftNodesRoute(deps),
       ...createStandingRoutes(deps),
       ...createAuthorityRoutes(deps),

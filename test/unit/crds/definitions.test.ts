@@ -16,6 +16,7 @@ describe('crds', () => {
       'ClusterLink',
       'DisruptionBudget',
       'FenceDevice',
+      'GitRepository',
       'Identity',
       'Image',
       'ImageRemote',

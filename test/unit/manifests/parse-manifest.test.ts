@@ -40,6 +40,10 @@ describe('daemon/manifests/parse-manifest', () => {
     assert.notEqual(read.data, read.binaryData);
   });
 
+  const bomb = Array.from({ length: 12 }, (_, level) => {
+    const items = Array.from({ length: 10 }, () => (level === 0 ? 'x' : `*a${level - 1}`));
+    return `a${level}: &a${level} [${items.join(', ')}]\n`;
+  }).join('');
   const broken = [
     { name: 'a tab for indentation', text: `${object('a')}data:\n\tx: 1\n`, line: 6 },
     {
@@ -47,6 +51,8 @@ describe('daemon/manifests/parse-manifest', () => {
       text: `${object('a')}---\napiVersion: v1\nmetadata: {name: x}\n`,
       line: 6,
     },
+    { name: 'aliases that stand for billions', text: `${object('a')}${bomb}`, line: 1 },
+    { name: 'an alias within its own anchor', text: `${object('a')}data: &a [*a]\n`, line: 1 },
     { name: 'a text', text: 'hello\n', line: 1 },
     {
       name: 'a namespace that is a number',

@@ -1,6 +1,7 @@
 /*
  * A root file system that has the host's programs and libraries, read-only; a few harmless devices; each shown file under its own
  * name, read-only; and one folder to write in, /disk. There is no network, no /proc, and no way to gain a right.
+ * Where it is asked for, there is a folder as /etc, a program that lies elsewhere as /program, and the network of the host.
  */
 #include "vm.h"
 
@@ -80,6 +81,14 @@ void enter_jail(const struct options *options)
 		must(mknod(basename(file), S_IFREG, 0), "showing", file);
 		bind_at(file, basename(file), MS_RDONLY | MS_NOEXEC);
 	}
+	if (options->program != NULL) {
+		must(mknod("program", S_IFREG, 0), "showing", options->program);
+		bind_at(options->program, "program", MS_RDONLY);
+	}
+	if (options->etc != NULL) {
+		must(mkdir("etc", 0755), "making", "/etc");
+		bind_at(options->etc, "etc", MS_RDONLY | MS_NOEXEC);
+	}
 	must(mkdir("disk", 0755), "making", "/disk");
 	if (options->disk != NULL)
 		bind_at(options->disk, "disk", MS_NOEXEC);
@@ -92,9 +101,15 @@ void enter_jail(const struct options *options)
 
 void run_as(uid_t user, char **words)
 {
+	must(unshare(CLONE_NEWNET), "leaving", "the network of the host");
+	run_connected_as(user, words);
+}
+
+void run_connected_as(uid_t user, char **words)
+{
 	pid_t parent = getppid();
 
-	must(unshare(CLONE_NEWNET | CLONE_NEWIPC), "leaving", "the network of the host");
+	must(unshare(CLONE_NEWIPC), "leaving", "the shared memory of the host");
 	must(setgroups(0, NULL), "giving up", "root");
 	must(setgid(user), "giving up", "root");
 	must(setuid(user), "giving up", "root");

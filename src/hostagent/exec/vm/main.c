@@ -1,7 +1,8 @@
 /*
- * muster-vm: runs QEMU and its tools, which read what tenants wrote, without any right on this host.
+ * muster-vm: runs QEMU and its tools, git and kustomize, which read what tenants wrote, without any right on this host.
  *
- *   muster-vm jail  JAIL -- PROGRAM...     becomes the program
+ *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--network] -- PROGRAM...
+ *                                          becomes the program
  *   muster-vm start JAIL --home=FOLDER [--cgroup=FOLDER]... [--socket=NAME]... [--tap=NAME]... [--tpm] -- QEMU...
  *                                          prints the process id of QEMU, which runs on: see supervise.c
  *   muster-vm end   --home=FOLDER          kills what runs for that folder, and waits until it is gone
@@ -65,7 +66,8 @@ static void read_options(int count, char **words, struct options *options)
 		{ "below", required_argument, NULL, 'B' },  { "file", required_argument, NULL, 'F' },
 		{ "rules", required_argument, NULL, 'R' },  { "qemu", required_argument, NULL, 'Q' },
 		{ "pci", required_argument, NULL, 'P' },    { "fuse", required_argument, NULL, 'U' },
-		{ NULL, 0, NULL, 0 },
+		{ "etc", required_argument, NULL, 'E' },    { "program", required_argument, NULL, 'X' },
+		{ "network", no_argument, NULL, 'W' },      { NULL, 0, NULL, 0 },
 	};
 
 	optind = 2;
@@ -89,6 +91,9 @@ static void read_options(int count, char **words, struct options *options)
 		case 'Q': options->qemu = atoi(optarg); break;
 		case 'P': add(&options->cards, optarg); break;
 		case 'U': add(&options->fuse, optarg); break;
+		case 'E': options->etc = optarg; break;
+		case 'X': options->program = optarg; break;
+		case 'W': options->has_network = true; break;
 		default: refuse();
 		}
 	}
@@ -112,7 +117,7 @@ int main(int count, char **words)
 	bool can_run = options.user != 0 && optind < count;
 	if (strcmp(words[1], "jail") == 0 && can_run) {
 		enter_jail(&options);
-		run_as(options.user, words + optind);
+		(options.has_network ? run_connected_as : run_as)(options.user, words + optind);
 	}
 	if (options.home == NULL)
 		refuse();

@@ -17,9 +17,9 @@ struct list {
 
 struct options {
 	uid_t user;
-	const char *disk, *home, *peer, *name, *flags, *below, *file, *rules;
+	const char *disk, *home, *peer, *name, *flags, *below, *file, *rules, *etc, *program;
 	pid_t qemu;
-	bool has_kvm, has_tpm;
+	bool has_kvm, has_tpm, has_network;
 	struct list shown, cgroups, sockets, taps, cards, fuse;
 };
 
@@ -30,6 +30,7 @@ bool has_flag(const struct options *options, char letter);
 /* jail.c */
 void enter_jail(const struct options *options);
 _Noreturn void run_as(uid_t user, char **words);
+_Noreturn void run_connected_as(uid_t user, char **words);
 
 /* descriptors.c */
 int listen_at(const char *name);

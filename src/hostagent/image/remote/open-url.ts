@@ -1,4 +1,3 @@
-import { Resolver, type LookupAddress } from 'node:dns';
 import { once } from 'node:events';
 import { request as requestPlain, type IncomingMessage } from 'node:http';
 import { request as requestTls } from 'node:https';
@@ -8,6 +7,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { isPublicAddress } from './is-public-address.ts';
+import { resolveName } from './resolve-name.ts';
 
 export interface Web {
   readonly clock: Clock;
@@ -104,29 +104,20 @@ async function ask(
   }
 }
 
-/**
- * What is looked up is what is connected to: the answer to a second question might be another one. Asked by itself and not
- * through the C library, whose few threads a slow name server could hold up for everybody.
- */
+/** What is looked up is what is connected to: the answer to a second question might be another one. */
 const lookUpPublic: LookupFunction = (host, options, callback) => {
-  const resolver = new Resolver({ timeout: 5_000, tries: 2 });
-  const found: LookupAddress[] = [];
-  const held: { left: number; error?: Error } = { left: 2 };
-  const add =
-    (family: 4 | 6) =>
-    (error: Error | null, addresses: readonly string[] | undefined): void => {
-      held.left -= 1;
-      if (error !== null) held.error = error;
-      found.push(...(addresses ?? []).map((address) => ({ address, family })));
-      if (held.left > 0) return;
+  resolveName(host).then(
+    (found) => {
       const open = found.filter(({ address }) => isPublicAddress(address));
       const [first] = open;
-      if (first === undefined) callback(found.length > 0 ? refuseAddress(host) : (held.error ?? null), '', 4);
+      if (first === undefined) callback(refuseAddress(host), '', 4);
       else if (options.all === true) callback(null, open);
       else callback(null, first.address, first.family);
-    };
-  resolver.resolve4(host, add(4));
-  resolver.resolve6(host, add(6));
+    },
+    (error: unknown) => {
+      callback(error as Error, '', 4); // of the resolver
+    },
+  );
 };
 
 function refuseAddress(host: string): HostError {

@@ -1,0 +1,165 @@
+import { readFile } from 'node:fs/promises';
+import { isApiError } from '../../api/api-error.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { GitRepository } from '../../api/generated/git-repository.ts';
+import { gitRepositories } from '../../api/generated/resources.ts';
+import { shortenCommit, syncRequestAnnotation } from '../../api/git.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { formatObjects, type Column } from '../output.ts';
+import type { OutputFlags, WaitFlags } from '../program/flags.ts';
+import { UsageError } from '../usage-error.ts';
+import { waitUntil } from '../wait-until-ready.ts';
+
+interface AddFlags
+  extends WaitFlags, Pick<GitRepository['spec'], 'branch' | 'commit' | 'drift' | 'path' | 'prune' | 'tag'> {
+  readonly serviceAccount: string;
+  readonly secret?: string;
+  readonly webhookSecret?: string;
+  readonly signedBy: readonly string[];
+  readonly interval?: string;
+}
+
+const columns: readonly Column<GitRepository>[] = [
+  { title: 'NAME', cell: ({ metadata }) => metadata.name },
+  { title: 'URL', cell: ({ spec }) => spec.url },
+  { title: 'PATH', cell: ({ spec }) => spec.path },
+  { title: 'STATE', cell: ({ status }) => findCondition(status, 'Ready')?.reason },
+  { title: 'COMMIT', cell: ({ status }) => shortenCommit(status?.applied?.id ?? '') },
+  { title: 'OBJECTS', cell: ({ status }) => status?.objectCount?.toString() },
+  { title: 'DRIFTED', cell: ({ status }) => (isTrue(status, 'Drifted') ? 'yes' : 'no') },
+  { title: 'MESSAGE', cell: ({ status }) => findCondition(status, 'Ready')?.message, isWide: true },
+];
+
+export async function addRepository(
+  connection: ClusterConnection,
+  name: string,
+  url: string,
+  flags: AddFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const { branch, tag, commit, prune, drift, interval } = flags;
+  if (interval !== undefined && !/^\d+$/.test(interval))
+    throw new UsageError(`--interval takes seconds, not "${interval}"`);
+  const keys = await Promise.all(flags.signedBy.map((file) => readFile(file, 'utf8')));
+  const path = flags.path?.replaceAll(/^\.?\/|^\.$|\/$/g, '');
+  const spec = {
+    // As forges show it: git@host:team/name.git.
+    ...{ url: url.replace(/^([\w.-]+@[\w.-]+):\/?/, 'ssh://$1/'), branch, tag, commit, prune, drift },
+    ...{
+      serviceAccountName: flags.serviceAccount,
+      secretName: flags.secret,
+      webhookSecretName: flags.webhookSecret,
+    },
+    ...(path !== '' && { path }),
+    ...(keys.length > 0 && { signedBy: keys }),
+    ...(interval !== undefined && { intervalSeconds: Number(interval) }),
+  };
+  const { apiVersion, kind } = gitRepositories;
+  const made = await clusterApi
+    .create(gitRepositories, { apiVersion, kind, metadata: { name, namespace }, spec }, signal)
+    .catch((error: unknown) => {
+      throw isApiError(error, 'AlreadyExists')
+        ? new UsageError(`repository "${name}" exists already`)
+        : error;
+    });
+  if (flags.wait !== false) await waitForSync(connection, made);
+}
+
+export async function listRepositories(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  { output, allNamespaces = false }: OutputFlags & { readonly allNamespaces?: boolean },
+): Promise<void> {
+  const { items } = await clusterApi.list(gitRepositories, allNamespaces ? {} : { namespace }, signal);
+  const where: Column<GitRepository> = { title: 'NAMESPACE', cell: ({ metadata }) => metadata.namespace };
+  process.stdout.write(formatObjects(items, allNamespaces ? [where, ...columns] : columns, output));
+}
+
+export async function showRepository(connection: ClusterConnection, name: string): Promise<void> {
+  const { spec, status = {} } = await readRepository(connection, name);
+  const { reason = 'Unknown', message = 'nobody has looked at it yet' } =
+    findCondition(status, 'Ready') ?? {};
+  const drift = status.drift?.map(({ object, fields, managers }) => {
+    return `${object}: ${fields?.join(', ') ?? 'deleted'}${managers === undefined ? '' : ` (by ${managers.join(', ')})`}`;
+  });
+  const lists = {
+    Problems: status.problems,
+    Drifted: drift,
+    'No longer in the folder, and not deleted': status.leftOver,
+  };
+  console.log(`${reason}: ${message}`);
+  for (const [title, lines] of Object.entries(lists))
+    if (lines !== undefined) console.log([`${title}:`, ...lines].join('\n  '));
+  if (!isTrue(status, 'Ready') || drift !== undefined || spec.suspend === true) process.exitCode = 1;
+}
+
+export async function syncRepository(
+  connection: ClusterConnection,
+  name: string,
+  flags: WaitFlags,
+): Promise<void> {
+  const { spec } = await readRepository(connection, name);
+  if (spec.suspend === true)
+    throw new UsageError(`repository "${name}" is suspended: "muster git resume ${name}" goes on`);
+  const asked = await change(connection, name, {
+    metadata: { annotations: { [syncRequestAnnotation]: new Date().toISOString() } },
+  });
+  if (flags.wait !== false) await waitForSync(connection, asked);
+}
+
+/** Returns when nothing is being applied any more. */
+export async function suspendRepository(connection: ClusterConnection, name: string): Promise<void> {
+  const suspended = await change(connection, name, { spec: { suspend: true } });
+  await waitUntil(connection, gitRepositories, suspended, isLookedAt);
+}
+
+export async function resumeRepository(connection: ClusterConnection, name: string): Promise<void> {
+  await change(connection, name, { spec: { suspend: null } });
+}
+
+export async function removeRepository(connection: ClusterConnection, name: string): Promise<void> {
+  const { metadata } = await readRepository(connection, name);
+  await connection.clusterApi.delete(gitRepositories, metadata, {}, connection.signal);
+}
+
+async function readRepository(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  name: string,
+): Promise<GitRepository> {
+  const repository = await clusterApi.get(gitRepositories, { name, namespace }, signal);
+  if (repository === undefined)
+    throw new UsageError(`there is no repository "${name}" in namespace ${namespace}`);
+  return repository;
+}
+
+function change(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  name: string,
+  patch: object,
+): Promise<GitRepository> {
+  return clusterApi.mergePatch(gitRepositories, { name, namespace }, patch, {}, signal);
+}
+
+function isLookedAt({ metadata, status }: GitRepository): boolean {
+  return status?.observedGeneration === metadata.generation;
+}
+
+/** Not until it is stalled: what was said before the request may be what the new commit mends. */
+async function waitForSync(
+  { clusterApi, signal }: ClusterConnection,
+  repository: GitRepository,
+): Promise<void> {
+  const isAnswered = (seen: GitRepository): boolean =>
+    isLookedAt(seen) &&
+    seen.status?.syncRequest === seen.metadata.annotations?.[syncRequestAnnotation] &&
+    findCondition(seen.status, 'Ready')?.reason !== 'Fetching';
+  const { status } = await waitUntil(
+    { clusterApi, signal },
+    gitRepositories,
+    repository,
+    isAnswered,
+    () => false,
+  );
+  const { status: isReady, message = '' } = findCondition(status, 'Ready') ?? {};
+  if (isReady !== 'True') throw new Error([message, ...(status?.problems?.slice(1) ?? [])].join('\n  '));
+  console.log(`applied ${message}`);
+}

@@ -1,0 +1,89 @@
+import { createHash, createHmac, randomUUID, timingSafeEqual } from 'node:crypto';
+import { addAbortSignal, type Readable } from 'node:stream';
+import { apiError } from '../../api/api-error.ts';
+import { secrets } from '../../api/builtin.ts';
+import { gitRepositories } from '../../api/generated/resources.ts';
+import { syncRequestAnnotation, webhookPath } from '../../api/git.ts';
+import type { ObjectName } from '../../api/resource.ts';
+import { textAnswer, type Answer } from '../../apiserver/http/answer.ts';
+import { headerOf, type Exchange } from '../../apiserver/http/exchange.ts';
+import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+
+interface WebhookDeps {
+  readonly clusterApi: Pick<ClusterApi, 'get' | 'mergePatch'>;
+  readonly clock: Clock;
+}
+
+// The most that GitHub sends.
+const mostBytes = 25 * 1024 * 1024;
+const signatureHeaders = ['x-hub-signature-256', 'x-gitea-signature', 'x-forgejo-signature'];
+
+/** A webhook only says that it is time to fetch: nothing in its body is read, and so nothing in it is believed. */
+export function createWebhookRoute(deps: WebhookDeps): ExtraRoute {
+  return { prefix: webhookPath, isPublic: true, handle: (exchange) => answerWebhook(deps, exchange) };
+}
+
+async function answerWebhook({ clusterApi, clock }: WebhookDeps, exchange: Exchange): Promise<Answer> {
+  const { method, url, signal } = exchange;
+  if (method !== 'POST') throw apiError('MethodNotAllowed', 'a webhook is sent with POST');
+  const [, namespace, name] =
+    /^\/([a-z0-9-]{1,63})\/([a-z0-9][a-z0-9.-]{0,62})$/.exec(url.pathname.slice(webhookPath.length)) ?? [];
+  if (namespace === undefined || name === undefined) {
+    throw apiError('NotFound', `a webhook goes to ${webhookPath}/NAMESPACE/NAME`);
+  }
+  // The same way and the same words where there is no such repository: who guesses learns no names.
+  const token = (await readToken(clusterApi, { namespace, name }, signal)) ?? randomUUID();
+  if (!(await isProven(exchange, token))) {
+    throw apiError('Forbidden', 'no GitRepository of this name takes this signature or token');
+  }
+  const patch = {
+    metadata: { annotations: { [syncRequestAnnotation]: new Date(clock.now()).toISOString() } },
+  };
+  await clusterApi.mergePatch(
+    gitRepositories,
+    { namespace, name },
+    patch,
+    { fieldManager: 'muster-webhook' },
+    signal,
+  );
+  return textAnswer(202, 'it will be fetched\n');
+}
+
+async function readToken(
+  clusterApi: WebhookDeps['clusterApi'],
+  place: Required<ObjectName>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const name = (await clusterApi.get(gitRepositories, place, signal))?.spec.webhookSecretName;
+  const secret = name === undefined ? undefined : await clusterApi.get(secrets, { ...place, name }, signal);
+  const token = Buffer.from(secret?.data?.['token'] ?? '', 'base64')
+    .toString()
+    .trim();
+  return token === '' ? undefined : token;
+}
+
+async function isProven(exchange: Exchange, token: string): Promise<boolean> {
+  const signature = await signBody(exchange, token);
+  const { request } = exchange;
+  const sent = signatureHeaders.map((name) => headerOf(request, name)?.replace(/^sha256=/, ''));
+  return sent.some((one) => isSame(one, signature)) || isSame(headerOf(request, 'x-gitlab-token'), token);
+}
+
+/** Piece by piece: a large push tells more than strangers may have in memory. */
+async function signBody({ request, signal }: Exchange, token: string): Promise<string> {
+  const hmac = createHmac('sha256', token);
+  let bytes = 0;
+  for await (const chunk of addAbortSignal<Readable>(signal, request) as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > mostBytes) throw apiError('RequestEntityTooLarge', `a webhook may have ${mostBytes} bytes`);
+    hmac.update(chunk);
+  }
+  return hmac.digest('hex');
+}
+
+function isSame(sent: string | undefined, wanted: string): boolean {
+  const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
+  return sent !== undefined && timingSafeEqual(digest(sent), digest(wanted));
+}

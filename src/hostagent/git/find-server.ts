@@ -1,0 +1,62 @@
+import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { GitError, type GitRequest } from '../../api/git.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { isPublicAddress } from '../image/remote/is-public-address.ts';
+import { isBelow } from '../image/remote/open-url.ts';
+import { resolveName } from '../image/remote/resolve-name.ts';
+
+export interface GitServer {
+  /** Written so that git cannot read it otherwise than we have. */
+  readonly url: URL;
+  /** All that git may know of the host's name; none where the url has an address. */
+  readonly addresses: readonly string[];
+}
+
+/** A tenant chooses the url, and this host reaches more than they do (ADR 52): what is not public, an administrator has to name. */
+export async function findServer({
+  spec,
+  secret,
+  servers,
+}: Pick<GitRequest, 'secret' | 'servers' | 'spec'>): Promise<GitServer> {
+  const url = parseUrl(spec.url);
+  const isNamed = servers.some((server) => URL.canParse(server) && isBelow(new URL(`${url.href}/`), server));
+  if (url.protocol === 'http:' && secret['password'] !== undefined && !isNamed) {
+    throw new GitError(
+      'Misconfigured',
+      'over http:// a password is sent only to the gitServers of the Cluster: use https://',
+    );
+  }
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const found = isIP(host) === 0 ? await lookUp(host, isNamed ? lookUpAsHost : resolveName) : [host];
+  const own = new Set(
+    Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
+  );
+  const open = found.filter((address) => isNamed || (isPublicAddress(address) && !own.has(address)));
+  if (open.length > 0) return { url, addresses: isIP(host) === 0 ? open : [] };
+  const advice = 'an administrator can add its url to spec.gitServers of the Cluster';
+  throw new GitError('Misconfigured', `${host} is not on the public Internet; ${advice}`);
+}
+
+function parseUrl(text: string): URL {
+  const url = URL.parse(text);
+  // Of an ssh:// url the host is taken as it stands, and 0x7f.1 would pass for a name.
+  const host = url && URL.parse(`http://${url.hostname}`)?.hostname;
+  if (url === null || typeof host !== 'string' || !['http:', 'https:', 'ssh:'].includes(url.protocol)) {
+    throw new GitError('Misconfigured', `${text} is no url of https, http or ssh`);
+  }
+  url.hostname = host;
+  return url;
+}
+
+/** With this host's own list of names. */
+const lookUpAsHost: typeof resolveName = (host) => lookup(host, { all: true });
+
+async function lookUp(host: string, resolve: typeof resolveName): Promise<readonly string[]> {
+  try {
+    return (await resolve(host)).map(({ address }) => address);
+  } catch (error) {
+    throw new GitError('FetchFailed', `looking up ${host}: ${describeError(error)}`);
+  }
+}

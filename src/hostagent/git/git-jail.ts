@@ -1,0 +1,116 @@
+import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { chown, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { GitError, toPlainLine, type GitErrorReason, type GitRequest } from '../../api/git.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import { isHostError, type HostError } from '../exec/host-error.ts';
+import { vmProgram } from '../exec/jail.ts';
+import type { GitServer } from './find-server.ts';
+import { hostAuthorities, listHidden, renderEtc } from './render-etc.ts';
+
+export interface JailedStep {
+  /** For people: "fetching". */
+  readonly doing: string;
+  /** What it means if it fails. */
+  readonly reason: GitErrorReason;
+  readonly words: readonly string[];
+  readonly input?: string;
+  /** Only what speaks to the server has one. */
+  readonly hasNetwork?: true;
+  /** A file of the host, which is `/program` inside. */
+  readonly program?: string;
+}
+
+/** Where one fetch takes place, as a user of its own. Nothing in it is ever read from outside: all comes by standard output. */
+export interface GitJail extends AsyncDisposable {
+  run(step: JailedStep): Promise<string>;
+}
+
+const mebibyte = 1024 * 1024;
+export const limits = { packMiB: 64, outputMiB: 4, memoryMiB: 768, seconds: 60 };
+// Above the range that containers are usually given, and below what some programs take for negative.
+const users = { first: 2_000_000_000, end: 2_100_000_000 };
+const authorities = `/etc/ssl/certs${hostAuthorities}`;
+const environment = [
+  'HOME=/disk',
+  'GOMAXPROCS=1',
+  'TMPDIR=/disk',
+  'GIT_DIR=/disk/git',
+  'GIT_TERMINAL_PROMPT=0',
+  'GIT_NO_REPLACE_OBJECTS=1',
+];
+
+export async function openGitJail(
+  { commands, folder }: { readonly commands: CommandRunner; readonly folder: string },
+  request: GitRequest,
+  server: GitServer,
+  signal: AbortSignal,
+): Promise<GitJail> {
+  const user = randomInt(users.first, users.end);
+  const files = renderEtc(request, server, user);
+  const home = await mkdtemp(join(folder, 'fetch-'));
+  const remove = (): Promise<void> => rm(home, { recursive: true, force: true });
+  await furnish(home, user, files).catch(async (error: unknown) => {
+    await remove();
+    throw error;
+  });
+  return {
+    async run({ words, input = '', hasNetwork, program, ...step }) {
+      const args = [
+        ...[
+          `--fsize=${limits.packMiB * mebibyte}`,
+          `--data=${limits.memoryMiB * mebibyte}`,
+          '--core=0',
+          '--',
+        ],
+        ...[vmProgram, 'jail', `--user=${user}`, `--disk=${home}/disk`, `--etc=${home}/etc`],
+        ...(hasNetwork === true ? ['--network'] : []),
+        ...(existsSync(authorities) ? [`--show=${authorities}`] : []),
+        ...(program === undefined ? [] : [`--program=${program}`]),
+        ...['--', 'env', ...environment, ...words],
+      ];
+      const bounds = { timeoutMs: limits.seconds * 1_000, outputLimitBytes: limits.outputMiB * mebibyte };
+      try {
+        return await commands.run(
+          { program: 'prlimit', args, input: { kind: 'text', text: input }, ...bounds },
+          signal,
+        );
+      } catch (error) {
+        if (!isHostError(error)) throw error;
+        throw new GitError(step.reason, `${step.doing}: ${explain(error, listHidden(request.secret))}`);
+      }
+    },
+    [Symbol.asyncDispose]: remove,
+  };
+}
+
+async function furnish(home: string, user: number, files: Readonly<Record<string, string>>): Promise<void> {
+  for (const name of ['disk', 'etc']) {
+    await mkdir(join(home, name), { mode: 0o700 });
+    await chown(join(home, name), user, user);
+  }
+  for (const [name, text] of Object.entries(files)) {
+    await writeFile(join(home, 'etc', name), text, { mode: 0o600 });
+    await chown(join(home, 'etc', name), user, user);
+  }
+}
+
+function explain({ code, message, failed }: HostError, hidden: readonly string[]): string {
+  if (code === 'Timeout') return `it took longer than ${limits.seconds} s`;
+  if (failed?.exitCode === undefined && message.includes('bytes of output'))
+    return `it comes to more than ${limits.outputMiB} MiB`;
+  const said = hidden.reduce((text, secret) => text.replaceAll(secret, '***'), failed?.stderrTail ?? message);
+  // git says no more than this when the kernel has ended the process that writes the pack.
+  if (
+    /index-pack died of signal 25|invalid index-pack output/.test(said) &&
+    !said.includes('error: object')
+  ) {
+    return `the commit did not arrive whole, or has more than ${limits.packMiB} MiB`;
+  }
+  if (said.includes('terminal prompts disabled')) return 'the server wants another username or password';
+  if (/returned error: 30\d/.test(said))
+    return 'the server sends us on, which is not followed: write the url that it leads to, often with .git at its end';
+  // How long it has tried would be news each time, and be written.
+  return toPlainLine(said.slice(-600).replace(/ after \d+ ms/, ''), 600) || 'it failed without a word';
+}

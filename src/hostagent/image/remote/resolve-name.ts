@@ -1,0 +1,18 @@
+import type { LookupAddress } from 'node:dns';
+import { Resolver } from 'node:dns/promises';
+
+/**
+ * The addresses of a name that a tenant has chosen; rejects where it has none. Asked by itself and not through the C library,
+ * whose few threads a slow name server could hold up for everybody.
+ */
+export async function resolveName(host: string): Promise<readonly LookupAddress[]> {
+  const resolver = new Resolver({ timeout: 5_000, tries: 2 });
+  const answers = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);
+  const found = answers.flatMap((answer, index) =>
+    answer.status === 'fulfilled'
+      ? answer.value.map((address) => ({ address, family: index === 0 ? 4 : 6 }))
+      : [],
+  );
+  if (found.length > 0) return found;
+  throw answers.find((answer) => answer.status === 'rejected')?.reason ?? new Error(`${host} has no address`);
+}

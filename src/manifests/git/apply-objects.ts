@@ -1,0 +1,113 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isApiError } from '../../api/api-error.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { withoutOwners } from '../../api/without-owners.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { describeRef, refOf } from '../object-ref.ts';
+import type { FileProblem } from '../plan-directory.ts';
+import { findDrift, gitFieldManager, type Drift } from './find-drift.ts';
+import type { FindKeeper } from './find-keeper.ts';
+import type { PlannedObject } from './plan-commit.ts';
+import { isAsBefore, type ObjectWatches } from './watch-objects.ts';
+
+/** What was found of an object. While neither it nor its file changes, the API need not be asked again. */
+export interface Finding {
+  readonly sent: KubernetesObject;
+  readonly live: KubernetesObject | undefined;
+  /** Only where it was left so. */
+  readonly drift?: Drift;
+}
+
+export interface ApplyDeps {
+  /** With the rights of the repository's account. */
+  readonly accountApi: ClusterApi;
+  readonly findKeeper: FindKeeper;
+  readonly watches: Pick<ObjectWatches, 'get'>;
+  /** By the key of the object. */
+  readonly findings: Map<string, Finding>;
+}
+
+/** Before and after an apply, or a dry run of it. */
+export interface Applied {
+  readonly live: KubernetesObject | undefined;
+  readonly result: KubernetesObject;
+}
+
+export async function applyPlanned(
+  { accountApi, findKeeper }: ApplyDeps,
+  { resource, object }: PlannedObject,
+  { isDryRun }: { readonly isDryRun: boolean },
+  signal: AbortSignal,
+): Promise<Applied> {
+  const live = await accountApi.get(resource, object.metadata, signal);
+  const keeper = await findKeeper(live, signal);
+  if (keeper !== undefined) throw new Error(`it is kept applied by ${keeper}: take it out there first`);
+  const options = { fieldManager: gitFieldManager, isForced: true, isDryRun };
+  return { live, result: await accountApi.apply(resource, object, options, signal) };
+}
+
+/** The finding that still holds, if there is one. */
+export function recall({ findings, watches }: ApplyDeps, planned: PlannedObject): Finding | undefined {
+  const finding = findings.get(planned.key);
+  const holds =
+    finding !== undefined &&
+    isDeepStrictEqual(finding.sent, planned.object) &&
+    isAsBefore(finding.live, watches.get(planned));
+  return holds ? finding : undefined;
+}
+
+/**
+ * Applies the objects, or with `isDryRun` only compares them. `found` hears of each that differed, once. One that is refused
+ * holds up no other.
+ */
+export async function applyObjects(
+  deps: ApplyDeps,
+  objects: readonly PlannedObject[],
+  {
+    isDryRun,
+    found,
+  }: { readonly isDryRun: boolean; readonly found: (drift: Drift, about: KubernetesObject) => void },
+  signal: AbortSignal,
+): Promise<readonly FileProblem[]> {
+  const problems: FileProblem[] = [];
+  for (const planned of objects) {
+    const known = recall(deps, planned);
+    if (known !== undefined && (isDryRun || known.drift === undefined)) continue;
+    const { key, object: sent } = planned;
+    const told = deps.findings.get(key)?.drift;
+    deps.findings.delete(key);
+    try {
+      const { live, result } = await applyPlanned(deps, planned, { isDryRun }, signal);
+      if (live?.metadata.deletionTimestamp !== undefined) throw new Error('it is being deleted');
+      const drift = findDrift(live, result);
+      const left = isDryRun ? live : result;
+      deps.findings.set(key, {
+        sent,
+        live: left && withoutOwners(left),
+        ...(isDryRun && drift && { drift }),
+      });
+      if (drift !== undefined && !(isDryRun && isDeepStrictEqual(drift, told))) found(drift, left ?? sent);
+    } catch (error) {
+      problems.push(toProblem(planned, error, signal));
+    }
+  }
+  return problems;
+}
+
+/** Throws what is not about the object. */
+export function toProblem(
+  { key: _key, resource: _resource, object, ...place }: PlannedObject,
+  error: unknown,
+  signal: AbortSignal,
+): FileProblem {
+  signal.throwIfAborted();
+  if (isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
+  const isQuoting = object.kind === 'Secret' && isApiError(error, 'Invalid', 'BadRequest');
+  const fields = isQuoting ? (error.status.details?.causes ?? []).map(({ field }) => field).join(', ') : '';
+  // More people may read the repository's status than its Secrets.
+  const said = isQuoting
+    ? `it is invalid${fields && ` in ${fields}`}; "kubectl apply --dry-run=server" says how`
+    : describeError(error);
+  return { ...place, problem: `${describeRef(refOf(object))}: ${said}` };
+}

@@ -1,0 +1,87 @@
+import { findCondition, type Saying } from '../../api/conditions.ts';
+import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
+import { shortenCommit, toPlainLine } from '../../api/git.ts';
+import { describeRef } from '../object-ref.ts';
+import { describeProblem, type FileProblem } from '../plan-directory.ts';
+import { describeCommit } from './enforce-commit.ts';
+import type { Fetched, RepositoryState } from './repository-state.ts';
+
+export interface Pass {
+  /** For this generation of the spec; absent while that is underway. */
+  readonly fetched: Fetched | undefined;
+  /** Of the commit that is kept. */
+  readonly problems: readonly FileProblem[];
+}
+
+export interface Report {
+  /** Absent: as it was. */
+  readonly ready: Saying | undefined;
+  readonly drifted?: Saying;
+  readonly fields?: Omit<GitRepositoryStatus, 'conditions'>;
+}
+
+const mostListed = 50;
+
+export function describeStatus(state: RepositoryState, pass: Pass): Report {
+  const { kept, findings, refusal } = state;
+  const { fetched, problems } = pass;
+  const drift = (kept?.plan.objects ?? []).flatMap(({ key }) => findings.get(key)?.drift ?? []);
+  const count = drift.length === 1 ? `${drift[0]?.object ?? ''} differs` : `${drift.length} objects differ`;
+  const drifted: Saying =
+    drift.length > 0
+      ? { status: 'True', reason: 'ChangedByOthers', message: `${count} from the commit` }
+      : { status: 'False', reason: 'NoneFound', message: '' };
+  const ofKept = kept?.isApplied === true && {
+    applied: { ...kept.stored.content.commit, path: kept.stored.path },
+    objectCount: kept.plan.objects.length,
+    leftOver: firstOf((kept.pruning?.remaining ?? []).map(describeRef)),
+  };
+  const ofFetch = fetched && {
+    syncRequest: fetched.syncRequest,
+    problems: firstOf([...(refusal?.problems ?? []), ...problems])?.map(formatProblem),
+  };
+  return {
+    ready: describeReady(state, pass),
+    drifted,
+    fields: { drift: firstOf(drift), ...ofKept, ...ofFetch },
+  };
+}
+
+function describeReady(
+  { repository, kept, refusal }: RepositoryState,
+  { fetched, problems }: Pass,
+): Saying | undefined {
+  const commit = kept?.stored.content.commit;
+  if (fetched === undefined) {
+    // A new leader has no news before it has asked.
+    const isSaid = repository.status?.observedGeneration === repository.metadata.generation;
+    if (isSaid && findCondition(repository.status, 'Ready') !== undefined) return undefined;
+    return { status: 'False', reason: 'Fetching', message: `asking ${repository.spec.url}` };
+  }
+  const meanwhile = commit === undefined ? '' : `; ${shortenCommit(commit.id)} is kept applied`;
+  const { error, content } = fetched;
+  if (error !== undefined) {
+    const { reason, message } = error;
+    return { status: 'False', reason, message: message + meanwhile, isStalled: reason !== 'FetchFailed' };
+  }
+  if (refusal !== undefined && content !== undefined) {
+    const message = `${describeCommit(content.commit)} is refused: ${summarize(refusal.problems)}${meanwhile}`;
+    return { status: 'False', reason: 'CommitRefused', message, isStalled: true };
+  }
+  if (commit === undefined) return undefined;
+  if (problems.length === 0) return { status: 'True', reason: 'Applied', message: describeCommit(commit) };
+  const message = `${shortenCommit(commit.id)} is applied in part: ${summarize(problems)}`;
+  return { status: 'False', reason: 'ApplyFailed', message, isStalled: true };
+}
+
+function summarize([first, ...others]: readonly FileProblem[]): string {
+  return `${first === undefined ? '' : formatProblem(first)}${others.length > 0 ? ` (and ${others.length} more)` : ''}`;
+}
+
+function formatProblem(problem: FileProblem): string {
+  return toPlainLine(describeProblem(problem), 600);
+}
+
+function firstOf<T>(all: readonly T[]): T[] | undefined {
+  return all.length === 0 ? undefined : all.slice(0, mostListed);
+}

@@ -1,0 +1,129 @@
+import { configMaps } from '../../api/builtin.ts';
+import { shortenCommit, type GitCommit } from '../../api/git.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import type { EventRecorder } from '../../runtime/record-event.ts';
+import { inventoryName, parseInventory, withVanished, writeInventory } from '../inventory.ts';
+import { describeRef, formatRef } from '../object-ref.ts';
+import { listVanished, type FileProblem } from '../plan-directory.ts';
+import { pruneObjects, type Pruning } from '../prune-objects.ts';
+import { applyObjects, type ApplyDeps } from './apply-objects.ts';
+import { describeDrift, type Drift } from './find-drift.ts';
+import { isSpared } from './is-spared.ts';
+import { nameSource } from './plan-commit.ts';
+import type { Kept, RepositoryState } from './repository-state.ts';
+import { inventoryIdOf } from './stored-commit.ts';
+
+interface EnforceDeps extends ApplyDeps {
+  readonly clusterApi: ClusterApi;
+  readonly events: Pick<EventRecorder, 'record'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const mostNamed = 5;
+
+/** Applies the commit, or looks for drift from it; then prunes. Answers what stands in the way. */
+export async function enforceCommit(
+  deps: EnforceDeps,
+  state: RepositoryState,
+  kept: Kept,
+  signal: AbortSignal,
+): Promise<readonly FileProblem[]> {
+  const { repository, fetched } = state;
+  const { plan, stored, done, isApplied } = kept;
+  const { commit } = stored.content;
+  const isDryRun = isApplied && repository.spec.drift === 'Report';
+  const found = (drift: Drift, about: KubernetesObject): void => {
+    if (!isApplied) done[drift.fields === undefined ? 'created' : 'changed'].push(drift.object);
+    else if (!isDryRun) state.healedAtMs = deps.clock.monotonicMs();
+    tellOfObject(deps, state, kept, { drift, about });
+  };
+  const problems = [
+    ...plan.problems,
+    ...(await applyObjects(deps, plan.objects, { isDryRun, found }, signal)),
+  ];
+  // What is going may be needed until all that takes its place is there.
+  if (problems.length > 0 && !isApplied) return problems;
+  if (kept.pruning !== undefined && kept.pruning.after === fetched && kept.pruning.problems.length === 0)
+    return problems;
+
+  const pruning = await prune(deps, state, kept, signal);
+  kept.pruning = { ...pruning, after: fetched };
+  kept.isApplied = true;
+  const deeds = describeDeeds({ ...(!isApplied && done), deleted: pruning.deleted.map(describeRef) });
+  if (deeds !== '') {
+    deps.events.record(repository, 'Normal', 'Applied', `${describeCommit(commit)}: ${deeds}`);
+    deps.logger.info({ repository: nameSource(repository), commit: commit.id, deeds }, 'applied a commit');
+  }
+  return [...problems, ...pruning.problems];
+}
+
+export function describeCommit({ id, author, subject }: GitCommit): string {
+  return `${shortenCommit(id)} "${subject}" by ${author}`;
+}
+
+/** On the object, where whoever misses their change looks first. */
+function tellOfObject(
+  { events }: EnforceDeps,
+  { repository: { metadata, spec } }: RepositoryState,
+  { isApplied, stored }: Kept,
+  { drift, about }: { readonly drift: Drift; readonly about: KubernetesObject },
+): void {
+  const keeper = `GitRepository ${metadata.namespace ?? ''}/${metadata.name}`;
+  const { fields, managers } = drift;
+  if (isApplied) {
+    const [reason, deed] =
+      spec.drift === 'Report' ? ['Drifted', 'says otherwise'] : ['DriftHealed', 'has put it back'];
+    events.record(about, 'Warning', reason, `${drift.object} ${describeDrift(drift)}; ${keeper} ${deed}`);
+  } else if (fields !== undefined) {
+    const taken = managers === undefined ? '' : `, overruling ${managers.join(', ')}`;
+    events.record(
+      about,
+      'Normal',
+      'Applied',
+      `${keeper}, ${describeCommit(stored.content.commit)}: changed ${fields.join(', ')}${taken}`,
+    );
+  }
+}
+
+async function prune(
+  { clusterApi, accountApi }: EnforceDeps,
+  { repository }: RepositoryState,
+  { plan, kinds }: Kept,
+  signal: AbortSignal,
+): Promise<Pruning> {
+  const [id, source] = [inventoryIdOf(repository), nameSource(repository)];
+  const stored = await clusterApi.get(configMaps, inventoryName(id), signal);
+  const vanished = listVanished(
+    parseInventory(stored),
+    new Set([...plan.inventory.values()].flat().map(formatRef)),
+  );
+  const spares = (live: KubernetesObject): boolean => isSpared(repository.spec, live);
+  const pruning = await pruneObjects(
+    { clusterApi: accountApi, kinds, source, isSpared: spares },
+    vanished,
+    signal,
+  );
+  await writeInventory(
+    clusterApi,
+    { id, directory: source },
+    stored,
+    withVanished(plan.inventory, pruning.remaining),
+    signal,
+  );
+  return pruning;
+}
+
+function describeDeeds(deeds: Readonly<Record<string, readonly string[]>>): string {
+  const describe = ([deed, objects]: readonly [string, readonly string[]]): string => {
+    const more = objects.length > mostNamed ? ` and ${objects.length - mostNamed} more` : '';
+    return `${deed} ${objects.slice(0, mostNamed).join(', ')}${more}`;
+  };
+  return Object.entries(deeds)
+    .filter(([, objects]) => objects.length > 0)
+    .map(describe)
+    .join('; ');
+}

@@ -1,0 +1,67 @@
+import { createHash } from 'node:crypto';
+import { secrets } from '../../api/builtin.ts';
+import type { GitRepository } from '../../api/generated/git-repository.ts';
+import { clusters } from '../../api/generated/resources.ts';
+import { GitError, syncRequestAnnotation, type GitFetcher } from '../../api/git.ts';
+import { clusterName } from '../../api/names.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { ClusterReader } from '../../runtime/cluster-api.ts';
+import { isManifest } from '../read-directory.ts';
+import type { Fetched, RepositoryState } from './repository-state.ts';
+
+export interface FetchDeps {
+  readonly clusterApi: Pick<ClusterReader, 'get'>;
+  readonly git: GitFetcher;
+}
+
+/** Asks the server. A failure is an answer too. */
+export async function fetchRepository(
+  { clusterApi, git }: FetchDeps,
+  { repository, fetched, kept }: RepositoryState,
+  signal: AbortSignal,
+): Promise<Fetched> {
+  const { spec, metadata } = repository;
+  const { url, branch, tag, commit, path, signedBy } = spec;
+  const asked = createHash('sha256')
+    .update(JSON.stringify([url, branch, tag, commit, path, signedBy]))
+    .digest('hex');
+  const wish = {
+    asked,
+    path,
+    generation: metadata.generation,
+    syncRequest: metadata.annotations?.[syncRequestAnnotation],
+  };
+  const content = fetched?.asked === asked ? fetched.content : undefined;
+  const known = (content ?? (kept?.stored.asked === asked ? kept.stored.content : undefined))?.commit.id;
+  const servers = (await clusterApi.get(clusters, { name: clusterName }, signal))?.spec?.gitServers ?? [];
+  const secret = await readSecret(clusterApi, repository, signal);
+  try {
+    if (secret === undefined)
+      throw new GitError('Misconfigured', `the Secret "${spec.secretName ?? ''}" does not exist`);
+    return {
+      ...wish,
+      content: (await git.fetch({ spec, secret, servers, known, isManifest }, signal)) ?? content,
+    };
+  } catch (error) {
+    signal.throwIfAborted();
+    return {
+      ...wish,
+      content,
+      error: error instanceof GitError ? error : new GitError('FetchFailed', describeError(error)),
+    };
+  }
+}
+
+async function readSecret(
+  clusterApi: FetchDeps['clusterApi'],
+  { metadata, spec: { secretName: name } }: GitRepository,
+  signal: AbortSignal,
+): Promise<Readonly<Record<string, string>> | undefined> {
+  if (name === undefined) return {};
+  const secret = await clusterApi.get(secrets, { ...metadata, name }, signal);
+  const entries = Object.entries(secret?.data ?? {});
+  return (
+    secret &&
+    Object.fromEntries(entries.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]))
+  );
+}

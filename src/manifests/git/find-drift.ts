@@ -1,0 +1,54 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
+import { toPlainLine } from '../../api/git.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { isRecord } from '../../base/is-record.ts';
+import { wishOf } from '../../runtime/commit.ts';
+import { describeRef, refOf } from '../object-ref.ts';
+
+export type Drift = NonNullable<GitRepositoryStatus['drift']>[number];
+
+export const gitFieldManager = 'muster-git';
+const mostNamed = 10;
+
+/** How an object differs from what an apply makes of it; nothing where it does not. Names only: values may be secret. */
+export function findDrift(live: KubernetesObject | undefined, applied: KubernetesObject): Drift | undefined {
+  const object = describeRef(refOf(applied));
+  if (live === undefined) return { object };
+  const fields = listDifferences(wishOf(live), wishOf(applied), '').take(mostNamed).toArray();
+  if (fields.length === 0) return undefined;
+  const after = new Map(listOwners(applied).map(({ key, owned }) => [key, owned]));
+  // An apply takes the fields that it sets back from those who have changed them.
+  const losers = listOwners(live).filter(({ key, owned }) => !isDeepStrictEqual(owned, after.get(key)));
+  const managers = [...new Set(losers.map(({ manager }) => manager))].slice(0, mostNamed);
+  return {
+    object,
+    fields: fields.map((field) => toPlainLine(field, 200)),
+    ...(managers.length > 0 && { managers }),
+  };
+}
+
+/** Follows the name of the object. */
+export function describeDrift({ fields, managers }: Drift): string {
+  if (fields === undefined) return 'was deleted';
+  return `had ${fields.join(', ')} changed${managers === undefined ? '' : ` by ${managers.join(', ')}`}`;
+}
+
+function* listDifferences(left: unknown, right: unknown, path: string): Generator<string> {
+  if (isDeepStrictEqual(left, right)) return;
+  const [one, other] = [left ?? {}, right ?? {}];
+  if (!isRecord(one) || !isRecord(other) || isDeepStrictEqual(one, other)) {
+    yield path;
+    return;
+  }
+  for (const name of new Set([...Object.keys(one), ...Object.keys(other)])) {
+    yield* listDifferences(one[name], other[name], `${path}.${name}`);
+  }
+}
+
+function listOwners({ metadata: { managedFields = [] } }: KubernetesObject) {
+  return managedFields.filter(isRecord).flatMap(({ manager, operation, subresource, fieldsV1: owned }) => {
+    if (typeof manager !== 'string' || manager === gitFieldManager || subresource === 'status') return [];
+    return [{ key: JSON.stringify([manager, operation, subresource]), manager, owned }];
+  });
+}

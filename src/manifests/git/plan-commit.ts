@@ -1,0 +1,84 @@
+import type { Secret } from '../../api/builtin.ts';
+import type { GitRepository } from '../../api/generated/git-repository.ts';
+import { gitRepositoryLabel, type GitContent } from '../../api/git.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Resource } from '../../api/resource.ts';
+import { isRecord } from '../../base/is-record.ts';
+import { buildDesired } from '../apply-manifest.ts';
+import type { Inventory } from '../inventory.ts';
+import { listDefined, type Kinds } from '../kinds.ts';
+import { describeRef, formatRef, refOf } from '../object-ref.ts';
+import { planDirectory, type DesiredObject, type FileProblem } from '../plan-directory.ts';
+
+export interface PlannedObject extends Omit<FileProblem, 'problem'> {
+  /** By `formatRef`. */
+  readonly key: string;
+  readonly resource: Resource<KubernetesObject>;
+  /** As it is sent. */
+  readonly object: KubernetesObject;
+}
+
+export interface CommitPlan {
+  /** In the order in which they are to be applied. */
+  readonly objects: readonly PlannedObject[];
+  readonly inventory: Inventory;
+  readonly problems: readonly FileProblem[];
+}
+
+type Named = Pick<GitRepository, 'metadata'>;
+
+const mostObjects = 2_000;
+
+/** Stands in the annotation of its objects, before the file. It is the same for a repository that is made anew. */
+export function nameSource({ metadata: { namespace = '', name } }: Named): string {
+  return `git:${namespace}:${name}`;
+}
+
+export function planCommit(repository: Named, { files, isBuilt }: GitContent, known: Kinds): CommitPlan {
+  const { namespace } = repository.metadata;
+  const planWith = (kinds: Kinds) =>
+    planDirectory(files, new Map(), (object) => kinds.complete(object, namespace));
+  const first = planWith(known);
+  const coming = first.apply.flatMap(({ object }) => listDefined(object));
+  const kinds = known.including(coming);
+  // Whether an object of a kind that the commit itself defines has a namespace is known only now.
+  const plan = coming.some((kind) => known.find(kind) === undefined) ? planWith(kinds) : first;
+  const { apply, inventory } = plan;
+  if (apply.length > mostObjects) {
+    const problem = `there are ${apply.length} objects, and ${mostObjects} are allowed: give parts of the folder GitRepositories of their own`;
+    return { objects: [], inventory, problems: [{ file: '.', problem }] };
+  }
+  const placeOf = ({ file, line }: Omit<FileProblem, 'problem'>) =>
+    isBuilt || line === undefined ? { file } : { file, line };
+  const problems = plan.problems.map((found) => ({ ...placeOf(found), problem: found.problem }));
+  const objects = apply.flatMap((desired): PlannedObject[] => {
+    const ref = refOf(desired.object);
+    const resource = kinds.find(ref);
+    if (resource !== undefined) {
+      return [{ ...placeOf(desired), key: formatRef(ref), resource, object: stamp(repository, desired) }];
+    }
+    problems.push({
+      ...placeOf(desired),
+      problem: `${describeRef(ref)}: this cluster has no such kind in ${ref.apiVersion}`,
+    });
+    return [];
+  });
+  return { objects, inventory, problems };
+}
+
+function stamp(repository: Named, { object, file }: DesiredObject): KubernetesObject {
+  const origin = `${nameSource(repository)}/${file}`;
+  const { metadata, ...rest } = buildDesired({ object: withEncodedData(object), origin, policy: 'enforce' });
+  const labels = { ...metadata.labels, [gitRepositoryLabel]: repository.metadata.name };
+  return { ...rest, metadata: { ...metadata, labels } };
+}
+
+/** Nobody owns what the server makes of `stringData`: a key that leaves the file would stay in the Secret. */
+function withEncodedData(object: Secret): Secret {
+  const { stringData, ...rest } = object;
+  if (object.kind !== 'Secret' || object.apiVersion !== 'v1' || !isRecord(stringData)) return object;
+  const entries = Object.entries<unknown>(stringData);
+  if (!entries.every((entry): entry is [string, string] => typeof entry[1] === 'string')) return object;
+  const encoded = entries.map(([key, value]) => [key, Buffer.from(value).toString('base64')] as const);
+  return { ...rest, data: { ...rest.data, ...Object.fromEntries(encoded) } };
+}

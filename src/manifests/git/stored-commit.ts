@@ -1,0 +1,76 @@
+import { promisify } from 'node:util';
+import { gunzip, gzip } from 'node:zlib';
+import { configMaps, secrets } from '../../api/builtin.ts';
+import type { GitRepository } from '../../api/generated/git-repository.ts';
+import { gitRepositories } from '../../api/generated/resources.ts';
+import type { GitContent } from '../../api/git.ts';
+import { managedByLabel, managedByMuster, systemNamespace } from '../../api/names.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { inventoryName } from '../inventory.ts';
+import { gitFieldManager } from './find-drift.ts';
+
+/** The last commit that has passed its trial. It lies beside the inventory, where no tenant can put another in its place. */
+export interface StoredCommit {
+  /** What of the spec it was fetched for. */
+  readonly asked: string;
+  readonly path: string | undefined;
+  readonly content: GitContent;
+}
+
+const commitKey = 'commit.json.gz';
+const namePrefix = inventoryName('git-').name;
+
+/** By the uid: whoever gets the name next inherits nothing. */
+export function inventoryIdOf({ metadata: { uid = '' } }: Pick<GitRepository, 'metadata'>): string {
+  return `git-${uid}`;
+}
+
+export async function readStoredCommit(
+  clusterApi: Pick<ClusterApi, 'get'>,
+  repository: GitRepository,
+  signal: AbortSignal,
+): Promise<StoredCommit | undefined> {
+  const secret = await clusterApi.get(secrets, inventoryName(inventoryIdOf(repository)), signal);
+  try {
+    const text = await promisify(gunzip)(Buffer.from(secret?.data?.[commitKey] ?? '', 'base64'));
+    return JSON.parse(text.toString()) as StoredCommit; // our own
+  } catch {
+    return undefined; // There is none, or somebody has edited it: it is fetched again.
+  }
+}
+
+export async function storeCommit(
+  clusterApi: Pick<ClusterApi, 'apply'>,
+  repository: GitRepository,
+  stored: StoredCommit,
+  signal: AbortSignal,
+): Promise<void> {
+  const metadata = {
+    ...inventoryName(inventoryIdOf(repository)),
+    labels: { [managedByLabel]: managedByMuster },
+  };
+  const data = { [commitKey]: (await promisify(gzip)(JSON.stringify(stored))).toString('base64') };
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data };
+  await clusterApi.apply(secrets, secret, { fieldManager: gitFieldManager, isForced: true }, signal);
+}
+
+/** Deletes the commits and inventories of repositories that are gone. */
+export async function sweepRecords(
+  clusterApi: Pick<ClusterApi, 'delete' | 'list'>,
+  signal: AbortSignal,
+): Promise<void> {
+  // In this order: what is made in between is not taken for an orphan.
+  const ours = { namespace: systemNamespace, labelSelector: `${managedByLabel}=${managedByMuster}` };
+  const inventories = await clusterApi.list(configMaps, ours, signal);
+  const { items } = await clusterApi.list(gitRepositories, {}, signal);
+  const wanted = new Set(items.map((repository) => inventoryName(inventoryIdOf(repository)).name));
+  for (const { metadata } of inventories.items) {
+    const { name } = metadata;
+    const isOfRepository =
+      name.startsWith(namePrefix) &&
+      /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(name.slice(namePrefix.length));
+    if (!isOfRepository || wanted.has(name)) continue;
+    await clusterApi.delete(secrets, metadata, {}, signal);
+    await clusterApi.delete(configMaps, metadata, {}, signal);
+  }
+}

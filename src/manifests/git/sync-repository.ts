@@ -1,0 +1,123 @@
+import { serviceAccounts } from '../../api/builtin.ts';
+import type { GitRepository } from '../../api/generated/git-repository.ts';
+import { gitRepositories } from '../../api/generated/resources.ts';
+import { syncRequestAnnotation } from '../../api/git.ts';
+import { readyCondition, recheckStalledMs, reportCondition } from '../../api/report-condition.ts';
+import { keyOf } from '../../api/resource.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import { backoffMs, type Random } from '../../runtime/backoff.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { commit } from '../../runtime/commit.ts';
+import type { ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
+import type { EventRecorder } from '../../runtime/record-event.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
+import { describeStatus, type Report } from './describe-status.ts';
+import { enforceCommit } from './enforce-commit.ts';
+import { gitFieldManager } from './find-drift.ts';
+import { createKeeperFinder } from './find-keeper.ts';
+import { nameSource } from './plan-commit.ts';
+import type { RepositoryState } from './repository-state.ts';
+import { takeCommit } from './take-commit.ts';
+import type { ObjectWatches } from './watch-objects.ts';
+
+export interface SyncRepositoryDeps {
+  /** Speaks for the cluster. Nothing of a repository is applied with it. */
+  readonly clusterApi: ClusterApi;
+  readonly connectAs: (user: string) => ClusterApiConnection;
+  readonly watches: ObjectWatches;
+  readonly events: Pick<EventRecorder, 'record'>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+const backoff = { initialMs: 1_000, maxMs: 60_000 };
+
+/** One pass. It never waits for a Git server: so drift is put back while one hangs. */
+export async function syncRepository(
+  deps: SyncRepositoryDeps,
+  state: RepositoryState,
+  signal: AbortSignal,
+): Promise<WorkResult> {
+  const { clock, random } = deps;
+  const { isTroubled, ...report } = await work(deps, state, signal);
+  const stalledMs = await writeReport(deps, state.repository, report, signal);
+  state.failures.passes = isTroubled ? state.failures.passes + 1 : 0;
+  const waits = [
+    stalledMs,
+    isTroubled ? backoffMs(backoff, state.failures.passes, random) : undefined,
+    state.refusal && Math.max(backoff.initialMs, state.refusal.retryAtMs - clock.monotonicMs()),
+  ].filter((ms) => ms !== undefined);
+  return waits.length === 0 ? {} : { recheckMs: Math.min(...waits) };
+}
+
+async function work(
+  deps: SyncRepositoryDeps,
+  state: RepositoryState,
+  signal: AbortSignal,
+): Promise<Report & { readonly isTroubled: boolean }> {
+  const { clusterApi, watches } = deps;
+  const { repository, findings } = state;
+  const { metadata, spec } = repository;
+  const { namespace = '' } = metadata;
+  const name = spec.serviceAccountName;
+  const isSuspended = spec.suspend === true;
+  // Bindings outlive their account; its tokens do not, and neither does this.
+  if (isSuspended || (await clusterApi.get(serviceAccounts, { namespace, name }, signal)) === undefined) {
+    watches.follow(keyOf(repository), []);
+    state.refusal = undefined;
+    const ready = isSuspended
+      ? ({ status: 'True', reason: 'Suspended', message: 'nothing is fetched, applied or put back' } as const)
+      : ({
+          status: 'False',
+          reason: 'Misconfigured',
+          message: `the ServiceAccount "${name}" does not exist`,
+          isStalled: true,
+        } as const);
+    const fields = { syncRequest: metadata.annotations?.[syncRequestAnnotation] };
+    return { ready, fields, isTroubled: !isSuspended };
+  }
+  const accountApi = deps.connectAs(`system:serviceaccount:${namespace}:${name}`);
+  try {
+    const acting = {
+      ...deps,
+      accountApi,
+      findings,
+      findKeeper: createKeeperFinder(clusterApi, nameSource(repository)),
+    };
+    const fetched = state.fetched?.generation === metadata.generation ? state.fetched : undefined;
+    state.refusal = fetched && (await takeCommit(acting, state, fetched, signal));
+    const { kept } = state;
+    const objects = kept?.plan.objects ?? [];
+    watches.follow(keyOf(repository), objects);
+    const keys = new Set(objects.map(({ key }) => key));
+    for (const key of findings.keys()) if (!keys.has(key)) findings.delete(key);
+    const problems = kept === undefined ? [] : await enforceCommit(acting, state, kept, signal);
+    return { ...describeStatus(state, { fetched, problems }), isTroubled: problems.length > 0 };
+  } finally {
+    await accountApi.close();
+  }
+}
+
+/** Answers after how long what is not called `Stalled` yet has to be looked at again. */
+async function writeReport(
+  { clusterApi, events, clock }: SyncRepositoryDeps,
+  stored: GitRepository,
+  { ready, drifted, fields }: Report,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const status = { ...structuredClone(stored.status), ...fields };
+  if (drifted !== undefined) reportCondition(stored.metadata, status, 'Drifted', drifted, clock.now());
+  const change = ready && reportCondition(stored.metadata, status, readyCondition, ready, clock.now());
+  const draft = { ...stored, status };
+  await commit(
+    clusterApi,
+    { resource: gitRepositories, stored, draft, fieldManager: gitFieldManager },
+    signal,
+  );
+  if (change?.after.status === 'False' && change.after.reason !== 'Fetching') {
+    events.record(stored, 'Warning', change.after.reason, change.after.message);
+  }
+  return ready && recheckStalledMs(ready, status);
+}

@@ -1,0 +1,100 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isApiError } from '../../api/api-error.ts';
+import { configMaps } from '../../api/builtin.ts';
+import type { GitRepository } from '../../api/generated/git-repository.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { inventoryName, mergeInventories, parseInventory, writeInventory } from '../inventory.ts';
+import { readKinds } from '../kinds.ts';
+import type { FileProblem } from '../plan-directory.ts';
+import type { ApplyDeps } from './apply-objects.ts';
+import { nameSource, planCommit } from './plan-commit.ts';
+import type { Fetched, Kept, Refusal, RepositoryState } from './repository-state.ts';
+import { inventoryIdOf, storeCommit, type StoredCommit } from './stored-commit.ts';
+import { tryCommit } from './try-commit.ts';
+
+interface TakeDeps extends ApplyDeps {
+  readonly clusterApi: ClusterApi;
+  readonly clock: Clock;
+}
+
+// A right or a kind that it lacks may come at any time, and nothing tells us.
+const retry = { firstMs: 1_000, mostMs: 300_000 };
+
+/** Makes what was fetched the commit that is kept, or answers why not. A commit that is refused has changed nothing. */
+export async function takeCommit(
+  deps: TakeDeps,
+  state: RepositoryState,
+  { asked, path, content, generation, syncRequest }: Fetched,
+  signal: AbortSignal,
+): Promise<Refusal | undefined> {
+  const { repository, kept, refusal } = state;
+  if (content === undefined) return undefined;
+  if (asked === kept?.stored.asked && content.commit.id === kept.stored.content.commit.id) return undefined;
+  const about = JSON.stringify([content.commit.id, generation, syncRequest]);
+  const before = refusal?.about === about ? refusal : undefined;
+  if (before !== undefined && deps.clock.monotonicMs() < before.retryAtMs) return before;
+
+  const next = await prepareCommit(deps.clusterApi, repository, { asked, path, content }, signal);
+  const problems = await judgeAndStore(deps, repository, next, signal);
+  if (problems.length > 0) {
+    const tries = (before?.tries ?? 0) + 1;
+    const waitMs = Math.min(retry.mostMs, retry.firstMs * 2 ** (tries - 1));
+    return { about, problems, tries, retryAtMs: deps.clock.monotonicMs() + waitMs };
+  }
+  // A commit to another folder is no reason to undo drift that is only to be reported.
+  next.isApplied = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
+  state.kept = next;
+  return undefined;
+}
+
+export async function prepareCommit(
+  clusterApi: ClusterApi,
+  repository: GitRepository,
+  stored: StoredCommit,
+  signal: AbortSignal,
+): Promise<Kept> {
+  const kinds = await readKinds(clusterApi, signal);
+  const plan = planCommit(repository, stored.content, kinds);
+  return { stored, plan, kinds, isApplied: false, done: { created: [], changed: [] } };
+}
+
+async function judgeAndStore(
+  deps: TakeDeps,
+  repository: GitRepository,
+  { stored, plan }: Kept,
+  signal: AbortSignal,
+): Promise<readonly FileProblem[]> {
+  const { clusterApi } = deps;
+  const file = stored.path ?? '.';
+  if (plan.problems.length > 0) return plan.problems;
+  if (plan.objects.length === 0 && repository.spec.allowEmpty !== true) {
+    return [
+      { file, problem: 'the folder has no objects, or is not there; set spec.allowEmpty if that is meant' },
+    ];
+  }
+  const problems = await tryCommit(deps, plan.objects, signal);
+  if (problems.length > 0) return problems;
+  // Both before the first object: a leader that takes over half-way goes on, and knows all that may have been made.
+  const source = { id: inventoryIdOf(repository), directory: nameSource(repository) };
+  const inventory = await clusterApi.get(configMaps, inventoryName(source.id), signal);
+  try {
+    await writeInventory(
+      clusterApi,
+      source,
+      inventory,
+      mergeInventories(parseInventory(inventory), plan.inventory),
+      signal,
+    );
+    await storeCommit(clusterApi, repository, stored, signal);
+    return [];
+  } catch (error) {
+    if (!isApiError(error, 'Invalid', 'RequestEntityTooLarge')) throw error;
+    return [
+      {
+        file,
+        problem: 'its files, compressed, or the list of its objects have more than 1 MiB: split the folder',
+      },
+    ];
+  }
+}

@@ -1,0 +1,52 @@
+import { isApiError } from '../../api/api-error.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { isSameWish } from '../../runtime/commit.ts';
+import { formatKind, listDefined } from '../kinds.ts';
+import type { FileProblem } from '../plan-directory.ts';
+import { applyPlanned, recall, toProblem, type ApplyDeps } from './apply-objects.ts';
+import type { PlannedObject } from './plan-commit.ts';
+
+const mostProblems = 50;
+
+/** Has the API judge every object that would be sent, and write none. */
+export async function tryCommit(
+  deps: ApplyDeps,
+  objects: readonly PlannedObject[],
+  signal: AbortSignal,
+): Promise<readonly FileProblem[]> {
+  const problems: FileProblem[] = [];
+  const coming = new Set<string>();
+  for (const planned of objects) {
+    const known = recall(deps, planned);
+    if (known !== undefined && known.drift === undefined) continue;
+    // The schema that it has to fit is not there yet.
+    if (coming.has(`kind ${formatKind(planned.resource)}`)) continue;
+    try {
+      const { live, result } = await applyPlanned(deps, planned, { isDryRun: true }, signal);
+      if (live === undefined || !isSameWish(live, result))
+        for (const thing of listBrought(planned)) coming.add(thing);
+    } catch (error) {
+      const lacks = listLacking(planned.object, error).some((thing) => coming.has(thing));
+      if (lacks) for (const thing of listBrought(planned)) coming.add(thing);
+      else if (problems.push(toProblem(planned, error, signal)) >= mostProblems) break;
+    }
+  }
+  return problems;
+}
+
+/** What later objects of the commit may need of this one. */
+function listBrought({ resource: { plural }, object }: PlannedObject): readonly string[] {
+  const { namespace = '', name } = object.metadata;
+  const kinds = listDefined(object).map((kind) => `kind ${formatKind(kind)}`);
+  const limits = ['profiles', 'limitranges'].includes(plural) ? [`limits ${namespace}`] : [];
+  return [`${plural} ${namespace}/${name}`, ...kinds, ...limits];
+}
+
+/** What a refusal says is missing. The API looks for these after it has found the object itself in order. */
+function listLacking({ metadata: { namespace = '' } }: KubernetesObject, error: unknown): readonly string[] {
+  if (isApiError(error, 'Forbidden') && error.message.includes(': must specify '))
+    return [`limits ${namespace}`];
+  if (!isApiError(error, 'NotFound')) return [];
+  const { kind = '', name = '' } = error.status.details ?? {};
+  return [`${kind} /${name}`, `${kind} ${namespace}/${name}`];
+}

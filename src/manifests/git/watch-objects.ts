@@ -1,0 +1,72 @@
+import { gitRepositoryLabel } from '../../api/git.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { keyOf, type Resource } from '../../api/resource.ts';
+import { isSameWish } from '../../runtime/commit.ts';
+import { createInformer, type InformerOptions } from '../../runtime/create-informer.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { formatKind } from '../kinds.ts';
+import type { PlannedObject } from './plan-commit.ts';
+
+/** One watch for each kind that repositories have, shared by all. It only tells when to look: what is told to people is read with their rights. */
+export interface ObjectWatches {
+  /** From now on the repository is woken for these, and for no others. */
+  follow(repository: string, objects: readonly PlannedObject[]): void;
+  /** May lag. */
+  get(planned: PlannedObject): KubernetesObject | undefined;
+}
+
+interface KindWatch {
+  readonly informer: Informer<KubernetesObject>;
+  readonly stop: AbortController;
+  /** By repository, the keys of its objects. */
+  readonly followers: Map<string, ReadonlySet<string>>;
+}
+
+export function watchObjects(
+  options: InformerOptions,
+  wake: (repository: string) => void,
+  signal: AbortSignal,
+): ObjectWatches {
+  const watches = new Map<string, KindWatch>();
+
+  function open(resource: Resource<KubernetesObject>): KindWatch {
+    const informer = createInformer(resource, { ...options, scope: { labelSelector: gitRepositoryLabel } });
+    const watch: KindWatch = { informer, stop: new AbortController(), followers: new Map() };
+    informer.subscribe(({ key, before, after }) => {
+      if (before !== undefined && isAsBefore(before, after)) return;
+      for (const [repository, keys] of watch.followers) if (keys.has(key)) wake(repository);
+    });
+    // What was deleted before the first list is in no event.
+    void informer.synced.then(() => {
+      for (const repository of watch.followers.keys()) wake(repository);
+    });
+    informer.start(AbortSignal.any([signal, watch.stop.signal]));
+    watches.set(formatKind(resource), watch);
+    return watch;
+  }
+
+  return {
+    follow(repository, objects) {
+      for (const { followers } of watches.values()) followers.delete(repository);
+      for (const [kind, all] of Map.groupBy(objects, ({ resource }) => formatKind(resource))) {
+        const watch = watches.get(kind) ?? (all[0] && open(all[0].resource));
+        watch?.followers.set(repository, new Set(all.map(({ object }) => keyOf(object))));
+      }
+      for (const [kind, { followers, stop }] of watches) {
+        if (followers.size > 0) continue;
+        stop.abort(new Error('no repository has this kind any more'));
+        watches.delete(kind);
+      }
+    },
+    get: ({ resource, object }) => watches.get(formatKind(resource))?.informer.get(keyOf(object)),
+  };
+}
+
+/** Whether nothing has happened but what hosts and controllers report. */
+export function isAsBefore(
+  before: KubernetesObject | undefined,
+  after: KubernetesObject | undefined,
+): boolean {
+  if (before === undefined || after === undefined) return before === after;
+  return before.metadata.deletionTimestamp === after.metadata.deletionTimestamp && isSameWish(before, after);
+}

@@ -1,0 +1,68 @@
+import type { KubernetesObject } from '../api/meta.ts';
+import { manifestAnnotation } from '../api/names.ts';
+import { describeError } from '../base/describe-error.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { vanishedFile } from './inventory.ts';
+import type { Kinds } from './kinds.ts';
+import { describeRef, type ObjectRef } from './object-ref.ts';
+import type { FileProblem } from './plan-directory.ts';
+
+export interface PruneDeps {
+  readonly clusterApi: Pick<ClusterApi, 'delete' | 'get'>;
+  readonly kinds: Kinds;
+  /** What stands before the file in the annotation of its objects. */
+  readonly source: string;
+  readonly isSpared?: (live: KubernetesObject) => boolean;
+}
+
+export interface Pruning {
+  readonly deleted: ObjectRef[];
+  /** Spared, or not deleted for a problem: it stays in the inventory for the next time. */
+  readonly remaining: ObjectRef[];
+  readonly problems: FileProblem[];
+}
+
+/** Deletes those of the objects that still say that they come from the source. */
+export async function pruneObjects(
+  deps: PruneDeps,
+  refs: readonly ObjectRef[],
+  signal: AbortSignal,
+): Promise<Pruning> {
+  const pruning: Pruning = { deleted: [], remaining: [], problems: [] };
+  for (const ref of refs) {
+    try {
+      const fate = await pruneOne(deps, ref, signal);
+      if (fate !== undefined) pruning[fate].push(ref);
+    } catch (error) {
+      signal.throwIfAborted();
+      pruning.remaining.push(ref);
+      pruning.problems.push({
+        file: vanishedFile,
+        problem: `deleting ${describeRef(ref)}: ${describeError(error)}`,
+      });
+    }
+  }
+  return pruning;
+}
+
+/** The part of an object's annotation that says who keeps it applied. */
+export function sourceOf(object: KubernetesObject | undefined): string | undefined {
+  return object?.metadata.annotations?.[manifestAnnotation]?.split('/', 1)[0];
+}
+
+async function pruneOne(
+  { clusterApi, kinds, source, isSpared }: PruneDeps,
+  ref: ObjectRef,
+  signal: AbortSignal,
+): Promise<'deleted' | 'remaining' | undefined> {
+  const resource = kinds.find(ref);
+  // A kind that is gone has taken its objects with it.
+  if (resource === undefined) return undefined;
+  const live = await clusterApi.get(resource, ref, signal);
+  // Another source, or a person, has taken it over.
+  if (live === undefined || sourceOf(live) !== source) return undefined;
+  if (isSpared?.(live) === true) return 'remaining';
+  const { uid } = live.metadata;
+  await clusterApi.delete(resource, ref, uid === undefined ? {} : { uid }, signal);
+  return 'deleted';
+}

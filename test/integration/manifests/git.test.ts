@@ -1,0 +1,414 @@
+import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
+
+import {
+  clusterRoleBindings,
+  configMaps,
+  events,
+  resourceQuotas,
+  roleBindings,
+  secrets,
+  serviceAccounts,
+} from '../../../src/api/builtin.ts';
+import type { GitRepository } from '../../../src/api/generated/git-repository.ts';
+import { clusters, gitRepositories, instances } from '../../../src/api/generated/resources.ts';
+import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
+import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
+import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
+import { createTestClient } from '../../support/api-client.ts';
+import { DaemonCluster } from '../../support/daemon-cluster.ts';
+import { eventually } from '../../support/eventually.ts';
+import { buildConfigMap, buildRepository, makeTenant, syncNow } from '../../support/git-objects.ts';
+import {
+  startGitServer,
+  type GitFiles,
+  type GitServer,
+  type TestRepository,
+} from '../../support/git-server.ts';
+import { readWaitStatus } from '../../support/wait-status.ts';
+
+const { signal } = new AbortController();
+const rbac = 'rbac.authorization.k8s.io';
+const build = (kind: string, name: string, spec: object) => ({
+  apiVersion: 'muster.dev/v1alpha1',
+  kind,
+  metadata: { name },
+  spec,
+});
+const bind = (kind: string, role: string, subject: object, roleKind = 'ClusterRole') => ({
+  ...{ apiVersion: `${rbac}/v1`, kind, metadata: { name: role } },
+  ...{ roleRef: { apiGroup: rbac, kind: roleKind, name: role }, subjects: [subject] },
+});
+
+describe('daemon: a Git repository', function () {
+  this.timeout(60_000);
+  let cluster: DaemonCluster;
+  let server: GitServer;
+  let api: ClusterApi;
+  let repository: TestRepository;
+  let namespace: string;
+  let count = 0;
+
+  before(async () => {
+    [cluster, server] = await Promise.all([DaemonCluster.create(), startGitServer()]);
+    assert.equal((await cluster.init('n1')).code, 0);
+    await cluster.start('n1', [], 'sim');
+    api = cluster.api('n1');
+    const patch = { spec: { gitServers: [server.url] } };
+    await eventually('settings', 30_000, () =>
+      api.mergePatch(clusters, { name: 'cluster' }, patch, {}, signal),
+    );
+  });
+  after(async () => {
+    await cluster[Symbol.asyncDispose]();
+    await server[Symbol.asyncDispose]();
+  });
+  beforeEach(async () => {
+    server.intercept = undefined;
+    namespace = `t${(count += 1)}`;
+    [repository] = await Promise.all([server.create(namespace), makeTenant(api, namespace)]);
+  });
+
+  const at = (name: string) => ({ name, namespace });
+  const readAdmin = () => readKubeconfig(`${cluster.dataDir('n1')}/admin.kubeconfig`);
+  const sync = (name = 'main'): Promise<string> => syncNow(api, at(name));
+  const read = async (): Promise<GitRepository> =>
+    (await api.get(gitRepositories, at('main'), signal)) ?? assert.fail();
+  const valueOf = async (name: string) => (await api.get(configMaps, at(name), signal))?.data?.['value'];
+  const waitForValue = (name: string, want: string | undefined): Promise<void> =>
+    eventually(`${name} with ${String(want)}`, 10_000, async () => assert.equal(await valueOf(name), want));
+  const editByHand = (name: string) =>
+    api.mergePatch(
+      configMaps,
+      at(name),
+      { data: { value: 'mine' } },
+      { fieldManager: 'kubectl-edit' },
+      signal,
+    );
+  const waitForEvent = (pattern: RegExp): Promise<void> =>
+    eventually('Event', 10_000, async () => {
+      const { items } = await api.list(events, { namespace }, signal);
+      assert.match(
+        items.map(({ reason, message }) => `${reason ?? ''}: ${message ?? ''}`).join('\n'),
+        pattern,
+      );
+    });
+  async function add(
+    files: GitFiles,
+    spec: Partial<GitRepository['spec']> = {},
+    name = 'main',
+  ): Promise<string> {
+    await repository.commit(files, 'Begin');
+    await api.create(gitRepositories, buildRepository(at(name), { url: repository.url, ...spec }), signal);
+    return sync(name);
+  }
+  async function push(files: GitFiles): Promise<string> {
+    await repository.commit(files);
+    return sync();
+  }
+  async function change(spec: Partial<GitRepository['spec']>): Promise<string> {
+    await api.mergePatch(gitRepositories, at('main'), { spec }, {}, signal);
+    return sync();
+  }
+
+  it('applies, follows and prunes, and tells who changed what', async () => {
+    const secret = (stringData: object) => ({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 's' },
+      stringData,
+    });
+    const files = {
+      'a.yaml': buildConfigMap('a'),
+      'b.yaml': buildConfigMap('b'),
+      's.yaml': secret({ x: 'x', y: 'y' }),
+    };
+    assert.match(await add(files), /^Applied: \w{10} "Begin" by Ann <ann@example.com>$/);
+    assert.equal(readWaitStatus((await read()) as never), 'Current');
+    await push({
+      'a.yaml': buildConfigMap('a', '2'),
+      'b.yaml': undefined,
+      'c.yaml': buildConfigMap('c'),
+      's.yaml': secret({ x: 'x' }),
+    });
+    assert.deepEqual([await valueOf('a'), await valueOf('b'), await valueOf('c')], ['2', undefined, '1']);
+    assert.deepEqual((await api.get(secrets, at('s'), signal))?.data, { x: btoa('x') });
+    await waitForEvent(
+      /"Change it" by Ann .*: created ConfigMap t1\/c; changed Secret t1\/s, ConfigMap t1\/a; deleted ConfigMap t1\/b/,
+    );
+    await waitForEvent(/Applied: GitRepository t1\/main, .* by Ann .*: changed \.data\.value/);
+  });
+
+  it('changes nothing for a broken commit, says where it is broken, and goes on healing', async () => {
+    await add({ 'a.yaml': buildConfigMap('a'), 'b.yaml': buildConfigMap('b') });
+    await repository.commit({ 'a.yaml': buildConfigMap('a', '2'), 'b.yaml': undefined });
+    const cases = [
+      ['a: 1\n\tb: 2', /z\.yaml:2: /],
+      [
+        `# one\n\n${JSON.stringify(build('Instance', 'web', { image: 'a', cpu: 1 }))}`,
+        /z\.yaml:3: Instance t\d+\/web: .*cpu/,
+      ],
+      [build('Instance', 'web', { image: 'a', running: 'yes' }), /z\.yaml:1: Instance .*running/],
+      [build('Thing', 'x', {}), /Thing x: this cluster has no such kind/],
+      [buildConfigMap('a'), /is already in a\.yaml/],
+      [buildConfigMap('x', '1', 'default'), /User "system:serviceaccount:t\d+:git" cannot get .* "default"/],
+      [bind('RoleBinding', 'cluster-admin', { kind: 'User', name: 'eve' }), /permissions not currently held/],
+      [
+        { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's' }, data: { a: 'hunter2!' } },
+        /^(?!.*hunter2).*Secret .* is invalid/,
+      ],
+    ] as const;
+    for (const [content, message] of cases) {
+      const said = await push({ 'z.yaml': content });
+      assert.match(said, /^CommitRefused: .* is kept applied$/);
+      assert.match(said, message);
+      assert.deepEqual([await valueOf('a'), await valueOf('b')], ['1', '1']);
+    }
+    await editByHand('a');
+    await waitForValue('a', '1');
+    assert.match(await push({ 'z.yaml': undefined }), /^Applied/);
+    assert.deepEqual(
+      [await valueOf('a'), await valueOf('b'), (await read()).status?.problems],
+      ['2', undefined, undefined],
+    );
+  });
+
+  it('takes a commit whose objects need one another', async () => {
+    await api.create(
+      clusterRoleBindings,
+      bind('ClusterRoleBinding', 'cluster-admin', { kind: 'ServiceAccount', ...at('git') }) as never,
+      signal,
+    );
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+    await add({
+      'a.yaml': buildConfigMap('a', '1', 'fresh'),
+      'b.yaml': { apiVersion: 'example.com/v1', kind: 'Note', metadata: { name: 'b' } },
+      'c.yaml': { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'fresh' } },
+      'd.yaml': {
+        ...{
+          apiVersion: 'apiextensions.k8s.io/v1',
+          kind: 'CustomResourceDefinition',
+          metadata: { name: 'notes.example.com' },
+        },
+        spec: {
+          group: 'example.com',
+          scope: 'Namespaced',
+          names: { kind: 'Note', plural: 'notes' },
+          versions: [{ name: 'v1', served: true, storage: true, schema }],
+        },
+      },
+    });
+    await eventually('whole commit', 20_000, async () => assert.match(await sync(), /^Applied/));
+    assert(
+      await api.get(
+        { apiVersion: 'example.com/v1', kind: 'Note', plural: 'notes', namespaced: true },
+        at('b'),
+        signal,
+      ),
+    );
+  });
+
+  it('lets a tenant with a quota bring a role with its binding, and a profile with its instance', async () => {
+    const quota = {
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: at('q'),
+      spec: { hard: { cpu: '4' } },
+    };
+    await api.create(resourceQuotas, quota, signal);
+    const said = await add({
+      'a.yaml': build('Instance', 'web', { image: 'a', profiles: ['small'] }),
+      'b.yaml': build('Profile', 'small', { resources: { cpus: 1 } }),
+      'c.yaml': bind('RoleBinding', 'r', { kind: 'User', name: 'bob' }, 'Role'),
+      'd.yaml': { apiVersion: `${rbac}/v1`, kind: 'Role', metadata: { name: 'r' } },
+    });
+    assert.match(said, /^Applied/);
+  });
+
+  it('prunes neither data nor a whole folder unless it is told to', async () => {
+    const keep = {
+      ...buildConfigMap('keep'),
+      metadata: { name: 'keep', annotations: { 'muster.dev/prune': 'never' } },
+    };
+    await add(
+      {
+        'x/a.yaml': buildConfigMap('a'),
+        'x/k.yaml': keep,
+        'x/i.yaml': build('Instance', 'web', { image: 'a' }),
+      },
+      { path: 'x' },
+    );
+    assert.match(await push({ x: undefined }), /^CommitRefused: .* x: the folder has no objects/);
+    assert.equal(await valueOf('a'), '1');
+    await change({ allowEmpty: true });
+    assert.deepEqual(
+      [await valueOf('a'), (await read()).status?.leftOver],
+      [undefined, [`Instance ${namespace}/web`, `ConfigMap ${namespace}/keep`]],
+    );
+    assert.equal((await api.get(instances, at('web'), signal))?.metadata.deletionTimestamp, undefined);
+    await change({ prune: 'All' });
+    await eventually('end of the instance', 10_000, async () =>
+      assert.equal(await api.get(instances, at('web'), signal), undefined),
+    );
+    assert.equal(await valueOf('keep'), '1');
+  });
+
+  it('puts back what is changed, unlabelled or deleted, also while the server hangs', async () => {
+    await add({
+      'a.yaml': buildConfigMap('a'),
+      'b.yaml': buildConfigMap('b'),
+      'c.yaml': buildConfigMap('c'),
+    });
+    server.intercept = () => true;
+    await api.mergePatch(gitRepositories, at('main'), { spec: { intervalSeconds: 5 } }, {}, signal);
+    await editByHand('a');
+    await waitForValue('a', '1');
+    await api.delete(configMaps, at('b'), {}, signal);
+    await api.mergePatch(
+      configMaps,
+      at('c'),
+      { metadata: { labels: null }, data: { value: 'mine' } },
+      {},
+      signal,
+    );
+    await waitForValue('b', '1');
+    await waitForValue('c', '1');
+    await waitForEvent(
+      /DriftHealed: ConfigMap t\d+\/a had \.data\.value changed by kubectl-edit; GitRepository .* has put it back/,
+    );
+  });
+
+  it('only reports drift where it is told so, until a commit changes the folder', async () => {
+    await add({ 'a.yaml': buildConfigMap('a'), 'b.yaml': buildConfigMap('b') }, { drift: 'Report' });
+    await editByHand('a');
+    await api.delete(configMaps, at('b'), {}, signal);
+    const drift = [
+      { object: `ConfigMap ${namespace}/a`, fields: ['.data.value'], managers: ['kubectl-edit'] },
+      { object: `ConfigMap ${namespace}/b` },
+    ];
+    await eventually('report', 10_000, async () => assert.deepEqual((await read()).status?.drift, drift));
+    await push({ README: 'no manifest' });
+    assert.deepEqual([await valueOf('a'), await valueOf('b')], ['mine', undefined]);
+    await push({ 'c.yaml': buildConfigMap('c') });
+    assert.deepEqual(
+      [await valueOf('a'), await valueOf('b'), (await read()).status?.drift],
+      ['1', '1', undefined],
+    );
+    await waitForEvent(/changed \.data\.value, overruling kubectl-edit/);
+  });
+
+  it('leaves an object to the repository that had it first, until that lets go', async () => {
+    await add(
+      { 'x/a.yaml': buildConfigMap('a'), 'x/b.yaml': buildConfigMap('b') },
+      { path: 'x', prune: 'Nothing' },
+    );
+    const said = await add({ 'y/a.yaml': buildConfigMap('a', '2') }, { path: 'y' }, 'other');
+    assert.match(said, /^CommitRefused: .* kept applied by GitRepository t\d+\/main/);
+    await push({ 'x/a.yaml': undefined });
+    await waitForValue('a', '2');
+    await change({ prune: 'All' });
+    assert.deepEqual([await valueOf('a'), (await read()).status?.leftOver], ['2', undefined]);
+  });
+
+  it('does nothing while it is suspended or its account is gone, and leaves only its objects when it is deleted', async () => {
+    await add({ 'a.yaml': buildConfigMap('a') });
+    assert.match(await change({ suspend: true }), /^Suspended/);
+    await editByHand('a');
+    await push({ 'b.yaml': buildConfigMap('b') });
+    await api.delete(serviceAccounts, at('git'), {}, signal);
+    assert.match(await change({ suspend: false }), /^Misconfigured: the ServiceAccount "git" does not exist/);
+    assert.deepEqual([await valueOf('a'), await valueOf('b')], ['mine', undefined]);
+    await makeTenant(api, namespace);
+    await waitForValue('b', '1');
+    const record = { namespace: 'muster-system', name: `manifests-git-${(await read()).metadata.uid ?? ''}` };
+    const readRecords = async () =>
+      [await api.get(secrets, record, signal), await api.get(configMaps, record, signal)].filter(Boolean);
+    assert.equal((await readRecords()).length, 2);
+    await api.delete(gitRepositories, at('main'), {}, signal);
+    await eventually('end of its records', 10_000, async () => assert.deepEqual(await readRecords(), []));
+    assert.equal(await valueOf('a'), '1');
+  });
+
+  it('gives nobody the rights of an account, or a Secret, that they could not have anyway', async () => {
+    await add({ 'a.yaml': buildConfigMap('a') });
+    const binding = { ...bind('RoleBinding', 'edit', { kind: 'User', name: 'eve' }), metadata: at('eve') };
+    await api.create(roleBindings, binding as never, signal);
+    const eve = createClusterApi({ ...readAdmin(), extraHeaders: { 'Impersonate-User': 'eve' } });
+    try {
+      const patch = (spec: object) => eve.mergePatch(gitRepositories, at('main'), { spec }, {}, signal);
+      const lacking = /the right to create a token for the ServiceAccount "git", which user "eve" lacks/;
+      await assert.rejects(
+        eve.create(gitRepositories, buildRepository(at('own'), { url: server.url }), signal),
+        lacking,
+      );
+      await assert.rejects(patch({ branch: 'eve' }), lacking);
+      await patch({ suspend: true });
+      const rules = [
+        { apiGroups: [''], resources: ['serviceaccounts/token'], verbs: ['create'] },
+        { apiGroups: ['muster.dev'], resources: ['gitrepositories'], verbs: ['patch'] },
+      ];
+      await api.delete(roleBindings, at('eve'), {}, signal);
+      await api.create(
+        { ...roleBindings, plural: 'roles' },
+        { apiVersion: `${rbac}/v1`, kind: 'Role', metadata: at('r'), rules } as never,
+        signal,
+      );
+      await api.create(
+        roleBindings,
+        { ...bind('RoleBinding', 'r', { kind: 'User', name: 'eve' }, 'Role'), metadata: at('r') } as never,
+        signal,
+      );
+      await patch({ branch: 'eve' });
+      await assert.rejects(patch({ secretName: 'key' }), /the right to read the Secret "key"/);
+    } finally {
+      await eve.close();
+    }
+  });
+
+  it('fetches at a webhook that is signed, and at no other', async () => {
+    await api.create(
+      secrets,
+      { apiVersion: 'v1', kind: 'Secret', metadata: at('hook'), stringData: { token: 'sesame' } },
+      signal,
+    );
+    await add({ 'a.yaml': buildConfigMap('a') }, { webhookSecretName: 'hook', intervalSeconds: 3_600 });
+    const { server: address, caPem } = readAdmin();
+    const stranger = createTestClient(address, { caPem });
+    const body = { commits: 'x'.repeat(200_000) };
+    const sign = (key: string): string =>
+      createHmac('sha256', key).update(JSON.stringify(body)).digest('hex');
+    const post = async (headers: Record<string, string>, name = 'main') =>
+      (await stranger.send('POST', `/muster/v1/git/${namespace}/${name}`, body, headers)).code;
+    const listForms = (key: string): Record<string, string>[] => [
+      { 'x-hub-signature-256': `sha256=${sign(key)}` },
+      { 'x-gitea-signature': sign(key) },
+      { 'x-gitlab-token': key },
+    ];
+    try {
+      const before = (await read()).metadata.resourceVersion;
+      for (const headers of [{}, ...listForms('wrong'), ...listForms('')])
+        assert.equal(await post(headers), 403);
+      assert.equal(await post({ 'x-gitlab-token': 'sesame' }, 'nope'), 403);
+      assert.equal((await read()).metadata.resourceVersion, before);
+      for (const [index, headers] of listForms('sesame').entries()) {
+        await repository.commit({ 'a.yaml': buildConfigMap('a', `hook-${index}`) });
+        assert.equal(await post(headers), 202);
+        await waitForValue('a', `hook-${index}`);
+      }
+    } finally {
+      await stranger.close();
+    }
+  });
+
+  it('heals from the last good commit after a restart, though the repository is gone', async () => {
+    await add({ 'a.yaml': buildConfigMap('a') });
+    await push({ 'a.yaml': 'broken: [' });
+    server.intercept = (_, response) => Boolean(response.writeHead(404).end());
+    await cluster.stop('n1');
+    await cluster.start('n1', [], 'sim');
+    api = cluster.api('n1');
+    await eventually('change', 20_000, () => editByHand('a'));
+    await waitForValue('a', '1');
+    assert.match(await sync(), /^FetchFailed: .*not found; \w{10} is kept applied$/);
+  });
+});

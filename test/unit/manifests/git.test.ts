@@ -1,0 +1,190 @@
+import assert from 'node:assert/strict';
+
+import type { KubernetesObject } from '../../../src/api/meta.ts';
+import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
+import { findDrift } from '../../../src/manifests/git/find-drift.ts';
+import { isSpared } from '../../../src/manifests/git/is-spared.ts';
+import { planCommit } from '../../../src/manifests/git/plan-commit.ts';
+import { readKinds } from '../../../src/manifests/kinds.ts';
+import { describeProblem } from '../../../src/manifests/plan-directory.ts';
+import { readDefinitions } from '../../support/kinds.ts';
+
+const build = (kind: string, metadata: object = {}, rest: object = {}): KubernetesObject => ({
+  ...{ apiVersion: 'v1', kind, metadata: { name: 'a', ...metadata } },
+  ...rest,
+});
+
+describe('manifests/git', () => {
+  describe('is-spared', () => {
+    const cases = [
+      ['KeepData', 'ConfigMap', undefined, false],
+      ['KeepData', 'Instance', undefined, true],
+      ['KeepData', 'StorageVolume', undefined, true],
+      ['KeepData', 'Namespace', undefined, true],
+      ['KeepData', 'Instance', 'always', false],
+      ['All', 'Instance', undefined, false],
+      ['All', 'Instance', 'never', true],
+      ['All', 'Instance', 'nevr', true],
+      ['Nothing', 'ConfigMap', undefined, true],
+    ] as const;
+    for (const [prune, kind, wish, want] of cases) {
+      it(`${want ? 'spares' : 'prunes'} a ${kind} that says ${wish ?? 'nothing'} under ${prune}`, () => {
+        assert.equal(isSpared({ prune }, build(kind, { annotations: { 'muster.dev/prune': wish } })), want);
+      });
+    }
+  });
+
+  describe('find-drift', () => {
+    const owning = (manager: string, ...names: string[]) => ({
+      manager,
+      operation: 'Update',
+      fieldsV1: names,
+    });
+    const cases = [
+      {
+        name: 'is none in status and finalizers',
+        live: build('A', { finalizers: ['x'] }, { status: {} }),
+        applied: build('A'),
+      },
+      { name: 'names what is deleted', live: undefined, applied: build('A'), want: { object: 'A a' } },
+      {
+        name: 'names fields that were removed, without anybody to blame',
+        live: build('A', { managedFields: [owning('bob', 'other')] }),
+        applied: build(
+          'A',
+          { managedFields: [owning('bob', 'other')] },
+          { spec: { a: { b: 1 }, list: [1], empty: {} } },
+        ),
+        want: { object: 'A a', fields: ['.spec.a.b', '.spec.list', '.spec.empty'] },
+      },
+      {
+        name: 'names only who loses a field',
+        live: build('A', { managedFields: [owning('ann', 'a', 'b'), owning('bob', 'c')] }, { a: 1 }),
+        applied: build('A', { managedFields: [owning('ann', 'b'), owning('bob', 'c')] }, { a: 2 }),
+        want: { object: 'A a', fields: ['.a'], managers: ['ann'] },
+      },
+    ];
+    for (const { name, live, applied, want } of cases)
+      it(name, () => assert.deepEqual(findDrift(live, applied), want));
+  });
+
+  describe('plan-commit', () => {
+    async function plan(objects: readonly object[], isBuilt = false) {
+      const kinds = await readKinds(
+        { list: () => Promise.resolve({ resourceVersion: '1', items: [] }) },
+        new AbortController().signal,
+      );
+      const files = [
+        { file: 'a.yaml', text: objects.map((object) => JSON.stringify(object)).join('\n---\n') },
+      ];
+      return planCommit(
+        { metadata: { name: 'r', namespace: 'blue' } },
+        { commit: { id: '', author: '', subject: '' }, files, isBuilt },
+        kinds,
+      );
+    }
+    const define = (spec: unknown) => ({
+      ...build('CustomResourceDefinition', {}, { spec }),
+      apiVersion: 'apiextensions.k8s.io/v1',
+    });
+
+    it('marks objects as its own, whatever they say, and puts them into its namespace', async () => {
+      const claims = {
+        labels: { 'muster.dev/git-repository': 'x' },
+        annotations: { 'muster.dev/manifest': 'x/x' },
+        uid: 'x',
+      };
+      const { objects } = await plan([build('ConfigMap', claims)]);
+      const marks = {
+        labels: { 'muster.dev/git-repository': 'r' },
+        annotations: { 'muster.dev/manifest': 'git:blue:r/a.yaml' },
+      };
+      assert.deepEqual(objects[0]?.object.metadata, { name: 'a', namespace: 'blue', ...marks });
+    });
+
+    it('lets no definition in it say where a known kind lives, nor a malformed one do harm', async () => {
+      const lie = {
+        group: 'muster.dev',
+        names: { kind: 'Profile', plural: 'members' },
+        versions: [{ name: 'v1alpha1', served: true }],
+      };
+      for (const spec of [lie, null, { ...lie, names: 1 }, { ...lie, versions: [null] }]) {
+        const { objects } = await plan([
+          define(spec),
+          { ...build('Profile'), apiVersion: 'muster.dev/v1alpha1' },
+        ]);
+        assert.equal(objects[1]?.resource.plural, 'profiles');
+      }
+    });
+
+    it('names no line of what kustomize has built', async () => {
+      const { problems } = await plan([build('Thing')], true);
+      assert.deepEqual(problems.map(describeProblem), [
+        'a.yaml: Thing a: this cluster has no such kind in v1',
+      ]);
+    });
+
+    it('refuses more than 2,000 objects', async () => {
+      const { problems } = await plan(
+        Array.from({ length: 2_001 }, (_, index) => build('ConfigMap', { name: `a${index}` })),
+      );
+      assert.match(problems[0]?.problem ?? '', /2001 objects/);
+    });
+  });
+
+  describe('the spec', () => {
+    const kind = readDefinitions().find((one) => one.kind.kind === 'GitRepository')?.kind ?? assert.fail();
+    const isTaken = (spec: object): boolean => {
+      const object = {
+        apiVersion: 'muster.dev/v1alpha1',
+        kind: kind.kind,
+        metadata: { name: 'a', namespace: 'a' },
+      };
+      return (
+        compileKindSchema(kind).validate({
+          ...object,
+          spec: { url: 'https://a/b', serviceAccountName: 'a', ...spec },
+        }).length === 0
+      );
+    };
+
+    it('takes what people write', () => {
+      const urls = ['ssh://git@a.example:2222/~ann/b.git', 'http://[fd00::1]/a%20b'];
+      const specs = [
+        ...urls.map((url) => ({ url })),
+        { path: '.deploy/a_1', branch: 'release/1.0' },
+        { signedBy: ['ssh-ed25519 AAAA ann@home\n'] },
+      ];
+      assert.deepEqual(
+        specs.filter((spec) => !isTaken(spec)),
+        [],
+      );
+    });
+
+    it('refuses options, other transports, passwords and ways out', () => {
+      const urls = [
+        'file:///etc',
+        'ext::id',
+        '-u',
+        'ssh://-oX/a',
+        'ssh://-o@a/b',
+        'https://a:b@c/d',
+        'https://a/b\n',
+        'https://a/%0a',
+        'https://a\\@b/',
+      ];
+      const specs = [
+        ...urls.map((url) => ({ url })),
+        ...['..', 'a/../b', '/a', ':(glob)a', '-a'].map((path) => ({ path })),
+        ...['-a', 'a:b', '*', 'a\n'].map((branch) => ({ branch })),
+        ...[
+          { branch: 'a', tag: 'b' },
+          { commit: 'abc' },
+          { signedBy: [] },
+          { signedBy: ['ssh-rsa AAAA\n* ssh-rsa BBBB'] },
+        ],
+      ];
+      assert.deepEqual(specs.filter(isTaken), []);
+    });
+  });
+});
