@@ -33,7 +33,10 @@ describe('an object that the cluster has lost', () => {
     const { code, body, text } = await admin.send('POST', tenant.path('instances'), build('web'));
     assert.equal(code, 201, text);
     const { metadata, status } = body as { metadata: { uid: string; annotations?: object }; status: object };
-    assert.deepEqual([metadata.uid, status], [uid, { member: 'n1', epoch: 3, imageDigest: 'sha256:1' }]);
+    assert.deepEqual(
+      [metadata.uid, status],
+      [uid, { member: 'n1', epoch: 3, imageDigest: 'sha256:1', observedGeneration: -1 }],
+    );
     assert.deepEqual(metadata.annotations ?? {}, {});
   });
 
@@ -68,6 +71,6 @@ describe('an object that the cluster has lost', () => {
     const { body } = await tenant.api.send('POST', tenant.path('instances'), object);
     const { metadata, status } = body as { metadata: { uid: string }; status?: object };
     assert.notEqual(metadata.uid, uid);
-    assert.equal(status, undefined);
+    assert.deepEqual(status, { observedGeneration: -1 });
   });
 });

@@ -29,6 +29,7 @@ const kinds: Readonly<Record<string, Least>> = {
   clusters: ofAll('admin'),
   disruptionbudgets: workload,
   fencedevices: ofAll('admin'),
+  gitrepositories: ['viewer', 'operator', 'viewer', 'admin'],
   identities: ofAll('admin'),
   imageremotes: ofAll('manager'),
   images: workload,
