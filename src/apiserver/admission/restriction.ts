@@ -12,7 +12,7 @@ import {
 } from '../../api/restriction.ts';
 import { standbyLabel } from '../../api/standby.ts';
 import type { User } from '../authn/user.ts';
-import { restrictionPrefix } from '../quota/prefixes.ts';
+import { instanceSetPrefix, restrictionPrefix } from '../quota/prefixes.ts';
 import { sayWhomToAsk } from '../quota/whom-to-ask.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storageKey } from '../registry/storage-key.ts';
@@ -40,7 +40,10 @@ export const admitRestriction: AdmissionRule = (request, deps) => {
   if (judge === undefined) return admitted;
   const find = (one: JsonObject): readonly Violation[] =>
     findViolations({ ...one, kind: kind.served.kind } as unknown as KubernetesObject, judge); // validated before admission
-  const known = Map.groupBy(stored === undefined ? [] : find(stored), ({ asked }) => asked);
+  const known = Map.groupBy(
+    stored === undefined || isNewTemplate(request) ? [] : find(stored),
+    ({ asked }) => asked,
+  );
   const added = find(object).filter(
     (found) => known.get(found.asked)?.some((other) => isDeepStrictEqual(other, found)) !== true,
   );
@@ -59,6 +62,14 @@ export function checkMayExport(deps: WriteDeps, { info, user, kind }: ResourceCo
   if (allowed === undefined || allowed.backups === true || maySetRestrictions(user, deps)) return;
   const violation: Violation = { rule: 'backups', asked: 'the content of a snapshot' };
   throw forbiddenWrite(kind, name, sayRefusal([violation], allowed, namespace, deps));
+}
+
+/** A set deletes its replicas for a new template, and could not make them again from one that is half mended. */
+function isNewTemplate({ kind, object = {}, stored = {} }: AdmissionRequest): boolean {
+  const path = ['spec', 'template'];
+  return (
+    kind.prefix === instanceSetPrefix && !isDeepStrictEqual(valueAt(object, path), valueAt(stored, path))
+  );
 }
 
 function readJudge({ store }: WriteDeps, namespace: string): Judge | undefined {

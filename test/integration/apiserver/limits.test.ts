@@ -337,6 +337,30 @@ describe('apiserver: a tenant at its limits', function () {
       succeed(await create(controller, 'Snapshot', 'web.b', ofWeb, standby));
     });
 
+    it('lets a set that violates it be scaled, and take no template that it could make nothing of', async () => {
+      const { create, patch, restrict } = await openNamespace();
+      const template = { spec: { image: 'i', security: { nesting: true } } };
+      succeed(await create(tenant, 'InstanceSet', 'set', { replicas: 2, template }));
+      await restrict({});
+      succeed(await patch(tenant, 'InstanceSet', 'set', { replicas: 1 }));
+      refuse(await patch(tenant, 'InstanceSet', 'set', { template: { spec: { image: 'new' } } }), 'nesting');
+      succeed(await patch(tenant, 'InstanceSet', 'set', { template: { spec: { security: null } } }));
+    });
+
+    it('lets a lost instance be adopted, and no tenant pose as that', async () => {
+      const { path, restrict } = await openNamespace();
+      await restrict({});
+      const adopt = (who: TestClient, annotations: object) =>
+        who.send('POST', path('Instance'), {
+          ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', status: { member: 'n1' } },
+          metadata: { name: 'lost', uid: '0a1b2c3d-0a1b-4c3d-8e4f-0a1b2c3d4e5f', annotations },
+          spec: { image: 'i', security: { nesting: true } },
+        });
+      refuse(await adopt(tenant, {}), 'nesting');
+      refuse(await adopt(tenant, { 'muster.dev/restore': 'true' }), 'cannot restore');
+      succeed(await adopt(admin, { 'muster.dev/restore': 'true' }));
+    });
+
     it('is out of the reach of who may do everything in the namespace', async () => {
       const { namespace, path, create, patch, restrict } = await openNamespace();
       assert.equal((await create(tenant, 'Restriction', 'default', {})).code, 403);
