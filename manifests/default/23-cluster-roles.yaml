@@ -83,8 +83,10 @@ rules:
       - networkforwards
       - placementgroups
       - profiles
+      - replicators
       - snapshots
       - storagevolumes
+      - transfers
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [muster.dev]
     resources: [instancesets/scale]

@@ -1,7 +1,7 @@
 import { instanceProfiles, memberSettings } from './defaults.ts';
 import type { Image } from './generated/image.ts';
 import type { InstanceSet } from './generated/instance-set.ts';
-import type { Instance, InstanceDevice, InstanceSpec } from './generated/instance.ts';
+import type { Instance, InstanceDevice, InstanceDeviceDisk, InstanceSpec } from './generated/instance.ts';
 import type { Member } from './generated/member.ts';
 import type { NetworkForward } from './generated/network-forward.ts';
 import type { Profile } from './generated/profile.ts';
@@ -34,12 +34,12 @@ const usualDevices = ['disk', 'nic', 'tpm'];
 // The objects are validated, and of the kind that they say.
 const finders: Readonly<Record<string, (object: never, judge: Judge) => readonly Violation[]>> = {
   Image: ({ spec }: Image, { allowed }) =>
-    flag(allowed, 'backups', spec.source?.snapshot, 'spec.source.snapshot'),
+    flag(allowed, 'backups', spec.source.snapshot, 'spec.source.snapshot'),
   Instance: ({ spec }: Instance, judge) => judgeInstance(spec, judge),
-  InstanceSet: ({ spec }: InstanceSet, judge) => judgeInstance(spec.template.spec ?? {}, judge),
+  InstanceSet: ({ spec }: InstanceSet, judge) => judgeInstance(spec.template.spec, judge),
   NetworkForward: ({ spec }: NetworkForward, { allowed }) =>
     listed(allowed, 'networks', spec.network, `network ${spec.network}`),
-  Profile: ({ spec }: Profile, { allowed }) => judgeSettings(spec ?? {}, allowed),
+  Profile: ({ spec }: Profile, { allowed }) => judgeSettings(spec, allowed),
   Snapshot: (_snapshot, { allowed }) => flag(allowed, 'snapshots', true, 'a snapshot'),
   StorageVolume: ({ spec }: StorageVolume, judge) => [
     ...listed(judge.allowed, 'pools', spec.pool, `pool ${spec.pool}`),
@@ -107,13 +107,21 @@ function judgeDevice(name: string, device: InstanceDevice, allowed: RestrictionS
   const types: readonly string[] = allowed.devices ?? usualDevices;
   const isRoot = type === 'disk' && disk?.path === '/';
   const isAllowed = type === 'none' || isRoot || types.includes(type);
-  const hostPath = disk?.source?.startsWith('/') === true ? disk : undefined;
   return [
     ...(isAllowed ? [] : [{ rule: 'devices', asked: `${type} device ${name}`, detail: device } as const]),
-    ...flag(allowed, 'hostPaths', hostPath, `a folder of the member in device ${name}`),
-    ...flag(allowed, 'lowLevel', disk?.shifted, `shifted ids in device ${name}`),
-    ...listed(allowed, 'pools', disk?.pool, `pool ${disk?.pool ?? ''} in device ${name}`),
-    ...listed(allowed, 'networks', nic?.network, `network ${nic?.network ?? ''} in device ${name}`),
+    ...(disk === undefined ? [] : judgeDisk(name, disk, allowed)),
+    ...(nic === undefined
+      ? []
+      : listed(allowed, 'networks', nic.network, `network ${nic.network} in device ${name}`)),
+  ];
+}
+
+function judgeDisk(name: string, disk: InstanceDeviceDisk, allowed: RestrictionSpec): readonly Violation[] {
+  const { source = '', shifted, pool } = disk;
+  return [
+    ...flag(allowed, 'hostPaths', source.startsWith('/') && disk, `a folder of the member in device ${name}`),
+    ...flag(allowed, 'lowLevel', shifted, `shifted ids in device ${name}`),
+    ...listed(allowed, 'pools', pool, `pool ${pool ?? ''} in device ${name}`),
   ];
 }
 

@@ -69,8 +69,6 @@ export async function handleRequest(exchange: Exchange, deps: RequestDeps): Prom
   }
   if (route !== undefined) return route.handle(exchange);
   if (!info.isResource) return answerPath(exchange, deps);
-  const query = info.group === musterGroup ? deps.queries.get(info.resource) : undefined;
-  if (query !== undefined) return answerQuery(exchange, query, { info, user, deps });
   return answerResource(exchange, { info, user, deps });
 }
 
@@ -152,6 +150,8 @@ async function answerResource(
   exchange: Exchange,
   { info, user, deps }: Checked<ResourceRequest>,
 ): Promise<Answer | undefined> {
+  const query = info.group === musterGroup ? deps.queries.get(info.resource) : undefined;
+  if (query !== undefined) return answerQuery(exchange, query, { info, user, deps });
   const kind = deps.registry.find(info.group, info.version, info.resource);
   if (kind === undefined || !isScopeRight(kind, info)) return unknownPath;
   const context: ResourceContext = {

@@ -9,8 +9,8 @@ import { tryCommand } from '../../scripts/lab/run-command.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import type { AuditEntry } from '../../src/api/audit.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
-import { eventually } from '../support/eventually.ts';
 import { waitForRoles } from '../support/member-roles.ts';
+import { waitUntil } from '../support/wait-until.ts';
 
 describe('cluster: the audit log of three members', function () {
   this.timeout(clusterTimeoutMs);
@@ -70,7 +70,7 @@ describe('cluster: the audit log of three members', function () {
     let told = '';
     follower.stdout.setEncoding('utf8').on('data', (text: string) => (told += text));
     const untilTold = (want: readonly string[]) =>
-      eventually('entries', 60_000, () => Promise.resolve(assert.deepEqual(readChanges(told), want)));
+      waitUntil(() => assert.deepEqual(readChanges(told), want), 60_000);
     try {
       await untilTold(['b@n1']);
       await change(2, 'd');

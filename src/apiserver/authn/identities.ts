@@ -1,4 +1,5 @@
 import type { Identity } from '../../api/generated/identity.ts';
+import { linkUserName } from '../../api/link.ts';
 import { mastersGroup } from '../../api/names.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
@@ -28,10 +29,17 @@ export function createIdentities(store: StoreReader): Identities {
   };
 }
 
-/** The groups of each login, by its name. */
+/** The groups of each login, and of each link by which another cluster logs in, by the name of the user. */
 export function listLogins(store: StoreReader): ReadonlyMap<string, readonly string[]> {
-  const objects = store.range(prefix).entries.map(({ value }) => decodeStoredJson(value) as JsonObject);
-  return new Map(objects.map((object) => [metadataOf(object).name, groupsOf(object)]));
+  const list = (below: string, nameUser: (name: string) => string) =>
+    store.range(below).entries.map(({ value }) => {
+      const object = decodeStoredJson(value) as JsonObject;
+      return [nameUser(metadataOf(object).name), groupsOf(object)] as const;
+    });
+  return new Map([
+    ...list(prefix, String),
+    ...list(storagePrefix('muster.dev', 'clusterlinks'), linkUserName),
+  ]);
 }
 
 export function groupsOf({ spec }: JsonObject): readonly string[] {

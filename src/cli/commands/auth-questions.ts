@@ -65,7 +65,10 @@ export async function printWhatCan(
     one.binding,
   ];
   const titles = ['ROLE', 'OF', 'AS', 'BINDING'];
-  if (flags.output !== 'wide') return print(items, flags, titles, items.map(describe));
+  if (flags.output !== 'wide') {
+    print(items, flags, titles, items.map(describe));
+    return;
+  }
   const rows = items.flatMap((one) =>
     (one.rules ?? []).map((rule) => [...describeRole(one), ...describeRule(rule)]),
   );

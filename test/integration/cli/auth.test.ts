@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadAll } from 'js-yaml';
+import { linkUserName } from '../../../src/api/link.ts';
 import type { Permission } from '../../../src/api/permissions.ts';
 import { type TestClient, createTestClient } from '../../support/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
@@ -197,6 +198,12 @@ describe('cli: roles, groups, and who may do what', function () {
       }
     }
     assert.equal(allowed.length, 14);
+  });
+
+  it('knows the groups of a linked cluster', async () => {
+    await create(`${root}/clusterlinks`, own('ClusterLink', 'far', { groups: ['ops'] }));
+    const { body } = await api.send('GET', `${root}/permissions?user=${linkUserName('far')}`);
+    assert((body.items as unknown as Permission[]).some(({ role }) => role.name === 'muster:operator'));
   });
 
   it('tells a tenant nothing of other namespaces', async () => {

@@ -18,8 +18,6 @@ type Word = (typeof ofCluster)[number] | 'nobody';
 type Least = readonly [Word, Word, Word, Word];
 
 const workload: Least = ['viewer', 'operator', 'viewer', 'operator'];
-// In a namespace they are of no use without the right to a link.
-const forLinks: Least = ['viewer', 'operator', 'viewer', 'admin'];
 const limit: Least = ['viewer', 'nobody', 'viewer', 'manager'];
 const ofAll = (writer: Word): Least => ['nobody', 'nobody', 'viewer', writer];
 
@@ -45,12 +43,12 @@ const kinds: Readonly<Record<string, Least>> = {
   networkzones: ofAll('manager'),
   placementgroups: workload,
   profiles: workload,
-  replicators: forLinks,
+  replicators: workload,
   restrictions: limit,
   snapshots: workload,
   storagepools: ofAll('manager'),
   storagevolumes: workload,
-  transfers: forLinks,
+  transfers: workload,
 };
 
 describe('apiserver/authz: the ready-made roles', () => {
@@ -143,6 +141,8 @@ describe('apiserver/authz: the ready-made roles', () => {
     ['get', 'instances/files', 'operator', 'operator'],
     ['get', 'snapshots/content', 'operator', 'operator'],
     ['update', 'instances/transfer', 'nobody', 'admin'],
+    ['use', 'clusterlinks', 'nobody', 'admin'],
+    ['get', 'clusterlinks/proxy', 'nobody', 'admin'],
     ['patch', 'members', 'nobody', 'operator'],
     ['create', 'identities/certificate', 'nobody', 'admin'],
     ['list', 'permissions', 'manager', 'viewer'],
