@@ -29,8 +29,6 @@ type Settings = Pick<InstanceSpec, 'boot' | 'devices' | 'resources' | 'security'
 type Flag = Exclude<keyof RestrictionSpec, List>;
 type List = 'clusterGroups' | 'devices' | 'networks' | 'pools';
 
-const usualDevices = ['disk', 'nic', 'tpm'];
-
 // The objects are validated, and of the kind that they say.
 const finders: Readonly<Record<string, (object: never, judge: Judge) => readonly Violation[]>> = {
   Image: ({ spec }: Image, { allowed }) =>
@@ -58,7 +56,7 @@ export function findViolations(object: KubernetesObject, judge: Judge): readonly
 
 /** What is asked for, and what would be right. */
 export function sayViolation({ rule, asked }: Violation, allowed: RestrictionSpec): string {
-  const value = rule === 'devices' ? (allowed.devices ?? usualDevices) : allowed[rule];
+  const value = withDefaults(allowed)[rule];
   return Array.isArray(value)
     ? `${asked} (allowed ${rule}: ${value.join(', ') || 'none'})`
     : `${asked} (takes ${rule}: true)`;
@@ -104,7 +102,7 @@ function judgeSettings(settings: Settings, allowed: RestrictionSpec): readonly V
 
 function judgeDevice(name: string, device: InstanceDevice, allowed: RestrictionSpec): readonly Violation[] {
   const { type, disk, nic } = device;
-  const types: readonly string[] = allowed.devices ?? usualDevices;
+  const types: readonly string[] = withDefaults(allowed).devices;
   const isRoot = type === 'disk' && disk?.path === '/';
   const isAllowed = type === 'none' || isRoot || types.includes(type);
   return [
@@ -140,7 +138,7 @@ function judgeTarget(member: string | undefined, field: string, judge: Judge): r
 }
 
 function flag(allowed: RestrictionSpec, rule: Flag, value: unknown, asked: string): readonly Violation[] {
-  return value === undefined || value === false || allowed[rule] === true
+  return value === undefined || value === false || withDefaults(allowed)[rule]
     ? []
     : [{ rule, asked, detail: value }];
 }
@@ -151,5 +149,23 @@ function listed(
   name: string | undefined,
   asked: string,
 ): readonly Violation[] {
-  return name === undefined || (allowed[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
+  return name === undefined || (withDefaults(allowed)[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
+}
+
+/** Those of LXD, which has no key for a TPM. A list that is absent allows all. */
+function withDefaults({
+  privileged = false,
+  nesting = false,
+  lowLevel = false,
+  hostPaths = false,
+  targets = false,
+  snapshots = false,
+  backups = false,
+  devices = ['disk', 'nic', 'tpm'],
+  networks,
+  pools,
+  clusterGroups,
+}: RestrictionSpec) {
+  const flags = { privileged, nesting, lowLevel, hostPaths, targets, snapshots, backups };
+  return { ...flags, devices, networks, pools, clusterGroups };
 }
