@@ -27,6 +27,7 @@ const homes = {
   ajv: ['src/apiserver/'],
   'js-yaml': ['src/apiserver/', 'src/daemon/', 'src/manifests/', 'src/membership/'],
   chokidar: ['src/manifests/', 'src/hostagent/sensors/'],
+  'acme-client': ['src/membership/acme/'],
   pino: ['src/base/logger.ts'],
 };
 const backends = {

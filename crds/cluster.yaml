@@ -417,6 +417,67 @@ spec:
                         description: Only for the members of this group. By default for all.
                         type: string
                         maxLength: 63
+                acme:
+                  description: >-
+                    A certificate from an ACME authority such as Let's Encrypt, which every member shows to clients that ask
+                    for one of the domains. It is renewed when a third of its life is left. LXD: acme.*.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: "has(self.dnsHook) || !has(self.domains) || self.domains.all(domain, !domain.startsWith('*'))"
+                      message: a wildcard is proven only by DNS-01, which needs dnsHook
+                    - rule: '!has(self.dnsHook) || !has(self.httpPort)'
+                      message: httpPort is for HTTP-01, and dnsHook chooses DNS-01; remove one of the two
+                    - rule: has(self.dnsHook) || !has(self.dnsWaitSeconds)
+                      message: dnsWaitSeconds is for DNS-01, which needs dnsHook
+                  properties:
+                    domains:
+                      description: The names that the certificate carries. Without any, none is asked for or shown.
+                      type: array
+                      maxItems: 20
+                      x-kubernetes-list-type: set
+                      items:
+                        description: A DNS name in lower case, which may begin with "*.".
+                        type: string
+                        maxLength: 253
+                        pattern: ^(\*\.)?([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$
+                    agreeToTerms:
+                      description: That you agree to the authority's terms of service. Nothing is asked for until it is true.
+                      type: boolean
+                    email:
+                      description: Where the authority may write to you. Default nowhere.
+                      type: string
+                      maxLength: 254
+                      pattern: ^[^@\s,?]+@[A-Za-z0-9.-]+$
+                    directoryURL:
+                      description: The directory of the authority, https. Default that of Let's Encrypt.
+                      type: string
+                      pattern: ^https://[!-~]+$
+                      maxLength: 2048
+                    caBundle:
+                      description: The authorities in PEM that vouch for the server of directoryURL. Default the public ones.
+                      type: string
+                      maxLength: 65536
+                    httpPort:
+                      description: >-
+                        Where every member answers HTTP-01, on all its addresses. The authority asks port 80 of the domain,
+                        so another one needs something in between. Default 80.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 65535
+                    dnsHook:
+                      description: >-
+                        Chooses DNS-01: the name of a program that root has put into the folder acme-hooks of the data
+                        directory, on every member that can lead. It is run with "present" or "cleanup", the name of a TXT
+                        record and its value.
+                      type: string
+                      pattern: ^[a-z0-9][a-z0-9_.-]{0,62}$
+                    dnsWaitSeconds:
+                      description: How long the name servers may take after the hook until all have the record. Default 60.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 1200
                 virtualAddress:
                   description: >-
                     One more address for the API, which is always held by a member that is ready: when that one fails,
@@ -630,6 +691,30 @@ spec:
                       items:
                         description: An IP address.
                         type: string
+                acme:
+                  description: How the certificate of spec.acme stands; the condition ACMECertificateIssued says it in words.
+                  type: object
+                  properties:
+                    expiresAt:
+                      description: The end of the certificate that there is.
+                      type: string
+                      format: date-time
+                    nextAttemptAt:
+                      description: When the authority is asked next.
+                      type: string
+                      format: date-time
+                    attempts:
+                      description: How often it has been asked since the last success, or the last change of the settings.
+                      type: integer
+                      format: int32
+                    settings:
+                      description: A digest of the settings with which it was asked last.
+                      type: string
+                    limitedBy:
+                      description: >-
+                        The directory that has itself asked for the pause until nextAttemptAt, which no change of other
+                        settings ends.
+                      type: string
                 voterCount:
                   description: How many members vote in the database, the leader included.
                   type: integer

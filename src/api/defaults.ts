@@ -9,6 +9,7 @@ import { isParentType } from './parent-network.ts';
 
 type PlainSettings = Omit<
   ClusterSpec,
+  | 'acme'
   | 'healing'
   | 'cpuBaselines'
   | 'gitServers'

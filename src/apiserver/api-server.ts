@@ -41,6 +41,7 @@ import { limitIdleConnections } from './http/limit-idle-connections.ts';
 import {
   type CertificateAndKey,
   createShownCertificates,
+  type IssuedCertificate,
   type ShownCertificates,
 } from './http/shown-certificates.ts';
 import { createRemoteAddresses } from './http/remote-addresses.ts';
@@ -105,6 +106,8 @@ export interface ApiServer {
   replaceCertificate(tls: CertificateAndKey, outward?: CertificateAndKey): void;
   /** A certificate that people have brought, for clients who ask for what it carries; undefined takes it back. */
   showCustom(custom: CertificateAndKey | undefined): void;
+  /** One from an ACME authority, for clients who ask for a name that it carries and the custom one does not. */
+  showIssued(issued: IssuedCertificate | undefined): void;
   /**
    * Cuts the connections of clients for whom no authority vouches any more, and those without a certificate: whoever
    * still has a login, or a token, comes back with it.
@@ -156,6 +159,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
     connectInside: (certPem) => inside.connect(new X509Certificate(certPem)),
     replaceCertificate: shown.replaceMember,
     showCustom: shown.showCustom,
+    showIssued: shown.showIssued,
     cutVoidLogins() {
       connections.cut((socket) => !hasGoodLogin(socket, shared));
     },

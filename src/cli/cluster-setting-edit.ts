@@ -1,3 +1,4 @@
+import { acmeSettings } from '../api/acme.ts';
 import { clusterSettings } from '../api/defaults.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
 import { clusterKeys, setByPath } from './init/key-tables.ts';
@@ -6,14 +7,15 @@ import { UsageError } from './usage-error.ts';
 
 /** Whether a word, where a member could be named, is a setting of the whole cluster instead. */
 export function isClusterSetting(word: string): boolean {
-  return /^(cluster|images)\./.test(word) || word.includes('=');
+  return /^(acme|cluster|images)\./.test(word) || word.includes('=');
 }
 
 /** The value of one of LXD's cluster-wide keys; its default where nobody has set it. */
 export function readClusterSetting(cluster: Cluster | undefined, key: string): string {
-  const [field = ''] = ruleOf(key).path;
-  const settings: Readonly<Record<string, number | string>> = clusterSettings(cluster);
-  return String(settings[field] ?? '');
+  const { path } = ruleOf(key);
+  const settings: Readonly<Record<string, boolean | number | string | readonly string[] | undefined>> =
+    path[0] === 'acme' ? { ...acmeSettings(cluster) } : clusterSettings(cluster);
+  return String(settings[path.at(-1) ?? ''] ?? '');
 }
 
 /** What has to change in the spec for the keys to have the values; undefined gives a key its default. */

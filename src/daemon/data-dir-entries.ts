@@ -1,10 +1,11 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
+import { acmeHooksFolder } from '../api/acme.ts';
 import { hostFolders } from '../hostagent/host-places.ts';
 import { listMemberFiles, type DataDir } from '../membership/files/data-dir.ts';
 
 /** What people put there, or want to keep; it is there before a member, and stays after it. */
-const peoplesEntries = ['import', 'audit', 'audit-policy.yaml', 'lost+found', 'musterd.log'];
+const peoplesEntries = ['import', acmeHooksFolder, 'audit', 'audit-policy.yaml', 'lost+found', 'musterd.log'];
 
 /**
  * What must not be taken over. Images may wait in `import/` before there is a member, and the small files of an

@@ -72,6 +72,7 @@ export interface ClusterSpec {
    * @maxItems 64
    */
   cpuBaselines?: ClusterCpuBaseline[] | undefined;
+  acme?: ClusterAcme | undefined;
   virtualAddress?: ClusterVirtualAddress | undefined;
   ovn?: ClusterOvn | undefined;
   oidc?: ClusterOidc | undefined;
@@ -261,6 +262,45 @@ export interface ClusterCpuBaseline {
   clusterGroup?: string | undefined;
 }
 /**
+ * A certificate from an ACME authority such as Let's Encrypt, which every member shows to clients that ask for one of the domains. It is renewed when a third of its life is left. LXD: acme.*.
+ */
+export interface ClusterAcme {
+  /**
+   * The names that the certificate carries. Without any, none is asked for or shown.
+   *
+   * @maxItems 20
+   */
+  domains?: string[] | undefined;
+  /**
+   * That you agree to the authority's terms of service. Nothing is asked for until it is true.
+   */
+  agreeToTerms?: boolean | undefined;
+  /**
+   * Where the authority may write to you. Default nowhere.
+   */
+  email?: string | undefined;
+  /**
+   * The directory of the authority, https. Default that of Let's Encrypt.
+   */
+  directoryURL?: string | undefined;
+  /**
+   * The authorities in PEM that vouch for the server of directoryURL. Default the public ones.
+   */
+  caBundle?: string | undefined;
+  /**
+   * Where every member answers HTTP-01, on all its addresses. The authority asks port 80 of the domain, so another one needs something in between. Default 80.
+   */
+  httpPort?: number | undefined;
+  /**
+   * Chooses DNS-01: the name of a program that root has put into the folder acme-hooks of the data directory, on every member that can lead. It is run with "present" or "cleanup", the name of a TXT record and its value.
+   */
+  dnsHook?: string | undefined;
+  /**
+   * How long the name servers may take after the hook until all have the record. Default 60.
+   */
+  dnsWaitSeconds?: number | undefined;
+}
+/**
  * One more address for the API, which is always held by a member that is ready: when that one fails, another takes it. Each member that can hold it runs keepalived for it, which has to be installed there; the condition VirtualAddress of the Member says how it stands. It is for clients only.
  */
 export interface ClusterVirtualAddress {
@@ -379,6 +419,7 @@ export interface ClusterStatus {
    */
   memberCount?: number | undefined;
   ovn?: ClusterStatusOvn | undefined;
+  acme?: ClusterStatusAcme | undefined;
   /**
    * How many members vote in the database, the leader included.
    */
@@ -433,4 +474,29 @@ export interface ClusterStatusOvnDatabase {
    * Whether it is to make the databases, which the others then join.
    */
   isFounder?: boolean | undefined;
+}
+/**
+ * How the certificate of spec.acme stands; the condition ACMECertificateIssued says it in words.
+ */
+export interface ClusterStatusAcme {
+  /**
+   * The end of the certificate that there is.
+   */
+  expiresAt?: string | undefined;
+  /**
+   * When the authority is asked next.
+   */
+  nextAttemptAt?: string | undefined;
+  /**
+   * How often it has been asked since the last success, or the last change of the settings.
+   */
+  attempts?: number | undefined;
+  /**
+   * A digest of the settings with which it was asked last.
+   */
+  settings?: string | undefined;
+  /**
+   * The directory that has itself asked for the pause until nextAttemptAt, which no change of other settings ends.
+   */
+  limitedBy?: string | undefined;
 }

@@ -9,6 +9,11 @@ export interface CertificateAndKey {
   readonly keyPem: string;
 }
 
+export interface IssuedCertificate extends CertificateAndKey {
+  /** Lower-case names for which it is not shown though it carries them. */
+  readonly except: readonly string[];
+}
+
 /** Which certificate a client is shown. */
 export interface ShownCertificates {
   /** For clients that name the server; undefined leaves it to the default. */
@@ -17,6 +22,8 @@ export interface ShownCertificates {
   readonly replaceMember: (member: CertificateAndKey, outward?: CertificateAndKey) => void;
   /** One that people have brought along; undefined takes it back. */
   readonly showCustom: (custom: CertificateAndKey | undefined) => void;
+  /** One that the cluster has fetched itself; the custom one goes first. */
+  readonly showIssued: (issued: IssuedCertificate | undefined) => void;
 }
 
 export interface ShownCertificatesOptions {
@@ -46,6 +53,7 @@ export function createShownCertificates({
     member: firstContext,
     outward: firstContext,
   };
+  let issued: (IssuedCertificate & { readonly context: SecureContext }) | undefined;
   const refreshDefault = (): void => {
     const { outward, custom } = state;
     setDefault(build(custom !== undefined && carriesAddressesOf(custom, outward) ? custom : outward));
@@ -53,8 +61,12 @@ export function createShownCertificates({
   return {
     choose(serverName) {
       if (serverName === memberServerName) return contexts.member;
-      if (state.custom === undefined) return contexts.outward;
-      return carriesName(state.custom, serverName) ? contexts.custom : contexts.outward;
+      if (state.custom !== undefined && carriesName(state.custom, serverName)) return contexts.custom;
+      if (issued === undefined || issued.except.includes(serverName.toLowerCase())) return contexts.outward;
+      return carriesName(issued, serverName) ? issued.context : contexts.outward;
+    },
+    showIssued(next) {
+      issued = next && { ...next, context: createSecureContext(build(next)) };
     },
     replaceMember(member, outward) {
       contexts.member = createSecureContext(build(member));

@@ -53,6 +53,13 @@ const flags: ReadonlyMap<string, boolean> = new Map([
 export const clusterKeys: KeyTable = {
   takesUserKeys: false,
   keys: {
+    'acme.agree_tos': flag('acme', 'agreeToTerms'),
+    'acme.ca_url': text('acme', 'directoryURL'),
+    'acme.dns.hook': text('acme', 'dnsHook'),
+    'acme.dns.wait': integer('acme', 'dnsWaitSeconds'),
+    'acme.domain': list('acme', 'domains'),
+    'acme.email': text('acme', 'email'),
+    'acme.http.port': integer('acme', 'httpPort'),
     'cluster.healing_threshold': integer('healingThresholdSeconds'),
     'cluster.images_minimal_replica': integer('imagesMinimalReplica'),
     'cluster.join_token_expiry': text('joinTokenExpiry'),

@@ -8,6 +8,7 @@ export type RunHook = (
   program: string,
   input: string,
   signal: AbortSignal,
+  args?: readonly string[],
 ) => Promise<{ readonly exitCode: number; readonly stderr: string }>;
 
 /** Speaks the protocol of ClusterLabs' fence agents: lines of `name=value` in, an exit code out. */

@@ -8,6 +8,8 @@ import type { Store } from '../../consensus/store/store.ts';
 import { keepRepositories } from '../../manifests/git/keep-repositories.ts';
 import { keepApplied } from '../../manifests/keep-applied.ts';
 import { createCrdSync, readCrds } from '../../manifests/sync-definitions.ts';
+import { openDnsHook } from '../../membership/acme/dns-hook.ts';
+import { keepAcme } from '../../membership/acme/keep-acme.ts';
 import { createAuthorityControl } from '../../membership/authority/authority-control.ts';
 import { replaceLeakedKeys } from '../../membership/authority/replace-leaked-keys.ts';
 import type { StoredExchange } from '../../membership/authority/stored-exchange.ts';
@@ -83,12 +85,15 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       }).run(until);
     const seeds = { id: 'default', directory: paths.defaultManifests, policy: 'seed' as const };
     const hasArrived = (name: string): boolean => membership.lastHeard().has(name);
+    const dnsHook = openDnsHook(dataDir.root, deps.runHook);
     await runTogether(signal, [
       (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
       (until) => runBetweenRenamings({ ...common, members: informers.members }, control, until),
       (until) => keepApplied({ ...common, events, revision: () => store.revision }, seeds, until),
       (until) => keepLinks({ ...common, members: informers.members, memberName: config.name }, until),
       (until) => keepRepositories({ ...common, events, connectAs, git: deps.git }, until),
+      (until) =>
+        keepAcme({ ...common, clusters: informers.clusters, memberName: config.name, dnsHook }, until),
       (until) => keepEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
     ]);
   } finally {

@@ -156,7 +156,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       await held.work;
     },
     git: createGitFetcher(broker, describePlaces(context.dataDir.root).git),
-    runHook: (program, input, signal) => runHook(broker, program, input, signal),
+    runHook: (...asked) => runHook(broker, ...asked),
     async announceShutdown() {
       const { clock, config, logger } = context;
       const { deps, host, work = Promise.resolve() } = held;

@@ -5,6 +5,7 @@ import type { Consensus } from '../../consensus/consensus.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import { createControllerInformers } from '../../controllers/informers.ts';
+import { serveAcme } from '../../membership/acme/serve-acme.ts';
 import { followExchange } from '../../membership/authority/follow-exchange.ts';
 import { openStoredExchange, type StoredExchange } from '../../membership/authority/stored-exchange.ts';
 import { keepCertificates, type CertificatesDeps } from '../../membership/certificates/keep-certificates.ts';
@@ -153,6 +154,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Readonly<Record<string
       hostAgent.run({ clusterApi: agentApi, endpoint: agentEndpoint, peers, disk }, until),
     ),
     certificates: (until) => keepCertificates(deps, until),
+    acme: underOwnName((until) => serveAcme(deps, until)),
     authority: (until) => followExchange(deps, until),
     manifests: underOwnName((until) =>
       applyOwnManifests(context, { clusterApi, events, revision: () => store.revision }, until),

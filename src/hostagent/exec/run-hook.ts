@@ -4,9 +4,15 @@ import { HostError, isHostError } from './host-error.ts';
 const timeoutMs = 50_000;
 
 /** Runs a program whose exit code is an answer. Its input may be secret and may be echoed, so no error quotes what it wrote. */
-export async function runHook(commands: CommandRunner, program: string, text: string, signal: AbortSignal) {
+export async function runHook(
+  commands: CommandRunner,
+  program: string,
+  text: string,
+  signal: AbortSignal,
+  args: readonly string[] = [],
+) {
   try {
-    await commands.run({ program, args: [], input: { kind: 'text', text }, timeoutMs }, signal);
+    await commands.run({ program, args, input: { kind: 'text', text }, timeoutMs }, signal);
     return { exitCode: 0, stderr: '' };
   } catch (error) {
     if (!isHostError(error) || error.failed === undefined) throw error;

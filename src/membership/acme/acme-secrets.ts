@@ -1,0 +1,88 @@
+import { createHash, createPublicKey } from 'node:crypto';
+import { secrets, type Secret } from '../../api/builtin.ts';
+import { systemNamespace } from '../../api/names.ts';
+import type { HeldCertificate } from '../../reconcilers/cluster/acme-plan.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { listHosts } from '../authority/shown-identity.ts';
+import {
+  buildApiCertificateSecret,
+  parseApiCertificateSecret,
+  type CertificateFiles,
+} from '../client/api-certificate-secret.ts';
+import { readCertificateChain, type ChainProblem } from '../client/certificate-chain.ts';
+import { createPrivateKeyPem } from '../pki/keys.ts';
+
+export const accountPlace = { namespace: systemNamespace, name: 'acme-account' } as const;
+export const issuedPlace = { namespace: systemNamespace, name: 'acme-certificate' } as const;
+
+const directoryAnnotation = 'muster.dev/acme-directory';
+const accountKey = 'account.key';
+// An authority may date a certificate from this very moment, by a clock that is ahead of ours.
+const clockSkewMs = 5 * 60_000;
+
+export interface Issued extends CertificateFiles, HeldCertificate {
+  readonly fingerprint: string;
+}
+
+export function buildIssuedSecret(files: CertificateFiles, directoryURL: string): Secret {
+  return {
+    ...buildApiCertificateSecret(files),
+    metadata: { ...issuedPlace, annotations: { [directoryAnnotation]: directoryURL } },
+  };
+}
+
+export function readIssued(secret: Secret, nowMs: number): ChainProblem | Issued {
+  const files = parseApiCertificateSecret(secret);
+  const now = readCertificateChain(files.certPem, files.keyPem, nowMs);
+  const chain =
+    'problem' in now ? readCertificateChain(files.certPem, files.keyPem, nowMs + clockSkewMs) : now;
+  if ('problem' in chain) return 'problem' in now ? now : chain;
+  const {
+    certificates: [first],
+    fingerprint,
+    expiresMs,
+  } = chain;
+  const directoryURL = secret.metadata.annotations?.[directoryAnnotation] ?? '';
+  const domains = listHosts(first.toString()).toSorted();
+  return {
+    ...files,
+    fingerprint,
+    domains,
+    directoryURL,
+    validFromMs: first.validFromDate.getTime(),
+    expiresMs,
+  };
+}
+
+/** One key for every authority, made when the first one is asked. */
+export async function ensureAccountKey(
+  clusterApi: Pick<ClusterApi, 'create' | 'get'>,
+  signal: AbortSignal,
+): Promise<string> {
+  const stored = await clusterApi.get(secrets, accountPlace, signal);
+  if (stored !== undefined) return readAccountKey(stored);
+  const data = { [accountKey]: Buffer.from(createPrivateKeyPem()).toString('base64') };
+  return readAccountKey(
+    await clusterApi.create(
+      secrets,
+      { apiVersion: 'v1', kind: 'Secret', metadata: { ...accountPlace }, data },
+      signal,
+    ),
+  );
+}
+
+function readAccountKey({ data = {} }: Secret): string {
+  return Buffer.from(data[accountKey] ?? '', 'base64').toString();
+}
+
+/** RFC 7638, of an elliptic key. Undefined without one. */
+export function readThumbprint(account: Secret | undefined): string | undefined {
+  try {
+    const { crv, kty, x, y } = createPublicKey(account === undefined ? '' : readAccountKey(account)).export({
+      format: 'jwk',
+    });
+    return createHash('sha256').update(JSON.stringify({ crv, kty, x, y })).digest('base64url');
+  } catch {
+    return undefined; // The leader says what is wrong with it, when it orders.
+  }
+}

@@ -1,0 +1,63 @@
+import { realpath, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { acmeHooksFolder } from '../../api/acme.ts';
+
+export interface TxtRecord {
+  /** With the closing dot. */
+  readonly name: string;
+  readonly value: string;
+}
+
+/** Rejects with what the program has said. */
+export type DnsHook = (
+  hook: string,
+  action: 'cleanup' | 'present',
+  record: TxtRecord,
+  signal: AbortSignal,
+) => Promise<void>;
+
+type Run = (
+  program: string,
+  input: string,
+  signal: AbortSignal,
+  args: readonly string[],
+) => Promise<{ readonly exitCode: number; readonly stderr: string }>;
+
+const saidChars = 300;
+const [othersWrite, sticky] = [0o022, 0o1000];
+
+/** The API chooses among the programs that root of this host has put into one folder, and nothing else about them. */
+export function openDnsHook(dataRoot: string, run: Run): DnsHook {
+  return async (hook, action, { name, value }, signal) => {
+    const program = await findProgram(path.join(dataRoot, acmeHooksFolder), hook);
+    const { exitCode, stderr } = await run(program, '', signal, [action, name, value]);
+    if (exitCode === 0) return;
+    throw new Error(
+      `the hook ${hook} failed at "${action}" with exit code ${exitCode}: ${stderr.trim().slice(-saidChars)}`,
+    );
+  };
+}
+
+async function findProgram(folder: string, hook: string): Promise<string> {
+  const named = path.join(folder, path.basename(hook));
+  const program = await realpath(named).catch(() => {
+    throw new Error(
+      `there is no ${named} on the member that leads; root has to put it on every member that can`,
+    );
+  });
+  const realFolder = await realpath(folder);
+  // Whoever can change a folder on either way can put another program there.
+  for (const place of [...listWay(realFolder), ...listWay(program)]) {
+    const found = await stat(place);
+    const isGuarded = found.isDirectory() && (found.mode & sticky) !== 0 && place !== realFolder;
+    const isOpen = (found.mode & othersWrite) !== 0 && !isGuarded;
+    if (found.uid !== 0 || isOpen)
+      throw new Error(`${named} is not run: ${place} can be changed by others than root`);
+  }
+  return program;
+}
+
+function listWay(place: string): readonly string[] {
+  const above = path.dirname(place);
+  return above === place ? [place] : [place, ...listWay(above)];
+}

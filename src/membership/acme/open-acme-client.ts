@@ -1,0 +1,68 @@
+import { Agent } from 'node:https';
+import type { Client } from 'acme-client';
+import type { AcmeSettings } from '../../api/acme.ts';
+import type { Clock } from '../../base/clock.ts';
+import { isRecord } from '../../base/is-record.ts';
+
+/** The authority has asked for a pause. */
+export class LimitedError extends Error {
+  override readonly name = 'LimitedError';
+  readonly retryAfterMs: number;
+
+  constructor(message: string, retryAfterMs: number) {
+    super(message);
+    this.retryAfterMs = retryAfterMs;
+  }
+}
+
+export interface AcmeSession extends Disposable {
+  readonly authority: Client;
+  readonly createRequest: (domains: readonly string[], keyPem: string) => Promise<Buffer>;
+}
+
+const requestMs = 30_000;
+const mostBytes = 256 * 1_024;
+const unsaidLimitMs = 3_600_000;
+
+/**
+ * The library has one HTTP client for the process, which retries by itself, sleeps as long as a server says, and knows no
+ * signal. Here it does none of that. So there is one session at a time, which holds since only the leader orders.
+ */
+export async function openAcmeClient(
+  { directoryURL, caBundle }: AcmeSettings,
+  accountKey: string,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<AcmeSession> {
+  await import('reflect-metadata');
+  const { default: acme } = await import('acme-client');
+  const { request, response } = acme.axios.interceptors;
+  const httpsAgent = new Agent(caBundle === undefined ? {} : { ca: caBundle });
+  request.clear();
+  response.clear();
+  request.use((config) => {
+    if (config.url?.startsWith('https://') !== true)
+      throw new Error('the authority has named an address that is not https');
+    const limits = { timeout: requestMs, maxContentLength: mostBytes, maxRedirects: 0 };
+    return Object.assign(config, { httpsAgent, signal, proxy: false, ...limits });
+  });
+  response.use((answer) => {
+    const { status, headers } = answer;
+    const body: unknown = answer.data;
+    const retryAfterMs = readRetryAfterMs(String(headers['retry-after'] ?? ''), clock.now());
+    if (status !== 429 && (status !== 503 || retryAfterMs === undefined)) return answer;
+    const detail = isRecord(body) && typeof body['detail'] === 'string' ? body['detail'] : `HTTP ${status}`;
+    throw new LimitedError(`the authority asks for a pause: ${detail}`, retryAfterMs ?? unsaidLimitMs);
+  });
+  return {
+    authority: new acme.Client({ directoryUrl: directoryURL, accountKey }),
+    createRequest: async (domains, keyPem) =>
+      (await acme.crypto.createCsr({ altNames: [...domains] }, keyPem))[1],
+    [Symbol.dispose]: () => httpsAgent.destroy(),
+  };
+}
+
+function readRetryAfterMs(header: string, nowMs: number): number | undefined {
+  const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - nowMs;
+  return ms >= 0 ? ms : undefined;
+}

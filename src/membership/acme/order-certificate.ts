@@ -1,0 +1,138 @@
+import type { Authorization, Client, Order } from 'acme-client';
+import type { AcmeSettings } from '../../api/acme.ts';
+import type { Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { isRecord } from '../../base/is-record.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { CertificateFiles } from '../client/api-certificate-secret.ts';
+import { createPrivateKeyPem } from '../pki/keys.ts';
+import type { DnsHook, TxtRecord } from './dns-hook.ts';
+import { openAcmeClient } from './open-acme-client.ts';
+
+export interface OrderDeps {
+  readonly dnsHook: DnsHook;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+interface Ordering extends OrderDeps {
+  readonly settings: AcmeSettings;
+  readonly authority: Client;
+  readonly signal: AbortSignal;
+}
+
+const orderMs = 10 * 60_000;
+const look = { firstMs: 500, longestMs: 10_000 };
+// The members hear of new settings and of the account at the moment at which the leader does, and have to open their port.
+const membersMs = 2_000;
+const cleanupMs = 5_000;
+
+/** One attempt, with a new key. What the authority sends is not checked here. */
+export async function orderCertificate(
+  settings: AcmeSettings,
+  accountKey: string,
+  deps: OrderDeps,
+  parent: AbortSignal,
+): Promise<CertificateFiles> {
+  const { domains, email, dnsWaitSeconds } = settings;
+  using deadline = createDeadline(
+    deps.clock,
+    orderMs + dnsWaitSeconds * 1_000,
+    'waiting for the authority',
+    parent,
+  );
+  const { signal } = deadline;
+  using session = await openAcmeClient(settings, accountKey, deps.clock, signal);
+  const { authority } = session;
+  const ordering = { ...deps, settings, authority, signal };
+  try {
+    await authority.createAccount({
+      termsOfServiceAgreed: true,
+      ...(email === undefined ? {} : { contact: [`mailto:${email}`] }),
+    });
+    const order = await authority.createOrder({
+      identifiers: domains.map((value) => ({ type: 'dns', value })),
+    });
+    if (order.authorizations.length > domains.length)
+      throw new Error('the authority wants more proofs than there are domains');
+    await prove(ordering, order, parent);
+    const keyPem = createPrivateKeyPem();
+    await authority.finalizeOrder(order, await session.createRequest(domains, keyPem));
+    return { certPem: await authority.getCertificate(await waitForOrder(ordering, order, 'valid')), keyPem };
+  } catch (error) {
+    signal.throwIfAborted();
+    throw error;
+  }
+}
+
+async function prove(ordering: Ordering, order: Order, parent: AbortSignal): Promise<void> {
+  const {
+    authority,
+    settings: { dnsHook: hook, dnsWaitSeconds },
+    clock,
+    signal,
+  } = ordering;
+  const open = (await authority.getAuthorizations(order)).filter(({ status }) => status === 'pending');
+  const proofs = open.map((authorization) => chooseProof(ordering.settings, authorization));
+  await using records = new AsyncDisposableStack();
+  for (const { domain, challenge } of proofs) {
+    if (hook === undefined) break;
+    const record = {
+      name: `_acme-challenge.${domain}.`,
+      value: await authority.getChallengeKeyAuthorization(challenge),
+    };
+    // Before it is made: a hook that fails may have done half of it.
+    records.defer(() => cleanUp(ordering, hook, record, parent));
+    await ordering.dnsHook(hook, 'present', record, signal);
+  }
+  if (proofs.length > 0) await clock.sleep(hook === undefined ? membersMs : dnsWaitSeconds * 1_000, signal);
+  for (const { challenge } of proofs) await authority.completeChallenge(challenge);
+  await waitForOrder(ordering, order, 'ready');
+}
+
+/** The name reaches a program that can change DNS, so it has to be one of ours. */
+function chooseProof({ domains, dnsHook }: AcmeSettings, { identifier, challenges }: Authorization) {
+  const domain = domains.map((one) => one.replace(/^\*\./, '')).find((one) => one === identifier.value);
+  if (domain === undefined) throw new Error('the authority wants a proof for a name that was not asked for');
+  const type = dnsHook === undefined ? 'http-01' : 'dns-01';
+  const challenge = challenges.find((one) => one.type === type);
+  if (challenge === undefined) throw new Error(`the authority offers no ${type.toUpperCase()} for ${domain}`);
+  return { domain, challenge };
+}
+
+/** Also when the order was given up; a member that stops waits only a moment for it. */
+async function cleanUp(
+  { dnsHook, clock, logger }: Ordering,
+  hook: string,
+  record: TxtRecord,
+  parent: AbortSignal,
+): Promise<void> {
+  using brief = createDeadline(clock, cleanupMs, 'removing a record');
+  await dnsHook(hook, 'cleanup', record, parent.aborted ? brief.signal : parent).catch((error: unknown) => {
+    logger.warn({ record: record.name, reason: describeError(error) }, 'a TXT record may be left');
+  });
+}
+
+async function waitForOrder(ordering: Ordering, order: Order, wanted: 'ready' | 'valid'): Promise<Order> {
+  const { authority, clock, signal } = ordering;
+  for (let ms = look.firstMs; ; ms = Math.min(2 * ms, look.longestMs)) {
+    const latest = await authority.getOrder(order);
+    if (latest.status === wanted) return latest;
+    if (latest.status !== 'pending' && latest.status !== 'processing')
+      throw new Error(await explain(authority, latest));
+    await clock.sleep(ms, signal);
+  }
+}
+
+async function explain(authority: Client, order: Order): Promise<string> {
+  const authorizations = await authority.getAuthorizations(order);
+  const errors = [
+    ...authorizations.flatMap(({ challenges }) => challenges.map(({ error }) => error)),
+    order.error,
+  ];
+  const detail = errors
+    .map((error) => (isRecord(error) ? error['detail'] : undefined))
+    .find((one) => typeof one === 'string');
+  return `the authority has refused the order: ${detail ?? 'it does not say why'}`;
+}

@@ -1,0 +1,151 @@
+import { acmeSettings, type AcmeSettings } from '../../api/acme.ts';
+import { secrets, type Secret } from '../../api/builtin.ts';
+import { findCondition, setCondition, type Saying } from '../../api/conditions.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { clusters, members } from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { clusterName } from '../../api/names.ts';
+import { keyOf, type ObjectName, type Resource } from '../../api/resource.ts';
+import type { ApiServer } from '../../apiserver/api-server.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { orAborted } from '../../base/or-aborted.ts';
+import { isAborted } from '../../runtime/backoff.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { createInformer } from '../../runtime/create-informer.ts';
+import { followChanges } from '../../runtime/follow-changes.ts';
+import { parseAddress } from '../client/address.ts';
+import { editOwnStatus, type MemberStatus } from '../edit-own-status.ts';
+import type { OwnMember } from '../files/member-identity.ts';
+import { accountPlace, issuedPlace, readIssued, readThumbprint } from './acme-secrets.ts';
+import { createChallengeDoor } from './challenge-door.ts';
+
+export interface ServeAcmeDeps {
+  readonly context: Pick<OwnMember, 'clock' | 'config' | 'logger' | 'random'>;
+  readonly apiServer: Pick<ApiServer, 'showIssued'>;
+  /** Speaks for the cluster. */
+  readonly clusterApi: ClusterApi;
+}
+
+const conditionType = 'ACMECertificateShown';
+const lookEveryMs = 5 * 60_000;
+const retryMs = 5_000;
+
+/** On every member: answers HTTP-01, and shows the certificate that the leader has fetched. Open connections keep theirs. */
+export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promise<void> {
+  const { clock, config } = deps.context;
+  const cluster = follow(deps, clusters, { name: clusterName }, signal);
+  const member = follow(deps, members, { name: config.name }, signal);
+  const account = follow(deps, secrets, accountPlace, signal);
+  const issued = follow(deps, secrets, issuedPlace, signal);
+  const changes = followChanges([cluster, member, issued], clock);
+  const door = createChallengeDoor(() => readThumbprint(account.get()));
+  try {
+    // Before the first lists it would look as if nothing were asked for.
+    await orAborted(Promise.all([cluster.synced, member.synced, issued.synced]), signal);
+    while (!isAborted(signal)) {
+      const settings = acmeSettings(cluster.get());
+      const isAsked = settings.domains.length > 0 && settings.agreeToTerms && settings.dnsHook === undefined;
+      const closed = await door.listenAt(isAsked ? settings.httpPort : undefined).catch(describeError);
+      const shown = show(deps, settings, issued.get(), member.get());
+      const saying: Saying | undefined =
+        typeof closed === 'string'
+          ? { status: 'False', reason: 'PortInUse', message: `HTTP-01 is not answered here: ${closed}` }
+          : shown;
+      const isTold = await tell(deps, member.get(), saying, signal);
+      await changes.wait(isTold && closed === undefined ? lookEveryMs : retryMs, signal);
+    }
+  } finally {
+    changes.close();
+    await door.listenAt(undefined);
+  }
+}
+
+function follow<T extends KubernetesObject>(
+  { context: { clock, random, logger }, clusterApi }: ServeAcmeDeps,
+  resource: Resource<T>,
+  { name, namespace }: ObjectName,
+  signal: AbortSignal,
+) {
+  const scope = { fieldSelector: `metadata.name=${name}`, ...(namespace === undefined ? {} : { namespace }) };
+  const informer = createInformer(resource, {
+    clusterApi,
+    clock,
+    random,
+    logger: logger.child({ part: 'acme' }),
+    scope,
+  });
+  informer.start(signal);
+  return {
+    synced: informer.synced,
+    get: () => informer.list()[0],
+    subscribe: (changed: () => void) => informer.subscribe(changed),
+  };
+}
+
+function show(
+  { apiServer, context }: ServeAcmeDeps,
+  { domains }: AcmeSettings,
+  secret: Secret | undefined,
+  member: Member | undefined,
+): Saying | undefined {
+  const issued =
+    domains.length > 0 && secret !== undefined && member !== undefined
+      ? readIssued(secret, context.clock.now())
+      : undefined;
+  if (issued === undefined || 'problem' in issued) {
+    apiServer.showIssued(undefined);
+    if (issued === undefined || secret === undefined) return undefined;
+    return {
+      status: 'False',
+      reason: issued.isExpired === true ? 'Expired' : 'Refused',
+      message: `the Secret ${keyOf(secret)} cannot be used: ${issued.problem}`,
+    };
+  }
+  const except = listOwnNames(member);
+  apiServer.showIssued({ certPem: issued.certPem, keyPem: issued.keyPem, except });
+  const taken = except.find((name) => issued.domains.includes(name));
+  if (taken === undefined)
+    return {
+      status: 'True',
+      reason: 'Shown',
+      message: `it shows the certificate with SHA-256 ${issued.fingerprint}`,
+    };
+  const message = `${taken} is an address of this member, where kubeconfigs expect the cluster's own authority; take another name for one of the two`;
+  return { status: 'False', reason: 'NameInUse', message };
+}
+
+/** Kubeconfigs that the cluster writes lead to these names, and trust its own authority alone. */
+function listOwnNames(member: Member | undefined): readonly string[] {
+  const { address = '', clientAddresses = [] } = member?.spec ?? {};
+  return [address, ...clientAddresses]
+    .map(parseAddress)
+    .flatMap((one) => (one.problem === undefined ? [one.host.toLowerCase()] : []));
+}
+
+/** Answers whether it stands on the Member. */
+async function tell(
+  { clusterApi, context }: ServeAcmeDeps,
+  member: Member | undefined,
+  saying: Saying | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (member === undefined || findCondition(member.status, conditionType)?.message === saying?.message)
+    return true;
+  const edit = (status: MemberStatus): void => {
+    if (saying === undefined)
+      status.conditions = status.conditions?.filter(({ type }) => type !== conditionType);
+    else setCondition(status, { type: conditionType, ...saying }, context.clock.now());
+  };
+  try {
+    return (
+      (await editOwnStatus(
+        clusterApi,
+        { name: member.metadata.name, fieldManager: 'muster-acme' },
+        edit,
+        signal,
+      )) !== undefined
+    );
+  } catch {
+    return false; // Other parts of the member tell that there is no majority.
+  }
+}

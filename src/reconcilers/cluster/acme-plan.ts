@@ -1,0 +1,122 @@
+import type { AcmeSettings } from '../../api/acme.ts';
+import type { Saying } from '../../api/conditions.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+
+export type AcmeStatus = NonNullable<NonNullable<Cluster['status']>['acme']>;
+
+/** The certificate that is stored. */
+export interface HeldCertificate {
+  readonly domains: readonly string[];
+  readonly directoryURL: string;
+  readonly validFromMs: number;
+  readonly expiresMs: number;
+}
+
+export interface AcmeWorld {
+  readonly settings: AcmeSettings;
+  /** Differs when any setting does. */
+  readonly digest: string;
+  readonly held: HeldCertificate | undefined;
+  readonly status: AcmeStatus | undefined;
+  readonly nowMs: number;
+}
+
+/** What the Cluster shall say. Without a saying, the condition stays as it is. */
+export interface AcmeReport {
+  readonly status: AcmeStatus;
+  readonly saying?: Saying;
+}
+
+export type AcmePlan =
+  | { readonly kind: 'off' }
+  /** Its report is stored before the authority is asked: a leader that dies of it does not make the next one ask at once. */
+  | (AcmeReport & { readonly kind: 'order' })
+  | (AcmeReport & { readonly kind: 'rest'; readonly untilMs: number });
+
+const [minuteMs, hourMs] = [60_000, 3_600_000];
+// Attempts after 0, 3, 9, 21 and 45 minutes: Let's Encrypt allows five failed ones an hour.
+const pause = { firstMs: 3 * minuteMs, longestMs: 6 * hourMs };
+// Its longest limit lasts a week. Whoever says more is not believed.
+const longestLimitMs = 7 * 24 * hourMs;
+
+export function planAcme({ settings, digest, held, status = {}, nowMs }: AcmeWorld): AcmePlan {
+  const { domains, directoryURL, agreeToTerms } = settings;
+  if (domains.length === 0) return { kind: 'off' };
+  const expiresAt = held && formatTimestamp(held.expiresMs);
+  if (!agreeToTerms) {
+    const message = `read the terms of service of ${directoryURL}, and set spec.acme.agreeToTerms if you agree`;
+    return {
+      kind: 'rest',
+      untilMs: Infinity,
+      status: { expiresAt },
+      saying: { status: 'False', reason: 'TermsNotAgreed', message },
+    };
+  }
+  const isFitting = held?.directoryURL === directoryURL && held.domains.join() === domains.join();
+  if (isFitting && nowMs < renewalMs(held)) {
+    const untilMs = renewalMs(held);
+    const message = `the certificate for ${domains.join(', ')} is valid until ${expiresAt}`;
+    return {
+      kind: 'rest',
+      untilMs,
+      status: { expiresAt, nextAttemptAt: formatTimestamp(untilMs) },
+      saying: { status: 'True', reason: 'Issued', message },
+    };
+  }
+  const isSame = status.settings === digest;
+  const untilMs =
+    isSame || status.limitedBy === directoryURL ? Date.parse(status.nextAttemptAt ?? '') : nowMs;
+  if (nowMs < untilMs) return { kind: 'rest', untilMs, status };
+  const attempts = (isSame ? (status.attempts ?? 0) : 0) + 1;
+  const nextAttemptAt = formatTimestamp(
+    nowMs + Math.min(pause.firstMs * 2 ** (attempts - 1), pause.longestMs),
+  );
+  const next = { expiresAt, attempts, nextAttemptAt, settings: digest };
+  // A certificate that is being renewed is as good as it was.
+  if (isFitting || attempts > 1) return { kind: 'order', status: next };
+  return {
+    kind: 'order',
+    status: next,
+    saying: {
+      status: 'False',
+      reason: 'Ordering',
+      message: `asking ${directoryURL} for ${domains.join(', ')}`,
+    },
+  };
+}
+
+export function renewalMs({
+  validFromMs,
+  expiresMs,
+}: Pick<HeldCertificate, 'expiresMs' | 'validFromMs'>): number {
+  return expiresMs - (expiresMs - validFromMs) / 3;
+}
+
+export interface AcmeFailure {
+  readonly problem: string;
+  /** Where the authority has asked for a pause. */
+  readonly retryAfterMs?: number | undefined;
+}
+
+/** `status` is that of the order which has failed. */
+export function reportFailure(
+  status: AcmeStatus,
+  { problem, retryAfterMs }: AcmeFailure,
+  directoryURL: string,
+  nowMs: number,
+): Required<AcmeReport> {
+  const ownMs = Date.parse(status.nextAttemptAt ?? '');
+  const nextAttemptAt = formatTimestamp(Math.max(ownMs, nowMs + Math.min(retryAfterMs ?? 0, longestLimitMs)));
+  const left =
+    status.expiresAt === undefined ? '' : `; the certificate that there is ends at ${status.expiresAt}`;
+  const isLimited = retryAfterMs !== undefined;
+  return {
+    status: { ...status, nextAttemptAt, ...(isLimited ? { limitedBy: directoryURL } : {}) },
+    saying: {
+      status: 'False',
+      reason: isLimited ? 'RateLimited' : 'OrderFailed',
+      message: `${problem}; next attempt at ${nextAttemptAt}${left}`,
+    },
+  };
+}
