@@ -10,6 +10,7 @@ import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
 import { requireAddress } from '../client/address.ts';
 import { isMemberOf } from '../pki/is-member-of.ts';
 import { pinOfKey } from '../pki/keys.ts';
+import { lookUpName } from './look-up-name.ts';
 
 /** How the other cluster is recognised, and what is shown to it. */
 export interface LinkTrust {
@@ -55,6 +56,13 @@ export async function dialMember(
   const socket = connect({
     ...requireAddress(address),
     ...(trust.context === undefined ? {} : { secureContext: trust.context }),
+    // Node tries several addresses of a name by itself, and so asks for all.
+    lookup: (name, _all, found) => {
+      lookUpName(name, deadline.signal).then(
+        (addresses) => found(null, [...addresses]),
+        (error: Error) => found(error, []),
+      );
+    },
     servername: trust.serverName,
     ALPNProtocols: ['http/1.1'],
     minVersion: 'TLSv1.3',
@@ -83,7 +91,7 @@ export async function dialAny(
   const chosen = new AbortController();
   const either = AbortSignal.any([signal, chosen.signal]);
   const attempts = addresses.map(async (address, index) => {
-    if (index > 0) await clock.sleep(headStartMs * index, AbortSignal.any([either]));
+    if (index > 0) await clock.sleep(headStartMs * index, either);
     const socket = await dialMember(address, trust, clock, either).catch((error: unknown) => {
       throw new Error(`${address}: ${describeError(error)}`);
     });

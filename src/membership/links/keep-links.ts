@@ -54,18 +54,18 @@ export async function keepLinks(deps: KeepLinksDeps, signal: AbortSignal): Promi
     if (was !== is) queue.add(key);
   });
   ownSecrets.subscribe(({ key }) => {
-    const changed = parseKey(key).name;
-    for (const {
-      metadata: { name },
-      spec,
-    } of links.list()) {
-      if ([spec.tokenSecret, linkRecordPlace(name).name, linkTokenPlace(name).name].includes(changed))
-        queue.add(name);
-    }
+    for (const link of links.list())
+      if (isWaitingFor(link, parseKey(key).name)) queue.add(link.metadata.name);
   });
   links.start(signal);
   ownSecrets.start(signal);
   await Promise.all([queue.run(signal), events.run(signal)]);
+}
+
+/** Not an active one: by telling new addresses each time, the other cluster would have the store written without a pause. */
+function isWaitingFor({ metadata: { name }, spec, status }: ClusterLink, secretName: string): boolean {
+  const own = [spec.tokenSecret, linkRecordPlace(name).name, linkTokenPlace(name).name];
+  return status?.identityStatus !== 'active' && own.includes(secretName);
 }
 
 async function tend(

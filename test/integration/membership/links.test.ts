@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
@@ -292,9 +293,10 @@ describe('daemon: links between two clusters of one member', function () {
   });
 
   it('goes one way only where it is unidirectional', async () => {
+    const addresses = [(await hosts.config('a')).address.replace('127.0.0.1', 'localhost')];
     await linkClusters(
       end('a', 'in', { type: 'inbound', groups: ['site-b'] }),
-      end('b', 'out', { type: 'unidirectional' }),
+      end('b', 'out', { type: 'unidirectional', addresses }),
     );
     assert.match(JSON.stringify(await whoAmI(linkEndpoint(admin('b'), 'out'))), /system:link:in/);
     await assert.rejects(whoAmI(linkEndpoint(admin('a'), 'in')), /is inbound/);
@@ -377,6 +379,13 @@ describe('daemon: links between two clusters of one member', function () {
       (_request, response) => void response.writeHead(403).end('{"message":"\\u001b[2J"}'),
       /^\?\[2J$/,
     );
+    let greetings = 0;
+    await suffer((_request, response) => {
+      greetings += 1;
+      response.end(JSON.stringify({ member: 'h1', addresses: [`localhost:${greetings}`] }));
+    }, /^$/);
+    await delay(1_000);
+    assert(greetings < 4, `${greetings} greetings in a second`);
     hostile.answer = () => undefined;
     const hanging = open(linkEndpoint(admin('b'), 'hostile')).list(members, {}, signal);
     const ended = assert.rejects(hanging, /the link hostile is gone/);
