@@ -22,6 +22,8 @@ const afterwards = [
   '  logins:        "muster auth add NAME --renew" for each; admin.kubeconfig on the hosts of the members is renewed already',
   '  tokens:        issue those of ServiceAccounts anew; make join tokens and the trust password again',
   '  Secrets:       whoever has the disk has read them all: exchange what is in them, also the key of a certificate of your own',
+  '  links:         whoever has the disk has their keys: delete each in the other cluster, and make it again',
+  '  ACME:          revoke the certificate, and delete the Secrets acme-account and acme-certificate',
   '  backups:       take another; those of before would restore the former keys',
   '  look through:  "muster cluster list", "muster auth list", and who is bound to cluster-admin',
 ].join('\n');

@@ -141,6 +141,7 @@ async function tell(deps: PassDeps, report: AcmeReport | undefined, signal: Abor
   }
   if (saying === undefined || findCondition(stored.status, conditionType)?.message === saying.message) return;
   const isTrouble = saying.status === 'False' && saying.reason !== 'Ordering';
+  deps.logger[isTrouble ? 'warn' : 'info']({ reason: saying.reason }, saying.message);
   events.record(stored, isTrouble ? 'Warning' : 'Normal', saying.reason, saying.message);
 }
 

@@ -49,7 +49,8 @@ export async function orderCertificate(
   try {
     await authority.createAccount({
       termsOfServiceAgreed: true,
-      ...(email === undefined ? {} : { contact: [`mailto:${email}`] }),
+      // Also when empty: the library sends this again as an update of an account that exists, and one without it is refused.
+      contact: email === undefined ? [] : [`mailto:${email}`],
     });
     const order = await authority.createOrder({
       identifiers: domains.map((value) => ({ type: 'dns', value })),
