@@ -45,21 +45,7 @@ export async function passOn(asked: SubresourceRequest, { name, agent, preferred
     const [answer, socket, head] = await waitForAnswer(outgoing, name, signal);
     // A watch, a log or a shell may have nothing to say for hours.
     if (!hasBody) (socket ?? answer.socket).setTimeout(0);
-    if (socket === undefined) return await passAnswer(answer, asked);
-    const cut = (): void => void socket.destroy();
-    if (upgrade === undefined) {
-      cut();
-      throw apiError('ServiceUnavailable', `the cluster of link ${name} has switched protocols unasked`);
-    }
-    signal.addEventListener('abort', cut, { once: true });
-    const rawHeaders = [
-      'connection',
-      'Upgrade',
-      'upgrade',
-      incoming.headers.upgrade ?? '',
-      ...Object.entries(headersBack(answer.headers)).flat(),
-    ];
-    await joinConnections(upgrade, { answer: { rawHeaders }, socket, head });
+    await (socket === undefined ? passAnswer(answer, asked) : passUpgrade({ answer, socket, head }, asked));
   } finally {
     // Only a connection whose request and answer were both whole serves the next one.
     outgoing.destroy();
@@ -84,6 +70,24 @@ async function waitForAnswer(
       `the cluster of link ${name} cannot be asked: ${describeError(error)}`,
     );
   }
+}
+
+async function passUpgrade(
+  {
+    answer,
+    socket,
+    head,
+  }: { readonly answer: IncomingMessage; readonly socket: Socket; readonly head: Buffer | undefined },
+  { request: { headers }, response, signal }: SubresourceRequest,
+): Promise<void> {
+  const upgrade = asUpgrade(response);
+  if (upgrade === undefined) {
+    socket.destroy();
+    throw apiError('ServiceUnavailable', 'the other cluster has switched protocols unasked');
+  }
+  signal.addEventListener('abort', () => socket.destroy(), { once: true });
+  const passed = { connection: 'Upgrade', upgrade: headers.upgrade ?? '', ...headersBack(answer.headers) };
+  await joinConnections(upgrade, { answer: { rawHeaders: Object.entries(passed).flat() }, socket, head });
 }
 
 async function passAnswer(answer: IncomingMessage, asked: SubresourceRequest): Promise<void> {

@@ -8,13 +8,7 @@ import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
 import { rotateAuthorityPath, type ExchangeAnswer } from '../../../src/api/authority.ts';
-import {
-  clusterRoleBindings,
-  clusterRoles,
-  configMaps,
-  secrets,
-  type PolicyRule,
-} from '../../../src/api/builtin.ts';
+import { configMaps, secrets } from '../../../src/api/builtin.ts';
 import { clusterLinks, members } from '../../../src/api/generated/resources.ts';
 import { linkRecordPlace, readLinkRecord } from '../../../src/api/link-secrets.ts';
 import { memberServerName } from '../../../src/api/names.ts';
@@ -26,6 +20,7 @@ import type { ApiEndpoint } from '../../../src/runtime/api-connection.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import { linkEndpoint, openLinkConnection } from '../../../src/runtime/link-connection.ts';
 import { requestOnce } from '../../../src/runtime/request.ts';
+import { grant, whoAmI } from '../../support/rights.ts';
 import { DaemonCluster } from '../../support/daemon-cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startHostileCluster, tamperWith } from '../../support/link-attacks.ts';
@@ -85,32 +80,6 @@ describe('daemon: links between two clusters of one member', function () {
     return tryCommand(program, [...first, '--kubeconfig', kubeconfigOf(side), ...line.split(' ')], {
       timeoutMs: 60_000,
     });
-  }
-
-  async function grant(
-    side: Side,
-    kind: 'Group' | 'User',
-    name: string,
-    ...rules: PolicyRule[]
-  ): Promise<void> {
-    const head = { apiVersion: clusterRoles.apiVersion, metadata: { name } };
-    const options = { fieldManager: 'test', isForced: true };
-    const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name } as const;
-    await hosts.api(side).apply(clusterRoles, { ...head, kind: 'ClusterRole', rules }, options, signal);
-    const binding = { ...head, kind: 'ClusterRoleBinding', roleRef, subjects: [{ kind, name }] };
-    await hosts.api(side).apply(clusterRoleBindings, binding, options, signal);
-  }
-
-  async function whoAmI(endpoint: ApiEndpoint): Promise<object> {
-    const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
-    const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-    const { status } = await requestOnce<{ status: { userInfo: object } }>(
-      endpoint,
-      { method: 'POST', path, body },
-      20_000,
-      signal,
-    );
-    return status.userInfo;
   }
 
   async function recordOf(side: Side, name: string) {
@@ -186,7 +155,7 @@ describe('daemon: links between two clusters of one member', function () {
   });
 
   it('refuses a token that is used, late, its own or for another type', async () => {
-    const late = tamperWith(await issueLinkToken(end('a', 'late', { tokenExpiry: '4S' })), {
+    const late = tamperWith(await issueLinkToken(end('a', 'late')), {
       expires_at: '2999-01-01T00:00:00Z',
     });
     const fresh = await issueLinkToken(end('a', 'fresh'));
@@ -216,7 +185,7 @@ describe('daemon: links between two clusters of one member', function () {
       open(toA).list(members, {}, signal),
       /User "system:link:b" cannot list resource "members"/,
     );
-    await grant('a', 'Group', 'site-b', {
+    await grant(hosts.api('a'), 'Group', 'site-b', {
       verbs: ['*'],
       apiGroups: ['', 'muster.dev'],
       resources: ['configmaps', 'members'],
@@ -247,7 +216,7 @@ describe('daemon: links between two clusters of one member', function () {
 
   it('lets nobody give a link what he may not act as, or use one without the right', async () => {
     const links = { verbs: ['*'], apiGroups: ['muster.dev'], resources: ['clusterlinks'] };
-    await grant('b', 'User', 'ann', links, {
+    await grant(hosts.api('b'), 'User', 'ann', links, {
       verbs: ['impersonate'],
       apiGroups: [''],
       resources: ['users'],
@@ -273,7 +242,7 @@ describe('daemon: links between two clusters of one member', function () {
     );
     const through = open(linkEndpoint(as('b', 'ann'), 'a'));
     await assert.rejects(through.list(members, {}, signal), /cannot get resource "clusterlinks\/proxy"/);
-    await grant('b', 'User', 'ann', {
+    await grant(hosts.api('b'), 'User', 'ann', {
       ...links,
       verbs: ['get'],
       resources: ['clusterlinks/proxy'],
