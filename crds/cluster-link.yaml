@@ -166,9 +166,7 @@ spec:
                   description: Free-form keys for your own use; each starts with "user.".
                   type: object
                   maxProperties: 200
-                  x-kubernetes-validations:
-                    - rule: self.all(key, key.startsWith('user.'))
-                      message: each key has to begin with "user."
+                  x-muster-served: [user.]
                   additionalProperties:
                     description: The value of the key.
                     type: string

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { acmeSettings, type AcmeSettings } from '../../api/acme.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
-import { findCondition, setCondition } from '../../api/conditions.ts';
+import { findCondition, setCondition, type Saying } from '../../api/conditions.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { clusterName, controllerComponent } from '../../api/names.ts';
@@ -123,7 +123,7 @@ async function attempt(
 
 /** Others write to the Cluster too, and what an authority has said must not be lost over that. */
 async function tell(deps: PassDeps, report: AcmeReport | undefined, signal: AbortSignal): Promise<void> {
-  const { clusterApi, clock, events } = deps;
+  const { clusterApi, clock } = deps;
   const stored = await clusterApi.get(clusters, { name: clusterName }, signal);
   if (stored === undefined) return;
   const draft = structuredClone(stored);
@@ -139,9 +139,13 @@ async function tell(deps: PassDeps, report: AcmeReport | undefined, signal: Abor
     if (!isApiError(error, 'Conflict')) throw error;
     return tell(deps, report, signal);
   }
-  if (saying === undefined || findCondition(stored.status, conditionType)?.message === saying.message) return;
+  if (saying !== undefined) announce(deps, stored, saying);
+}
+
+function announce({ events, logger }: PassDeps, stored: Cluster, saying: Saying): void {
+  if (findCondition(stored.status, conditionType)?.message === saying.message) return;
   const isTrouble = saying.status === 'False' && saying.reason !== 'Ordering';
-  deps.logger[isTrouble ? 'warn' : 'info']({ reason: saying.reason }, saying.message);
+  logger[isTrouble ? 'warn' : 'info']({ reason: saying.reason }, saying.message);
   events.record(stored, isTrouble ? 'Warning' : 'Normal', saying.reason, saying.message);
 }
 

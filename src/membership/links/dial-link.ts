@@ -60,7 +60,7 @@ export async function dialMember(
     lookup: (name, _all, found) => {
       lookUpName(name, deadline.signal).then(
         (addresses) => found(null, [...addresses]),
-        (error: Error) => found(error, []),
+        (error: unknown) => found(new Error(describeError(error)), []),
       );
     },
     servername: trust.serverName,

@@ -40,7 +40,8 @@ const pause = { firstMs: 3 * minuteMs, longestMs: 6 * hourMs };
 // Its longest limit lasts a week. Whoever says more is not believed.
 const longestLimitMs = 7 * 24 * hourMs;
 
-export function planAcme({ settings, digest, held, status = {}, nowMs }: AcmeWorld): AcmePlan {
+export function planAcme(world: AcmeWorld): AcmePlan {
+  const { settings, held, nowMs } = world;
   const { domains, directoryURL, agreeToTerms } = settings;
   if (domains.length === 0) return { kind: 'off' };
   const expiresAt = held && formatTimestamp(held.expiresMs);
@@ -64,6 +65,13 @@ export function planAcme({ settings, digest, held, status = {}, nowMs }: AcmeWor
       saying: { status: 'True', reason: 'Issued', message },
     };
   }
+  return planAttempt(world, { expiresAt, isRenewal: isFitting });
+}
+
+function planAttempt(
+  { settings: { domains, directoryURL }, digest, status = {}, nowMs }: AcmeWorld,
+  { expiresAt, isRenewal }: { readonly expiresAt: string | undefined; readonly isRenewal: boolean },
+): AcmePlan {
   const isSame = status.settings === digest;
   const untilMs =
     isSame || status.limitedBy === directoryURL ? Date.parse(status.nextAttemptAt ?? '') : nowMs;
@@ -74,7 +82,7 @@ export function planAcme({ settings, digest, held, status = {}, nowMs }: AcmeWor
   );
   const next = { expiresAt, attempts, nextAttemptAt, settings: digest };
   // A certificate that is being renewed is as good as it was.
-  if (isFitting || attempts > 1) return { kind: 'order', status: next };
+  if (isRenewal || attempts > 1) return { kind: 'order', status: next };
   return {
     kind: 'order',
     status: next,

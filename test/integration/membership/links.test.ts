@@ -148,7 +148,7 @@ describe('daemon: links between two clusters of one member', function () {
     assert.equal((await muster('a', 'cluster link get b user.site')).stdout, 'berlin\n');
     assert.match(
       (await muster('a', 'cluster link set b volatile.addresses=x:1')).stderr,
-      /has to begin with "user."/,
+      /volatile\.addresses.*user\./,
     );
     await muster('a', 'cluster link unset b user.site');
     assert.deepEqual((await waitForLink(end('a', 'b'), 'Active')).spec.config, { 'user.note': 'x' });

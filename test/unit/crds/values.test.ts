@@ -78,7 +78,7 @@ const cases: Record<string, readonly Case[]> = {
     { spec: { type: 'inbound', tokenSecret: 'from-b' }, refused: ['spec'] },
     { spec: { fingerprint: 'a'.repeat(64) }, refused: ['spec'] },
     { spec: { groups: ['system:masters'] }, refused: ['spec.groups'] },
-    { spec: { config: { 'volatile.addresses': 'b:8443' } }, refused: ['spec.config'] },
+    { spec: { config: { 'volatile.addresses': 'b:8443' } }, refused: ['spec.config.volatile.addresses'] },
     { spec: {}, name: 'site.b', refused: ['metadata.name'] },
   ],
   Instance: [
