@@ -135,9 +135,6 @@ spec:
                     Free-form keys for your own use; each starts with "user.".
                   type: object
                   maxProperties: 200
-                  x-kubernetes-validations:
-                    - rule: self.all(key, key.startsWith('user.'))
-                      message: each key has to start with "user."
                   additionalProperties:
                     description: The value of the key.
                     type: string

@@ -16,6 +16,12 @@ export const finalAnnotation = 'muster.dev/replica-final';
 /** On a Transfer: the Replicator that has made it. */
 export const replicatorLabel = 'muster.dev/replicator';
 
+/** On the Snapshots that a transfer deletes when it is done: its `status.run`. */
+export const transferLabel = 'muster.dev/transfer';
+
+/** Of the condition `Running`: it is kept stopped for the sake of another cluster. */
+export const heldReason = 'Held';
+
 /** User and group as which Transfers write here: what another cluster has said must not come in with the rights of a controller. */
 export const transferUser = 'system:transfers';
 

@@ -43,6 +43,7 @@ describe('cluster: an instance goes to a linked cluster', function () {
     await runMuster(b, ['replicator', 'create', 'safe', 'cluster=a']);
     await runMuster(b, ['replicator', 'run', 'safe']);
     await untilStates(a, { web: 'Stopped' });
+    await assert.rejects(runMuster(a, ['start', 'web']), /its namespace is a standby/);
     await assert.rejects(runMuster(a, ['project', 'promote-replica', 'default']), /still in leader mode/);
     await runMuster(a, ['project', 'promote-replica', 'default', '--force']);
     await untilStates(a, { web: 'Running' });

@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
-import { instances, storageVolumes, transfers } from '../../src/api/generated/resources.ts';
+import {
+  instances,
+  profiles,
+  snapshots,
+  storageVolumes,
+  transfers,
+} from '../../src/api/generated/resources.ts';
 import type { TransferSpec } from '../../src/api/generated/transfer.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
+import { buildInstance, buildList } from '../support/instances.ts';
 import { useLinkedClusters } from '../support/linked-clusters.ts';
 import { findTraces, launchDiarist, prepareMoves, runInside } from '../support/moves.ts';
 import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support/replication.ts';
@@ -46,10 +53,30 @@ describe('long: copies and moves between linked clusters', function () {
     await runMuster(b, ['delete', 'twin', '--force']);
   });
 
+  it('gives the other cluster the files of a snapshot, and no stream, list or live disk', async () => {
+    const { a, b } = open();
+    const through = '/apis/muster.dev/v1alpha1/clusterlinks/a/proxy/apis/muster.dev/v1alpha1/namespaces';
+    const { uid = '' } = (await a.get(snapshots, 'web.early')).metadata;
+    const ask = async (path: string, call: object) => {
+      const query = new URLSearchParams({ uid, call: JSON.stringify(call) }).toString();
+      const { stderr, stdout } = await b.tryKubectl(
+        ['replace', '--raw', `${through}/${path}/transfer?${query}`, '-f', '-'],
+        { input: '' },
+      );
+      return stderr + stdout;
+    };
+    assert.match(await ask('default/snapshots/web.early', { kind: 'state' }), /ustar/);
+    for (const call of [{ kind: 'offer' }, { kind: 'stream', tag: 't' }, { kind: 'end', tag: 't' }])
+      assert.match(await ask('default/snapshots/web.early', call), /files of a snapshot and nothing else/);
+    assert.match(await ask('default/instances/web', { kind: 'state' }), /Forbidden/);
+    assert.match(await ask('muster-system/snapshots/web.early', { kind: 'state' }), /Forbidden/);
+  });
+
   it('moves nothing for a link that may only read, and leaves nothing', async () => {
     const { a, b } = open();
     await assert.rejects(runMuster(b, ['move', 'a:web', 'web', '--storage', 'local']), /cannot patch/);
     await Promise.all([untilStates(a, { web: 'Running' }), untilStates(b, {}), untilSnapshots(a, [/early/])]);
+    await untilSnapshots(b, []);
     assert.deepEqual(await findTraces(b, 'web'), []);
   });
 
@@ -112,5 +139,37 @@ describe('long: copies and moves between linked clusters', function () {
     await runMuster(b, ['volume', 'move', 'local/data', 'a:fast/moved']);
     assert.equal((await a.get(storageVolumes, 'moved')).spec.pool, 'fast');
     await b.kubectl(['wait', '--for=delete', 'storagevolume/data', '--timeout=30s']);
+  });
+
+  it('replicates a volume that two instances use, and a profile that is missing there', async () => {
+    const { a, b } = open();
+    const devices = { srv: { type: 'disk', disk: { volume: 'moved', path: '/srv' } } };
+    await a.apply({
+      apiVersion: profiles.apiVersion,
+      kind: profiles.kind,
+      metadata: { name: 'common' },
+      spec: { devices },
+    });
+    await a.kubectl(['delete', 'instance', 'web']);
+    await a.apply(
+      buildList(['left', 'right'].map((name) => buildInstance(name, { profiles: ['default', 'common'] }))),
+    );
+    await untilStates(a, { left: 'Running', right: 'Running' });
+    await runInside(a, 'left', 'echo shared >/srv/note');
+    await runMuster(b, ['project', 'demote-replica', 'default', '--from', 'a']);
+    await runMuster(a, ['project', 'promote-replica', 'default']);
+    await runMuster(a, ['replicator', 'create', 'safe', 'cluster=b', 'user.note=x']);
+    await runMuster(a, ['replicator', 'edit', 'safe'], {
+      input: 'cluster: b\npool: local\nconfig: { user.note: y1 }',
+    });
+    assert.equal(await runMuster(a, ['replicator', 'get', 'safe', 'user.note']), 'y1\n');
+    await runMuster(a, ['replicator', 'run', 'safe']);
+    await runMuster(a, ['profile', 'set', 'common', 'user.later=yes']);
+    await runMuster(a, ['replicator', 'run', 'safe']);
+    assert.match(await runMuster(a, ['replicator', 'list']), /^safe +b .* Completed +\d+s$/m);
+    assert.equal((await b.get(profiles, 'common')).spec?.config?.['user.later'], 'yes');
+    await runMuster(b, ['project', 'promote-replica', 'default', '--force']);
+    await untilStates(b, { left: 'Running', right: 'Running' });
+    assert.equal(await runInside(b, 'right', 'cat /srv/note'), 'shared\n');
   });
 });

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { stopInstances } from '../../scripts/lab/host-leftovers.ts';
+import { runCommand } from '../../scripts/lab/run-command.ts';
+import { describeHub } from '../../scripts/lab/spec.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { instances, replicators, snapshots } from '../../src/api/generated/resources.ts';
 import type { ReplicatorStatus } from '../../src/api/generated/replicator.ts';
@@ -155,9 +157,20 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
     assert.equal(await runInside(a, 'one', 'cat /mnt/note'), 'unreplicated\n');
   });
 
+  it('makes up for a run during which the link was cut', async () => {
+    const { a } = open();
+    const wire = (state: string) =>
+      runCommand('ip', ['-n', describeHub(a.lab.spec).namespace, 'link', 'set', 'other', state]);
+    await runMuster(a, ['replicator', 'unset', 'safe', 'schedule']);
+    await wire('down');
+    const cutMs = Date.now();
+    await assert.rejects(runMuster(a, ['replicator', 'run', 'safe']), /cannot be asked/);
+    await wire('up');
+    await untilCopied(cutMs);
+  });
+
   it('goes on replicating, and deletes nothing on the standby', async () => {
     const { a, b } = open();
-    await untilCopied();
     await runMuster(a, ['delete', 'five', '--force']);
     await runMuster(a, ['replicator', 'run', 'safe']);
     assert.equal((await b.get(instances, 'five')).spec.running, false);

@@ -9,7 +9,7 @@ import { admitEvacuation } from './evacuation.ts';
 import { admitGitRepository } from './git-repository.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
-import { admitLinkUse } from './link-use.ts';
+import { admitLinkTidying, admitLinkUse } from './link-use.ts';
 import { admitIdentity, admitLink, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
@@ -45,6 +45,7 @@ const rules: readonly AdmissionRule[] = [
   admitReplicaMode,
   admitReplica,
   admitLinkUse,
+  admitLinkTidying,
   admitProtection,
   admitRename,
   admitDefinition,

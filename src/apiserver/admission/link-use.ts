@@ -5,9 +5,10 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { Transfer } from '../../api/generated/transfer.ts';
 import { linkOfUser } from '../../api/link.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { transferUser } from '../../api/replica.ts';
+import { transferLabel, transferUser } from '../../api/replica.ts';
 import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
 import { checkRight } from '../authz/authorizer.ts';
+import { metadataOf } from '../registry/metadata-of.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, Admitted, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
@@ -29,6 +30,16 @@ export const admitLinkUse: AdmissionRule = (request, deps) => {
   return undefined;
 };
 
+/** A linked cluster that may only fetch tidies up after itself. The snapshots of the namespace are not for it to delete. */
+export const admitLinkTidying: AdmissionRule = (request, deps) => {
+  const { operation, kind, user, stored } = request;
+  if (operation !== 'delete' || kind.served.group !== musterGroup || kind.served.plural !== snapshots.plural)
+    return undefined;
+  if (linkOfUser(user.name) !== undefined && metadataOf(stored ?? {}).labels?.[transferLabel] === undefined)
+    checkRights(request, deps, toGiveAway);
+  return undefined;
+};
+
 function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | undefined {
   const { object, user, kind, place } = request;
   const { spec } = object as unknown as Snapshot; // validated before admission
@@ -36,7 +47,7 @@ function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | unde
   const cluster = linkOfUser(user.name);
   // The other cluster does not know what it is called here, and reaches no third one through this.
   if (cluster !== undefined)
-    return { object: { ...object, spec: { ...spec, of: { ...spec.of }, from: { ...spec.from, cluster } } } };
+    return { object: { ...object, spec: { ...spec, from: { ...spec.from, cluster } } } };
   if (spec.from.cluster === undefined)
     throw invalidObject(kind.served, place.name, [
       fieldCause.required('spec.from.cluster', 'name a ClusterLink'),
@@ -54,7 +65,7 @@ function admitTransfer(request: AdmissionRequest, deps: WriteDeps): void {
 
 function admitReplicator(request: AdmissionRequest, deps: WriteDeps): void {
   const { kind, place, object } = request;
-  const { cluster, schedule = '' } = (object as unknown as Replicator).spec; // validated before admission
+  const { cluster, schedule = '', config = {} } = (object as unknown as Replicator).spec; // validated before admission
   checkUse(request, deps, cluster);
   checkRights(request, deps, [...toSend, ...toReceive]);
   const refuse = (field: string, value: string, problem: string): Error =>
@@ -68,6 +79,8 @@ function admitReplicator(request: AdmissionRequest, deps: WriteDeps): void {
       cluster,
       `replicator ${other.metadata.name} of this namespace goes there already`,
     );
+  const key = Object.keys(config).find((one) => !one.startsWith('user.'));
+  if (key !== undefined) throw refuse('config', key, 'each key has to start with "user."');
   try {
     parseSchedule(schedule, '');
   } catch (error) {

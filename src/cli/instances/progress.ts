@@ -2,6 +2,7 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import { evacuatedReason } from '../../api/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Condition } from '../../api/meta.ts';
+import { heldReason } from '../../api/replica.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 
 export interface Waiting {
@@ -39,7 +40,7 @@ export function judgeProgress({ metadata, status }: Instance): Progress {
 /** Whether it runs, or has stopped, as somebody has just asked for: what else is wrong with it was so before. */
 export function judgeRunning(instance: Instance, running: boolean): Progress {
   const said = findCurrent(instance, 'Running');
-  if (running && said?.reason === evacuatedReason) return wait(said, true);
+  if (running && (said?.reason === evacuatedReason || said?.reason === heldReason)) return wait(said, true);
   const progress = judgeProgress(instance);
   if (progress.kind === 'done' || !(running ? isUp(instance) : hasStopped(instance))) return progress;
   const refusal = findCondition(instance.status, 'Resolved');
@@ -82,7 +83,7 @@ function hasStopped(instance: Instance): boolean {
   // Nobody gives it to a member any more without having seen that it is to be stopped.
   if (status?.member === undefined) return status?.observedGeneration === metadata.generation;
   const said = findCurrent(instance, 'Running');
-  return said?.status === 'False' && said.reason === 'Stopped';
+  return said?.status === 'False' && ['Stopped', heldReason].includes(said.reason);
 }
 
 /** `Ready` has failures of the removal, and `Deleted` how far it is. */

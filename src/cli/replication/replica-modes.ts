@@ -53,16 +53,17 @@ export async function promoteReplica(
   for (const link of force === true ? [] : links)
     await checkOther(connection, name, { link, isTarget: targets.includes(link) });
   await setMode(connection, name, 'leader');
+  console.error(`Namespace ${name} is the leader.`);
+  if (mode === 'standby') await takeStock(connection, name);
+}
+
+async function takeStock({ clusterApi, signal }: ClusterConnection, namespace: string): Promise<void> {
   // What was on its way can never take a disk's place now, and would keep that busy.
-  for (const { metadata, spec, status } of (await clusterApi.list(snapshots, { namespace: name }, signal))
-    .items) {
-    if (mode === 'standby' && spec.from !== undefined && status?.takenAt === undefined)
+  for (const { metadata, spec, status } of (await clusterApi.list(snapshots, { namespace }, signal)).items) {
+    if (spec.from !== undefined && status?.takenAt === undefined)
       await clusterApi.delete(snapshots, metadata, {}, signal);
   }
-  console.error(`Namespace ${name} is the leader.`);
-  for (const { metadata, spec } of mode === 'standby'
-    ? (await clusterApi.list(instances, { namespace: name }, signal)).items
-    : []) {
+  for (const { metadata, spec } of (await clusterApi.list(instances, { namespace }, signal)).items) {
     const at = metadata.annotations?.[replicatedAtAnnotation];
     if (spec.hold !== undefined) console.error(`${metadata.name} has not arrived, and does not start`);
     else if (at !== undefined) console.error(`${metadata.name} is as of ${at}`);

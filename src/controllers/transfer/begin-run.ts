@@ -1,3 +1,4 @@
+import { isApiError } from '../../api/api-error.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { instances, replicators, storageVolumes, transfers } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
@@ -14,63 +15,76 @@ const mostTransfers = 2_000;
 
 /** Gives each instance, and each volume that is not one instance's alone, a Transfer with this request. Answers how many. */
 export async function beginRun(
-  { clusterApi, clusters }: TransferTools,
+  tools: TransferTools,
   replicator: Replicator,
   { id, restore: isRestore = false }: { readonly id: string; readonly restore?: boolean | undefined },
   signal: AbortSignal,
 ): Promise<number> {
-  const { name, namespace = 'default' } = replicator.metadata;
+  const { namespace = 'default' } = replicator.metadata;
   const { cluster } = replicator.spec;
-  const [local, remote] = [undefined, cluster].map((link) => new Side(clusters, link, namespace, signal)) as [
-    Side,
-    Side,
-  ]; // two
-  const [here, there] = [await local.readState(), await remote.readState()];
-  const problem = judgeModes({ local: here.mode, remote: there.mode, isRestore }, cluster);
+  const local = new Side(tools.clusters, undefined, namespace, signal);
+  const remote = new Side(tools.clusters, cluster, namespace, signal);
+  const here = await local.readState();
+  // A link that is down at this moment must not cost a whole run: the Transfers wait for it, and ask for themselves.
+  const there = await remote.readState().catch((error: unknown) => {
+    if (!isRestore && error instanceof Error && isApiError(error.cause, 'ServiceUnavailable', 'Timeout'))
+      return undefined;
+    throw error;
+  });
+  const problem = judgeModes(
+    { local: here.mode, remote: there === undefined ? 'standby' : there.mode, isRestore },
+    cluster,
+  );
   if (problem !== undefined) throw new TransferRefused(problem);
-  const units = await listUnits(isRestore ? remote : local, isRestore ? there.since : undefined);
+  const units = await (isRestore ? listUnits(remote, there?.since) : listUnits(local, undefined));
   if (units.length > mostTransfers)
     throw new TransferRefused(`a namespace of more than ${mostTransfers} disks is not replicated`);
+  const wanted = units.map((of) => buildTransfer(replicator, of, id, isRestore));
+  const unwanted = await renewTransfers(tools, replicator, wanted, signal);
+  for (const known of there === undefined ? [] : unwanted) {
+    if (!isRestore) await keepStopped(known, local, remote, there?.since);
+    await tools.clusterApi.delete(transfers, known.metadata, {}, signal);
+  }
+  return units.length;
+}
 
-  const wanted = new Map(
-    units.map((of) => buildTransfer(replicator, of, id, isRestore)).map((one) => [one.metadata.name, one]),
-  );
+/** Answers those that it has besides. */
+async function renewTransfers(
+  { clusterApi }: TransferTools,
+  { metadata: { name, namespace = 'default' } }: Replicator,
+  wanted: readonly Transfer[],
+  signal: AbortSignal,
+): Promise<readonly Transfer[]> {
   const { items } = await clusterApi.list(
     transfers,
     { namespace, labelSelector: `${replicatorLabel}=${name}` },
     signal,
   );
-  for (const known of items) {
-    const { spec } = wanted.get(known.metadata.name) ?? {};
-    const place = { namespace, name: known.metadata.name };
-    wanted.delete(place.name);
-    if (spec !== undefined && spec.from === known.spec.from && spec.to === known.spec.to)
-      await clusterApi.mergePatch(
-        transfers,
-        place,
-        { spec: { request: id, pool: spec.pool ?? null } },
-        {},
-        signal,
-      );
-    else await clusterApi.delete(transfers, place, {}, signal);
-    if (spec === undefined && !isRestore) await keepStopped(known, local, remote, there.since);
+  const known = new Map(items.map((one) => [one.metadata.name, one]));
+  for (const transfer of wanted) {
+    const { request, pool = null } = transfer.spec;
+    if (known.delete(transfer.metadata.name))
+      await clusterApi.mergePatch(transfers, transfer.metadata, { spec: { request, pool } }, {}, signal);
+    else await clusterApi.create(transfers, transfer, signal);
   }
-  for (const transfer of wanted.values()) await clusterApi.create(transfers, transfer, signal);
-  return units.length;
+  return [...known.values()];
 }
 
 /** What has no disk yet, or holds only what the other side gave it, has nothing to copy. */
 async function listUnits(source: Side, since: string | undefined): Promise<readonly SnapshotOf[]> {
   const origin = await source.readOrigin();
   const users = mapUsers(origin);
-  const volumes = (await source.list(storageVolumes)).filter(
-    ({ metadata }) => users.get(metadata.name)?.length !== 1,
-  );
   const isDue = (disk: Disk): boolean =>
     isMade(disk) && !isDeleting(disk.metadata) && disk.spec.hold === undefined && !isMereReplica(disk, since);
+  const due = new Set(origin.instances.filter(isDue).map(({ metadata }) => metadata.name));
+  const goesAlong = ([user = '', ...others]: readonly string[] = []): boolean =>
+    due.has(user) && others.length === 0;
+  const volumes = (await source.list(storageVolumes)).filter(
+    (one) => isDue(one) && !goesAlong(users.get(one.metadata.name)),
+  );
   return [
-    ...origin.instances.filter(isDue).map(({ metadata: { name } }) => ({ kind: 'Instance', name }) as const),
-    ...volumes.filter(isDue).map(({ metadata: { name } }) => ({ kind: 'StorageVolume', name }) as const),
+    ...[...due].map((name) => ({ kind: 'Instance', name }) as const),
+    ...volumes.map(({ metadata: { name } }) => ({ kind: 'StorageVolume', name }) as const),
   ];
 }
 

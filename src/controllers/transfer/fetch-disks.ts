@@ -1,6 +1,7 @@
-import { findCondition } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import { transferLabel } from '../../api/replica.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import { carryMarks } from '../../reconcilers/transfer/carry-over.ts';
 import {
@@ -8,9 +9,9 @@ import {
   nameOwnSnapshot,
   overwrittenLabel,
   renameSnapshot,
-  transferLabel,
 } from '../../reconcilers/transfer/name-snapshots.ts';
 import {
+  chooseWait,
   listPairs,
   requireCopy,
   requireOriginal,
@@ -33,28 +34,28 @@ export function namePassSnapshot({ run, status }: Passage, of: SnapshotOf): stri
 
 /** Takes a snapshot of each original, and has each fetched into a snapshot of its copy: the copy itself is not touched yet. */
 export const fetchDisks: Phase = async (passage) => {
-  const { source, target } = passage;
-  const pairs = listPairs(passage);
-  const taken: Snapshot[] = [];
+  const taken: (readonly [Pair, Snapshot])[] = [];
   // All are asked for before any is waited for, so that they are of nearly one moment.
-  for (const pair of pairs) taken.push(await ensureSnapshot(passage, source, pair.original));
-  const waits: Waiting[] = [];
-  for (const [index, pair] of pairs.entries()) {
-    const original = taken[index];
-    if (original === undefined) continue;
-    const isTaken = original.status?.takenAt !== undefined;
-    const fetched = isTaken ? await ensureSnapshot(passage, target, pair.copy, original) : undefined;
-    if (fetched?.status?.takenAt !== undefined) continue;
-    const wait =
-      fetched === undefined
-        ? waitFor(`a snapshot of ${pair.original.name}`, source, original)
-        : waitFor(`the disk of ${pair.copy.name}`, target, fetched);
-    if (wait.isTrouble === true || findCondition((fetched ?? original).status, 'Placed')?.status !== 'True')
-      await requireStillWanted(passage, pair, original);
-    waits.push(wait);
-  }
-  return waits.find(({ isTrouble }) => isTrouble) ?? waits[0] ?? 'Applying';
+  for (const pair of listPairs(passage))
+    taken.push([pair, await ensureSnapshot(passage, passage.source, pair.original)]);
+  const waits: (Waiting | undefined)[] = [];
+  for (const [pair, original] of taken) waits.push(await fetchDisk(passage, pair, original));
+  return chooseWait(waits) ?? 'Applying';
 };
+
+async function fetchDisk(passage: Passage, pair: Pair, original: Snapshot): Promise<Waiting | undefined> {
+  const { source, target } = passage;
+  const isTaken = original.status?.takenAt !== undefined;
+  const fetched = isTaken ? await ensureSnapshot(passage, target, pair.copy, original) : undefined;
+  if (fetched?.status?.takenAt !== undefined) return undefined;
+  const wait =
+    fetched === undefined
+      ? waitFor(`a snapshot of ${pair.original.name}`, source, original)
+      : waitFor(`the disk of ${pair.copy.name}`, target, fetched);
+  if (wait.isTrouble === true || !isTrue((fetched ?? original).status, 'Placed'))
+    await requireStillWanted(passage, pair, original);
+  return wait;
+}
 
 async function requireStillWanted(
   passage: Passage,

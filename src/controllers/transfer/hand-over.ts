@@ -1,5 +1,6 @@
 import { wantsRunning } from '../../api/defaults.ts';
 import { snapshots } from '../../api/generated/resources.ts';
+import { transferLabel } from '../../api/replica.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import {
   isAtRest,
@@ -9,7 +10,6 @@ import {
   sayDisk,
   type Disk,
 } from '../../reconcilers/transfer/judge-plan.ts';
-import { transferLabel } from '../../reconcilers/transfer/name-snapshots.ts';
 import { listPairs, requireOriginal, TransferRefused, waitFor, type Passage, type Phase } from './passage.ts';
 import { resourceOf, type Side } from './side.ts';
 
@@ -136,6 +136,8 @@ async function deleteSnapshots({ run }: Passage, side: Side): Promise<void> {
     const disk = snapshot.spec.from === undefined ? undefined : await side.getDisk(snapshot.spec.of);
     // It would never start again. The snapshot expires by itself.
     const isAwaited = disk?.spec.restore?.snapshot === name && disk.status?.restored?.snapshot !== name;
-    if (!isAwaited && labels?.[transferLabel] === run) await side.delete(snapshots, snapshot);
+    // Its member removes it with the disk, and would break off a deletion that is under way.
+    const goesAnyway = disk?.metadata.deletionTimestamp !== undefined;
+    if (!isAwaited && !goesAnyway && labels?.[transferLabel] === run) await side.delete(snapshots, snapshot);
   }
 }

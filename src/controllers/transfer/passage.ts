@@ -71,3 +71,8 @@ export function waitFor(
   const isTrouble = ready?.reason === 'Failed' || findCondition(status, 'Stalled') !== undefined;
   return { waitsFor: `${what} ${where}${why}`, isTrouble };
 }
+
+/** Trouble is told first. */
+export function chooseWait(waits: readonly (Waiting | undefined)[]): Waiting | undefined {
+  return waits.find((one) => one?.isTrouble === true) ?? waits.find((one) => one !== undefined);
+}

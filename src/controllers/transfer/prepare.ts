@@ -8,6 +8,7 @@ import { carryInstance, carryMarks, carryVolume, findRoot } from '../../reconcil
 import { isAtRest, isInstance, isMade, sayDisk, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
 import { digestOf, nameOwnSnapshot, overwrittenLabel } from '../../reconcilers/transfer/name-snapshots.ts';
 import {
+  chooseWait,
   listPairs,
   requireOriginal,
   TransferRefused,
@@ -41,7 +42,7 @@ export const prepare: Phase = async (passage) => {
     if (isInstance(copy) && copy.spec.hold === undefined) member = copy.status?.member;
     isRunning ||= isInstance(original) && wantsRunning(original.spec);
   }
-  const wait = waits.find((one) => one?.isTrouble === true) ?? waits.find((one) => one !== undefined);
+  const wait = chooseWait(waits);
   if (wait !== undefined) return wait;
   status.passAt = formatTimestamp(passage.nowMs);
   return spec.mode === 'Move' && !isRunning ? 'Stopping' : 'Copying';
@@ -96,12 +97,7 @@ async function prepareExisting(
   const { spec, status, target, run } = passage;
   if ((spec.mode !== 'Refresh' && spec.mode !== 'Replicate') || copy.spec.hold !== undefined)
     throw new TransferRefused(`somebody else has made ${sayDisk(copy)} ${target.where} meanwhile`);
-  const isExpendable =
-    spec.mode === 'Refresh'
-      ? copy.spec.from?.kind === 'Transfer'
-      : isMereReplica(copy, status.targetSince) &&
-        copy.metadata.annotations?.[replicaOfAnnotation] === pair.original.uid;
-  if (!isExpendable && isMade(copy)) {
+  if (!isExpendable(passage, pair, copy) && isMade(copy)) {
     if (isInstance(copy) && !isAtRest(copy)) return { waitsFor: `${sayDisk(copy)} to stop ${target.where}` };
     const wait = await keepOverwritten(passage, pair, digestOf(status.targetSince ?? run, pair.original.uid));
     if (wait !== undefined) return wait;
@@ -110,6 +106,15 @@ async function prepareExisting(
     ? sizeInstance(passage, original as Instance, copy)
     : sizeVolume(passage, original as StorageVolume, copy)); // of one kind
   return undefined;
+}
+
+/** A refresh is asked for by a person, and is meant to overwrite the copy that an earlier one has made. */
+function isExpendable({ spec, status }: Passage, { original }: Pair, copy: Disk): boolean {
+  if (spec.mode === 'Refresh') return copy.spec.from?.kind === 'Transfer';
+  return (
+    isMereReplica(copy, status.targetSince) &&
+    copy.metadata.annotations?.[replicaOfAnnotation] === original.uid
+  );
 }
 
 async function keepOverwritten(

@@ -42,7 +42,7 @@ export class Side {
   async getDisk({ kind, name }: SnapshotOf): Promise<Disk | undefined> {
     const found = await this.get<Disk>(snapshotSources[kind], name);
     // Whatever it claims to be.
-    return found && ({ ...found, kind, metadata: { ...found.metadata, name } } as Disk); // of the kind that was asked for
+    return found && { ...found, kind, metadata: { ...found.metadata, name } };
   }
 
   async list<T extends KubernetesObject>(

@@ -1,5 +1,6 @@
 import { evacuatedReason, readStay } from '../../api/evacuation.ts';
 import type { Instance, InstanceStatus, InstanceStatusAddress } from '../../api/generated/instance.ts';
+import { heldReason } from '../../api/replica.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Saying } from '../../api/conditions.ts';
 import type { ResolvedNic } from '../device/driver.ts';
@@ -134,7 +135,8 @@ function restingState({ observed, wantsRunning }: InstanceFacts): InstanceReport
   return observed?.state === 'Changing' ? 'Stopping' : 'Stopped';
 }
 
-function sayRunning({ failure, observed, wait, wantsFrozen, wantsRunning }: InstanceFacts): Saying {
+function sayRunning(facts: InstanceFacts): Saying {
+  const { failure, hold, observed, wait, wantsFrozen, wantsRunning } = facts;
   if (observed?.state === 'Running') {
     if (wait?.reason === 'Stopping') return { status: 'True', reason: 'Stopping', message: wait.message };
     const message = wantsFrozen === true ? 'frozen as wanted' : 'paused by its host: is its pool full?';
@@ -143,6 +145,7 @@ function sayRunning({ failure, observed, wait, wantsFrozen, wantsRunning }: Inst
   }
   if (failure !== undefined) return { status: 'False', reason: 'Failed', message: failure };
   if (wait !== undefined) return { status: 'False', reason: wait.reason, message: wait.message };
+  if (hold !== undefined) return { status: 'False', reason: heldReason, message: hold };
   if (!wantsRunning) return { status: 'False', reason: 'Stopped', message: 'stopped as wanted' };
   return { status: 'False', reason: 'NotStarted', message: '' };
 }
@@ -155,9 +158,7 @@ function sayReady(facts: InstanceFacts, running: Saying): Saying {
   if (wantsRunning && facts.wantsFrozen === true && running.reason === 'Frozen') return running;
   const isUp = running.status === 'True' && running.reason === 'Running';
   if (!wantsRunning) {
-    if (running.reason === 'Stopped')
-      return { status: 'True', reason: 'Stopped', message: facts.hold ?? 'stopped as wanted' };
-    return { status: 'False', reason: running.reason, message: running.message };
+    return { ...running, status: ['Stopped', heldReason].includes(running.reason) ? 'True' : 'False' };
   }
   if (!isUp) return { status: 'False', reason: running.reason, message: running.message };
   const missing = missingAddresses(facts);

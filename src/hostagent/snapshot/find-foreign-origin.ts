@@ -3,9 +3,8 @@ import { keyBeside } from '../../api/resource.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
-import type { ForeignOrigin } from '../transfer/foreign-snapshot.ts';
 import type { OpenLinkedSource } from '../transfer/remote-source.ts';
-import type { VolumeSource } from '../transfer/volume-transfer.ts';
+import type { ForeignOrigin, VolumeSource } from '../transfer/volume-transfer.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 

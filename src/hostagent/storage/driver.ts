@@ -1,8 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { Tell } from '../jobs.ts';
-import type { ForeignOrigin } from '../transfer/foreign-snapshot.ts';
-import type { Reception, TransferCall } from '../transfer/volume-transfer.ts';
+import type { ForeignOrigin, Reception, TransferCall } from '../transfer/volume-transfer.ts';
 import type { DiskRoom } from './room-for-disk.ts';
 
 /**

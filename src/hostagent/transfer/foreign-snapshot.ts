@@ -3,17 +3,7 @@ import { flushFiles } from '../storage/copy-files.ts';
 import type { OwnedTree } from '../storage/as-root-of.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
 import { receiveFiles, receiveState } from './sync-files.ts';
-import type { VolumeSource } from './volume-transfer.ts';
-
-/** A snapshot of another cluster. Nothing that it says of itself is asked for: all that shapes the disk is known here. */
-export interface ForeignOrigin {
-  readonly kind: 'foreign';
-  readonly source: VolumeSource;
-  /** The root disk of a machine, or a volume that is a disk. */
-  readonly isDisk: boolean;
-  /** How much the volume may hold. */
-  readonly sizeBytes?: number | undefined;
-}
+import type { ForeignOrigin } from './volume-transfer.ts';
 
 // Root of the host opens what lies beside rootfs/, and mounts rootfs/ itself. Saved memory would be read by QEMU.
 const sealScript = `

@@ -57,6 +57,16 @@ export interface VolumeOffer {
   readonly sizeBytes?: number | undefined;
 }
 
+/** A snapshot of another cluster. Nothing that it says of itself is asked for: all that shapes the disk is known here. */
+export interface ForeignOrigin {
+  readonly kind: 'foreign';
+  readonly source: VolumeSource;
+  /** The root disk of a machine, or a volume that is a disk. */
+  readonly isDisk: boolean;
+  /** How much the volume may hold. */
+  readonly sizeBytes?: number | undefined;
+}
+
 /** One pass of a transfer. After a failure the next one goes on with what has arrived; `deleteVolume` removes that. */
 export interface Reception {
   /** Its name here. A volume of this name is replaced, and its snapshots become those of the offer. */

@@ -7,6 +7,7 @@ import {
   replicaModeLabel,
   replicatedAtAnnotation,
   standbySinceAnnotation,
+  transferLabel,
 } from '../../../src/api/replica.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { createTestClient, type TestClient } from '../../support/api-client.ts';
@@ -131,6 +132,15 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     );
     const found = await read((api) => api.get(snapshots, { namespace: 'shop', name: 'e' }, neverAborted));
     assert.equal(found?.spec.from?.cluster, 'paris');
+  });
+
+  it('lets a cluster that may only fetch delete no snapshot but those of transfers', async () => {
+    await bind('namespaces/shop/rolebindings', 'system:link:oslo', 'muster:link-source');
+    const remove = async () =>
+      (await admin.send('DELETE', `${root}/snapshots/e`, undefined, asLink('oslo'))).code;
+    assert.equal(await remove(), 403);
+    await patch(`${root}/snapshots/e`, { metadata: { labels: { [transferLabel]: 'run' } } });
+    assert.equal(await remove(), 200);
   });
 
   it('stamps each demotion, and lets nobody else say since when', async () => {

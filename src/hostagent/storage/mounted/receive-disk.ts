@@ -1,9 +1,9 @@
 import { isHostError } from '../../exec/host-error.ts';
-import { receiveForeign, type ForeignOrigin } from '../../transfer/foreign-snapshot.ts';
+import { receiveForeign } from '../../transfer/foreign-snapshot.ts';
 import { counted, dropIndexScript } from '../../transfer/receive-tree.ts';
 import { receiveFiles, receiveState } from '../../transfer/sync-files.ts';
 import { nameArriving, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
-import type { Reception } from '../../transfer/volume-transfer.ts';
+import type { ForeignOrigin, Reception } from '../../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameSnapshot, parseSnapshot } from '../tree-entries.ts';
 import { giveTo, sharedIds, workerOf } from '../tree-owners.ts';
