@@ -1,8 +1,8 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Inventory } from './inventory.ts';
 import { compareByDependency, describeRef, formatRef, refOf, type ObjectRef } from './object-ref.ts';
-import { makeRoom, parseManifest, type Room } from './parse-manifest.ts';
-import type { ManifestText, UnreadableFile } from './read-directory.ts';
+import { makeRoom, parseManifest, type ManifestObject, type Room } from './parse-manifest.ts';
+import type { ManifestText } from './read-directory.ts';
 
 export interface DesiredObject {
   readonly file: string;
@@ -14,6 +14,11 @@ export interface FileProblem {
   readonly file: string;
   readonly line?: number;
   readonly problem: string;
+}
+
+export interface ParsedFile {
+  readonly file: string;
+  readonly objects: readonly ManifestObject[];
 }
 
 export interface DirectoryPlan {
@@ -34,7 +39,7 @@ export type CompleteObject = (object: KubernetesObject) => KubernetesObject;
  * neither changed nor pruned until the file can be read again.
  */
 export function planDirectory(
-  files: readonly (ManifestText | UnreadableFile)[],
+  files: readonly (FileProblem | ManifestText | ParsedFile)[],
   before: Inventory,
   complete: CompleteObject,
 ): DirectoryPlan {
@@ -92,7 +97,8 @@ export function describeProblem({ file, line, problem }: FileProblem): string {
   return `${line === undefined ? file : `${file}:${line}`}: ${problem}`;
 }
 
-function readObjects(file: ManifestText | UnreadableFile, room: Room) {
+function readObjects(file: FileProblem | ManifestText | ParsedFile, room: Room) {
+  if ('objects' in file) return { objects: file.objects, problem: undefined };
   if ('problem' in file) return { objects: [], problem: file };
   const parsed = parseManifest(file.text, room);
   if (parsed.problem === undefined) return { objects: parsed.objects, problem: undefined };

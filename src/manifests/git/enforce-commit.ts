@@ -47,6 +47,8 @@ export async function enforceCommit(
   ];
   // What is going may be needed until all that takes its place is there.
   if (problems.length > 0 && !isApplied) return problems;
+  // A later release may not understand a stored file. Its objects have not vanished for that.
+  if (plan.problems.length > 0) return problems;
   if (kept.pruning !== undefined && kept.pruning.after === fetched && kept.pruning.problems.length === 0)
     return problems;
 

@@ -1,6 +1,6 @@
 import type { Secret } from '../../api/builtin.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
-import { gitRepositoryLabel, type GitContent } from '../../api/git.ts';
+import { gitRepositoryLabel } from '../../api/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { isRecord } from '../../base/is-record.ts';
@@ -9,6 +9,7 @@ import type { Inventory } from '../inventory.ts';
 import { listDefined, type Kinds } from '../kinds.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
 import { planDirectory, type DesiredObject, type FileProblem } from '../plan-directory.ts';
+import type { ParsedCommit } from './parse-commit.ts';
 
 export interface PlannedObject extends Omit<FileProblem, 'problem'> {
   /** By `formatRef`. */
@@ -27,14 +28,12 @@ export interface CommitPlan {
 
 type Named = Pick<GitRepository, 'metadata'>;
 
-const mostObjects = 2_000;
-
 /** Stands in the annotation of its objects, before the file. It is the same for a repository that is made anew. */
 export function nameSource({ metadata: { namespace = '', name } }: Named): string {
   return `git:${namespace}:${name}`;
 }
 
-export function planCommit(repository: Named, { files, isBuilt }: GitContent, known: Kinds): CommitPlan {
+export function planCommit(repository: Named, { files, isBuilt }: ParsedCommit, known: Kinds): CommitPlan {
   const { namespace } = repository.metadata;
   const planWith = (kinds: Kinds) =>
     planDirectory(files, new Map(), (object) => kinds.complete(object, namespace));
@@ -44,10 +43,6 @@ export function planCommit(repository: Named, { files, isBuilt }: GitContent, kn
   // Whether an object of a kind that the commit itself defines has a namespace is known only now.
   const plan = coming.some((kind) => known.find(kind) === undefined) ? planWith(kinds) : first;
   const { apply, inventory } = plan;
-  if (apply.length > mostObjects) {
-    const problem = `there are ${apply.length} objects, and ${mostObjects} are allowed: give parts of the folder GitRepositories of their own`;
-    return { objects: [], inventory, problems: [{ file: '.', problem }] };
-  }
   const placeOf = ({ file, line }: Omit<FileProblem, 'problem'>) =>
     isBuilt || line === undefined ? { file } : { file, line };
   const problems = plan.problems.map((found) => ({ ...placeOf(found), problem: found.problem }));

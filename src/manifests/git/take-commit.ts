@@ -8,6 +8,7 @@ import { inventoryName, mergeInventories, parseInventory, writeInventory } from 
 import { readKinds } from '../kinds.ts';
 import type { FileProblem } from '../plan-directory.ts';
 import type { ApplyDeps } from './apply-objects.ts';
+import { parseCommit } from './parse-commit.ts';
 import { nameSource, planCommit } from './plan-commit.ts';
 import type { Fetched, Kept, Refusal, RepositoryState } from './repository-state.ts';
 import { inventoryIdOf, storeCommit, type StoredCommit } from './stored-commit.ts';
@@ -55,7 +56,7 @@ export async function prepareCommit(
   signal: AbortSignal,
 ): Promise<Kept> {
   const kinds = await readKinds(clusterApi, signal);
-  const plan = planCommit(repository, stored.content, kinds);
+  const plan = planCommit(repository, await parseCommit(stored.content), kinds);
   return { stored, plan, kinds, isApplied: false, done: { created: [], changed: [] } };
 }
 

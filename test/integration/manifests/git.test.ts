@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:http2';
 
 import {
   clusterRoleBindings,
@@ -374,6 +376,7 @@ describe('daemon: a Git repository', function () {
     await add({ 'a.yaml': buildConfigMap('a') }, { webhookSecretName: 'hook', intervalSeconds: 3_600 });
     const { server: address, caPem } = readAdmin();
     const stranger = createTestClient(address, { caPem });
+    const session = connect(address, { ca: caPem });
     const body = { commits: 'x'.repeat(200_000) };
     const sign = (key: string): string =>
       createHmac('sha256', key).update(JSON.stringify(body)).digest('hex');
@@ -395,7 +398,16 @@ describe('daemon: a Git repository', function () {
         assert.equal(await post(headers), 202);
         await waitForValue('a', `hook-${index}`);
       }
+      // Forges that are written in Go speak HTTP/2.
+      const headers = {
+        ':method': 'POST',
+        ':path': `/muster/v1/git/${namespace}/main`,
+        'x-gitea-signature': sign('sesame'),
+      };
+      const answered = once(session.request(headers).end(JSON.stringify(body)).resume(), 'response');
+      assert.partialDeepStrictEqual((await answered)[0], { ':status': 202 });
     } finally {
+      session.destroy();
       await stranger.close();
     }
   });

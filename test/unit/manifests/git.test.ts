@@ -4,6 +4,7 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
 import { findDrift } from '../../../src/manifests/git/find-drift.ts';
 import { isSpared } from '../../../src/manifests/git/is-spared.ts';
+import { parseCommit } from '../../../src/manifests/git/parse-commit.ts';
 import { planCommit } from '../../../src/manifests/git/plan-commit.ts';
 import { readKinds } from '../../../src/manifests/kinds.ts';
 import { describeProblem } from '../../../src/manifests/plan-directory.ts';
@@ -79,7 +80,7 @@ describe('manifests/git', () => {
       ];
       return planCommit(
         { metadata: { name: 'r', namespace: 'blue' } },
-        { commit: { id: '', author: '', subject: '' }, files, isBuilt },
+        await parseCommit({ files, isBuilt }),
         kinds,
       );
     }
@@ -124,11 +125,19 @@ describe('manifests/git', () => {
       ]);
     });
 
+    it('reads no more than 1 MiB at once, but all that kustomize has built', async () => {
+      const large = ['a', 'b'].map((name) =>
+        build('ConfigMap', { name }, { data: { a: 'x'.repeat(600_000) } }),
+      );
+      assert.match((await plan(large)).problems[0]?.problem ?? '', /more than 1 MiB/);
+      assert.equal((await plan(large, true)).objects.length, 2);
+    });
+
     it('refuses more than 2,000 objects', async () => {
       const { problems } = await plan(
         Array.from({ length: 2_001 }, (_, index) => build('ConfigMap', { name: `a${index}` })),
       );
-      assert.match(problems[0]?.problem ?? '', /2001 objects/);
+      assert.match(problems[0]?.problem ?? '', /more than 2000 objects/);
     });
   });
 

@@ -1,0 +1,44 @@
+import { setImmediate as letOthersWork } from 'node:timers/promises';
+import type { GitContent } from '../../api/git.ts';
+import { makeRoom, parseManifest, type ManifestObject, type Room } from '../parse-manifest.ts';
+import type { FileProblem, ParsedFile } from '../plan-directory.ts';
+
+export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
+  readonly files: readonly (FileProblem | ParsedFile)[];
+}
+
+// As much as the API takes of YAML: while it is read, this member serves nobody.
+const mostChars = 1024 * 1024;
+const mostObjects = 2_000;
+
+export async function parseCommit({ files, isBuilt }: Omit<GitContent, 'commit'>): Promise<ParsedCommit> {
+  const room = makeRoom(files.reduce((sum, { text }) => sum + text.length, 0));
+  const parsed: (FileProblem | ParsedFile)[] = [];
+  let count = 0;
+  for (const { file, text } of files) {
+    const found = await parsePieces(file, isBuilt ? text.split(/^---$/m) : [text], room);
+    count += 'objects' in found ? found.objects.length : 0;
+    if (count > mostObjects) {
+      const problem = `there are more than ${mostObjects} objects: give parts of the folder GitRepositories of their own`;
+      return { files: [{ file, problem }], isBuilt };
+    }
+    parsed.push(found);
+  }
+  return { files: parsed, isBuilt };
+}
+
+async function parsePieces(
+  file: string,
+  pieces: readonly string[],
+  room: Room,
+): Promise<FileProblem | ParsedFile> {
+  const objects: (readonly ManifestObject[])[] = [];
+  for (const piece of pieces) {
+    if (piece.length > mostChars) return { file, problem: 'it has more than 1 MiB in one piece' };
+    await letOthersWork();
+    const parsed = parseManifest(piece, room);
+    if (parsed.problem !== undefined) return { file, ...parsed };
+    objects.push(parsed.objects);
+  }
+  return { file, objects: objects.flat() };
+}
