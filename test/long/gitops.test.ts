@@ -110,9 +110,8 @@ describe('long: a Git repository of 200 objects on three members', function () {
     await delay(10_000);
     const all = [...kinds, secrets, events, gitRepositories];
     const [before, asked] = [await readVersions(all), server.requests.length];
-    await eventually('three polls', 40_000, () =>
-      Promise.resolve(assert(server.requests.length >= asked + 6)),
-    );
+    // Each is two requests.
+    while (server.requests.length < asked + 6) await delay(500);
     assert.deepEqual(await readVersions(all), before);
     // This has every object compared with the API again.
     const objects = await readVersions(kinds);

@@ -57,42 +57,52 @@ export function recall({ findings, watches }: ApplyDeps, planned: PlannedObject)
   return holds ? finding : undefined;
 }
 
-/**
- * Applies the objects, or with `isDryRun` only compares them. `found` hears of each that differed, once. One that is refused
- * holds up no other.
- */
+interface Manner {
+  /** Only compares. */
+  readonly isDryRun: boolean;
+  /** Hears of each object that differed, once. */
+  readonly found: (drift: Drift, about: KubernetesObject) => void;
+}
+
+/** One that is refused holds up no other. */
 export async function applyObjects(
   deps: ApplyDeps,
   objects: readonly PlannedObject[],
-  {
-    isDryRun,
-    found,
-  }: { readonly isDryRun: boolean; readonly found: (drift: Drift, about: KubernetesObject) => void },
+  manner: Manner,
   signal: AbortSignal,
 ): Promise<readonly FileProblem[]> {
   const problems: FileProblem[] = [];
   for (const planned of objects) {
     const known = recall(deps, planned);
-    if (known !== undefined && (isDryRun || known.drift === undefined)) continue;
-    const { key, object: sent } = planned;
-    const told = deps.findings.get(key)?.drift;
-    deps.findings.delete(key);
+    if (known !== undefined && (manner.isDryRun || known.drift === undefined)) continue;
     try {
-      const { live, result } = await applyPlanned(deps, planned, { isDryRun }, signal);
-      if (live?.metadata.deletionTimestamp !== undefined) throw new Error('it is being deleted');
-      const drift = findDrift(live, result);
-      const left = isDryRun ? live : result;
-      deps.findings.set(key, {
-        sent,
-        live: left && withoutOwners(left),
-        ...(isDryRun && drift && { drift }),
-      });
-      if (drift !== undefined && !(isDryRun && isDeepStrictEqual(drift, told))) found(drift, left ?? sent);
+      await applyAndNote(deps, planned, manner, signal);
     } catch (error) {
+      deps.findings.delete(planned.key);
       problems.push(toProblem(planned, error, signal));
     }
   }
   return problems;
+}
+
+async function applyAndNote(
+  deps: ApplyDeps,
+  planned: PlannedObject,
+  { isDryRun, found }: Manner,
+  signal: AbortSignal,
+): Promise<void> {
+  const { key, object: sent } = planned;
+  const { live, result } = await applyPlanned(deps, planned, { isDryRun }, signal);
+  if (live?.metadata.deletionTimestamp !== undefined) throw new Error('it is being deleted');
+  const drift = findDrift(live, result);
+  if (!isDryRun) {
+    deps.findings.set(key, { sent, live: withoutOwners(result) });
+    if (drift !== undefined) found(drift, result);
+    return;
+  }
+  const told = deps.findings.get(key)?.drift;
+  deps.findings.set(key, { sent, live: live && withoutOwners(live), ...(drift && { drift }) });
+  if (drift !== undefined && !isDeepStrictEqual(drift, told)) found(drift, live ?? sent);
 }
 
 /** Throws what is not about the object. */

@@ -16,6 +16,9 @@ export async function tryCommit(
 ): Promise<readonly FileProblem[]> {
   const problems: FileProblem[] = [];
   const coming = new Set<string>();
+  const expect = (planned: PlannedObject): void => {
+    for (const thing of listBrought(planned)) coming.add(thing);
+  };
   for (const planned of objects) {
     const known = recall(deps, planned);
     if (known !== undefined && known.drift === undefined) continue;
@@ -23,13 +26,12 @@ export async function tryCommit(
     if (coming.has(`kind ${formatKind(planned.resource)}`)) continue;
     try {
       const { live, result } = await applyPlanned(deps, planned, { isDryRun: true }, signal);
-      if (live === undefined || !isSameWish(live, result))
-        for (const thing of listBrought(planned)) coming.add(thing);
+      if (live === undefined || !isSameWish(live, result)) expect(planned);
     } catch (error) {
-      const lacks = listLacking(planned.object, error).some((thing) => coming.has(thing));
-      if (lacks) for (const thing of listBrought(planned)) coming.add(thing);
-      else if (problems.push(toProblem(planned, error, signal)) >= mostProblems) break;
+      if (listLacking(planned.object, error).some((thing) => coming.has(thing))) expect(planned);
+      else problems.push(toProblem(planned, error, signal));
     }
+    if (problems.length >= mostProblems) break;
   }
   return problems;
 }

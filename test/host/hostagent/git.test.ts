@@ -326,7 +326,10 @@ describe('hostagent/git', () => {
       (await runCommand('ps', ['-eo', 'uid:12,args']))
         .split('\n')
         .filter((line) => line.includes(repository.url));
-    await eventually('request', 10_000, () => Promise.resolve(assert.equal(server.requests.length, 1)));
+    await eventually('request', 10_000, () => {
+      assert.equal(server.requests.length, 1);
+      return Promise.resolve();
+    });
     const users = (await list()).map((line) => Number.parseInt(line));
     assert(users.length > 0 && users.every((user) => user >= 2_000_000_000), users.join());
     stop.abort(new Error('enough'));
