@@ -55,12 +55,3 @@ export class GitError extends Error {
 export function shortenCommit(id: string): string {
   return id.slice(0, 10);
 }
-
-/** A stranger's text as one line that does nothing to a terminal. */
-export function toPlainLine(text: string, mostChars: number): string {
-  const line = text
-    .slice(0, 4 * mostChars)
-    .replaceAll(/[\s\p{Cc}\p{Cf}]+/gu, ' ')
-    .trim();
-  return (line.length > mostChars ? `${line.slice(0, mostChars - 1)}…` : line).toWellFormed();
-}

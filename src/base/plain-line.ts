@@ -10,3 +10,13 @@ export function plainLine(text: string): string {
       .join(''),
   );
 }
+
+/** The same for a message or a status, where the gist is enough: what is unsafe becomes a blank, and what is too much is cut. */
+export function briefLine(text: string, mostChars: number): string {
+  const line = text
+    .slice(0, 4 * mostChars)
+    .replace(unsafe, ' ')
+    .replace(/\s+/g, ' ')
+    .trim();
+  return (line.length > mostChars ? `${line.slice(0, mostChars - 1)}…` : line).toWellFormed();
+}

@@ -1,4 +1,4 @@
-import { createHash, createHmac, randomUUID, timingSafeEqual } from 'node:crypto';
+import { createHmac, randomUUID } from 'node:crypto';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { apiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
@@ -9,6 +9,7 @@ import { textAnswer, type Answer } from '../../apiserver/http/answer.ts';
 import { headerOf, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
+import { isSameSecret } from '../../base/is-same-secret.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
 interface WebhookDeps {
@@ -68,7 +69,10 @@ async function isProven(exchange: Exchange, token: string): Promise<boolean> {
   const signature = await signBody(exchange, token);
   const { request } = exchange;
   const sent = signatureHeaders.map((name) => headerOf(request, name)?.replace(/^sha256=/, ''));
-  return sent.some((one) => isSame(one, signature)) || isSame(headerOf(request, 'x-gitlab-token'), token);
+  return (
+    sent.some((one = '') => isSameSecret(one, signature)) ||
+    isSameSecret(headerOf(request, 'x-gitlab-token') ?? '', token)
+  );
 }
 
 /** Piece by piece: a large push tells more than strangers may have in memory. */
@@ -81,9 +85,4 @@ async function signBody({ request, signal }: Exchange, token: string): Promise<s
     hmac.update(chunk);
   }
   return hmac.digest('hex');
-}
-
-function isSame(sent: string | undefined, wanted: string): boolean {
-  const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
-  return sent !== undefined && timingSafeEqual(digest(sent), digest(wanted));
 }

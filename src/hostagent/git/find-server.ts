@@ -3,9 +3,9 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { GitError, type GitRequest } from '../../api/git.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { resolveName } from '../../base/resolve-name.ts';
 import { isPublicAddress } from '../image/remote/is-public-address.ts';
 import { isBelow } from '../image/remote/open-url.ts';
-import { resolveName } from '../image/remote/resolve-name.ts';
 
 export interface GitServer {
   /** Written so that git cannot read it otherwise than we have. */

@@ -1,12 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
-import {
-  GitError,
-  shortenCommit,
-  toPlainLine,
-  type GitCommit,
-  type GitFetcher,
-  type GitRequest,
-} from '../../api/git.ts';
+import { GitError, shortenCommit, type GitCommit, type GitFetcher, type GitRequest } from '../../api/git.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findServer } from './find-server.ts';
 import { openGitJail, type GitJail } from './git-jail.ts';
@@ -85,7 +79,7 @@ async function readCommit(jail: GitJail): Promise<GitCommit> {
   const text = await jail.run({ doing: 'reading the commit', reason: 'CommitRefused', words });
   const [id = '', author = '', subject = ''] = text.split('\n');
   if (!/^[0-9a-f]{40,64}$/.test(id)) throw new GitError('CommitRefused', 'what was fetched is no commit');
-  return { id, author: toPlainLine(author, 100), subject: toPlainLine(subject, 100) };
+  return { id, author: briefLine(author, 100), subject: briefLine(subject, 100) };
 }
 
 async function checkSignature(jail: GitJail, { id }: GitCommit): Promise<void> {

@@ -2,7 +2,8 @@ import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { chown, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { GitError, toPlainLine, type GitErrorReason, type GitRequest } from '../../api/git.ts';
+import { GitError, type GitErrorReason, type GitRequest } from '../../api/git.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError, type HostError } from '../exec/host-error.ts';
 import { vmProgram } from '../exec/jail.ts';
@@ -112,5 +113,5 @@ function explain({ code, message, failed }: HostError, hidden: readonly string[]
   if (/returned error: 30\d/.test(said))
     return 'the server sends us on, which is not followed: write the url that it leads to, often with .git at its end';
   // How long it has tried would be news each time, and be written.
-  return toPlainLine(said.slice(-600).replace(/ after \d+ ms/, ''), 600) || 'it failed without a word';
+  return briefLine(said.slice(-600).replace(/ after \d+ ms/, ''), 600) || 'it failed without a word';
 }

@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import { GitError, shortenCommit, toPlainLine, type GitContent, type GitRequest } from '../../api/git.ts';
+import { GitError, shortenCommit, type GitContent, type GitRequest } from '../../api/git.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import { limits, type GitJail, type JailedStep } from './git-jail.ts';
 
 interface Entry {
@@ -68,7 +69,7 @@ export async function readFolder(
   );
   if (stranger !== undefined) {
     const what = stranger.mode === '120000' ? 'a symbolic link' : 'a submodule';
-    throw refuse(`${toPlainLine(stranger.file, 200)} is ${what}, which is not followed`);
+    throw refuse(`${briefLine(stranger.file, 200)} is ${what}, which is not followed`);
   }
   const wanted = entries.filter(({ file }) => isManifest(file.slice(prefix.length)));
   return { files: await readFiles(run, wanted), isBuilt: false };
@@ -79,7 +80,7 @@ function parseEntries(text: string): readonly Entry[] {
     const [, mode, id = '', size, file = ''] = /^(\d+) \w+ ([0-9a-f]+) +(\d+|-)\t(.+)$/s.exec(line) ?? [];
     if (mode !== undefined) return [{ mode, id, bytes: Number(size), file }];
     if (line === '') return [];
-    throw new GitError('CommitRefused', `the commit is incomplete: ${toPlainLine(line, 200)}`);
+    throw new GitError('CommitRefused', `the commit is incomplete: ${briefLine(line, 200)}`);
   });
 }
 

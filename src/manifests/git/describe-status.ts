@@ -1,6 +1,7 @@
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
-import { shortenCommit, toPlainLine } from '../../api/git.ts';
+import { shortenCommit } from '../../api/git.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import { describeRef } from '../object-ref.ts';
 import { describeProblem, type FileProblem } from '../plan-directory.ts';
 import { describeCommit } from './enforce-commit.ts';
@@ -79,7 +80,7 @@ function summarize([first, ...others]: readonly FileProblem[]): string {
 }
 
 function formatProblem(problem: FileProblem): string {
-  return toPlainLine(describeProblem(problem), 600);
+  return briefLine(describeProblem(problem), 600);
 }
 
 function firstOf<T>(all: readonly T[]): T[] | undefined {

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
-import { toPlainLine } from '../../api/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { isRecord } from '../../base/is-record.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import { wishOf } from '../../runtime/commit.ts';
 import { describeRef, refOf } from '../object-ref.ts';
 
@@ -23,7 +23,7 @@ export function findDrift(live: KubernetesObject | undefined, applied: Kubernete
   const managers = [...new Set(losers.map(({ manager }) => manager))].slice(0, mostNamed);
   return {
     object,
-    fields: fields.map((field) => toPlainLine(field, 200)),
+    fields: fields.map((field) => briefLine(field, 200)),
     ...(managers.length > 0 && { managers }),
   };
 }

@@ -7,6 +7,7 @@ import type { Cluster } from '../../api/generated/cluster.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { clusterName, controllerComponent } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import {
   planAcme,
   renewalMs,
@@ -112,10 +113,7 @@ async function attempt(
       throw new Error('the new certificate is nearly over already: is the clock right?');
   } catch (error) {
     if (isAborted(signal)) throw error;
-    // An authority's words reach terminals.
-    const problem = describeError(error)
-      .slice(0, mostSaidChars)
-      .replaceAll(/[^\x20-\x7e]+/g, ' ');
+    const problem = briefLine(describeError(error), mostSaidChars);
     const retryAfterMs = error instanceof LimitedError ? error.retryAfterMs : undefined;
     await tell(deps, reportFailure(status, { problem, retryAfterMs }, directoryURL, clock.now()), signal);
   }

@@ -1,7 +1,7 @@
-import { timingSafeEqual } from 'node:crypto';
 import { apiError, isApiError } from '../../api/api-error.ts';
 import { secrets, type Secret } from '../../api/builtin.ts';
 import type { Clock } from '../../base/clock.ts';
+import { isSameSecret } from '../../base/is-same-secret.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import {
   buildJoinTokenSecret,
@@ -41,7 +41,7 @@ export async function findToken(
 ): Promise<FoundToken> {
   const stored = await clusterApi.get(secrets, nameJoinTokenSecret(presented.name), signal);
   const token = stored === undefined ? undefined : parseJoinTokenSecret(stored);
-  const isRight = isSameHash(hashJoinSecret(presented.secret), token?.secretSha256 ?? '0'.repeat(64));
+  const isRight = isSameSecret(hashJoinSecret(presented.secret), token?.secretSha256 ?? '0'.repeat(64));
   if (stored === undefined || token === undefined || !isRight || token.memberName !== presented.name) {
     throw refuse(presented.name, 'it was used, replaced by a newer one, or never made');
   }
@@ -87,8 +87,4 @@ function refuse(memberName: string, why: string): Error {
     `the join token for ${memberName} is not good: ${why}; ` +
     `make a new one with "muster cluster add ${memberName}"`;
   return apiError('Forbidden', message);
-}
-
-function isSameHash(left: string, right: string): boolean {
-  return left.length === right.length && timingSafeEqual(Buffer.from(left), Buffer.from(right));
 }

@@ -5,6 +5,7 @@ import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isRecord } from '../../base/is-record.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import { dialMember, StrangerError, type LinkTrust } from './dial-link.ts';
 
 export interface Question {
@@ -36,7 +37,10 @@ export async function askMember(
     return await exchange(question, trust, clock, deadline.signal);
   } catch (error) {
     signal.throwIfAborted();
-    const message = quote(describeError(deadline.signal.aborted ? deadline.signal.reason : error));
+    const message = briefLine(
+      describeError(deadline.signal.aborted ? deadline.signal.reason : error),
+      mostSaidChars,
+    );
     return { kind: error instanceof StrangerError ? 'stranger' : 'silent', message };
   }
 }
@@ -58,7 +62,8 @@ async function exchange(
     const { statusCode: code = 0 } = response;
     const body = await readObject(response);
     if (code === 200) return { kind: 'answered', body, key };
-    const message = typeof body['message'] === 'string' ? quote(body['message']) : `it answers ${code}`;
+    const message =
+      typeof body['message'] === 'string' ? briefLine(body['message'], mostSaidChars) : `it answers ${code}`;
     return { kind: [400, 401, 403].includes(code) ? 'refused' : 'silent', message };
   } finally {
     socket.destroy();
@@ -75,9 +80,4 @@ async function readObject(response: IncomingMessage): Promise<Readonly<Record<st
   }
   const body: unknown = JSON.parse(Buffer.concat(chunks).toString());
   return isRecord(body) ? body : {};
-}
-
-/** A stranger's words reach terminals. */
-function quote(text: string): string {
-  return text.slice(0, mostSaidChars).replaceAll(/[^\x20-\x7e]/g, '?');
 }

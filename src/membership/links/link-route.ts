@@ -1,4 +1,3 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
 import { apiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
@@ -13,6 +12,7 @@ import { connectionOf, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isRecord } from '../../base/is-record.ts';
+import { isSameSecret } from '../../base/is-same-secret.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -72,7 +72,7 @@ async function activate(
   if (stored === undefined || record === undefined) throw unauthorized();
   if (record.peer?.fingerprint === key) return;
   if (record.secret === undefined) throw apiError('Forbidden', 'the token has been used already');
-  if (!timingSafeEqual(hash(secret), hash(record.secret))) {
+  if (!isSameSecret(secret, record.secret)) {
     logger.warn(
       { link: link.metadata.name, from: log.address },
       'somebody has sent a wrong token for a link',
@@ -99,8 +99,4 @@ function parseActivation(body: unknown): Activation {
     return { secret, type, serverName, addresses };
   }
   throw apiError('BadRequest', 'the body has to be {secret, type, serverName, addresses}');
-}
-
-function hash(text: string): Buffer {
-  return createHash('sha256').update(text).digest();
 }

@@ -2,12 +2,16 @@ import type { LookupAddress } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
 
 /**
- * The addresses of a name that a tenant has chosen; rejects where it has none. Asked by itself and not through the C library,
+ * The addresses of a name that a tenant or another cluster has chosen; rejects where it has none. Asked by itself and not through the C library,
  * whose few threads a slow name server could hold up for everybody.
  */
-export async function resolveName(host: string): Promise<readonly LookupAddress[]> {
+export async function resolveName(host: string, signal?: AbortSignal): Promise<readonly LookupAddress[]> {
+  signal?.throwIfAborted();
   const resolver = new Resolver({ timeout: 5_000, tries: 2 });
+  const cancel = (): void => resolver.cancel();
+  signal?.addEventListener('abort', cancel, { once: true });
   const answers = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);
+  signal?.removeEventListener('abort', cancel);
   const found = answers.flatMap((answer, index) =>
     answer.status === 'fulfilled'
       ? answer.value.map((address) => ({ address, family: index === 0 ? 4 : 6 }))
