@@ -9,7 +9,7 @@ import { admitEvacuation } from './evacuation.ts';
 import { admitGitRepository } from './git-repository.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
-import { admitLinkTidying, admitLinkUse } from './link-use.ts';
+import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
 import { admitIdentity, admitLink, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
@@ -45,7 +45,7 @@ const rules: readonly AdmissionRule[] = [
   admitReplicaMode,
   admitReplica,
   admitLinkUse,
-  admitLinkTidying,
+  admitLinkSnapshot,
   admitProtection,
   admitRename,
   admitDefinition,

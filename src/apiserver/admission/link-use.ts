@@ -8,10 +8,13 @@ import { musterGroup } from '../../api/meta.ts';
 import { transferLabel, transferUser } from '../../api/replica.ts';
 import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
 import { checkRight } from '../authz/authorizer.ts';
-import { metadataOf } from '../registry/metadata-of.ts';
+import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, Admitted, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
+
+/** On a Snapshot that a linked cluster has made: the link. */
+const takenForAnnotation = 'muster.dev/taken-for';
 
 /**
  * What is done over a link is done as the link, so it takes the right `use` on it, and the rights to do the local half by hand.
@@ -30,15 +33,33 @@ export const admitLinkUse: AdmissionRule = (request, deps) => {
   return undefined;
 };
 
-/** A linked cluster that may only fetch tidies up after itself. The snapshots of the namespace are not for it to delete. */
-export const admitLinkTidying: AdmissionRule = (request, deps) => {
-  const { operation, kind, user, stored } = request;
-  if (operation !== 'delete' || kind.served.group !== musterGroup || kind.served.plural !== snapshots.plural)
+/**
+ * A linked cluster that may only fetch takes plain snapshots for that, and deletes those. Any other would let it bring a disk,
+ * stand in for one that somebody relies on, or take one away.
+ */
+export const admitLinkSnapshot: AdmissionRule = (request, deps) => {
+  const { operation, kind, user, object, stored } = request;
+  const link = linkOfUser(user.name);
+  if (link === undefined || kind.served.group !== musterGroup || kind.served.plural !== snapshots.plural)
     return undefined;
-  if (linkOfUser(user.name) !== undefined && metadataOf(stored ?? {}).labels?.[transferLabel] === undefined)
+  if (operation === 'delete' && metadataOf(stored ?? {}).annotations?.[takenForAnnotation] !== link)
     checkRights(request, deps, toGiveAway);
-  return undefined;
+  if (operation !== 'create' || object === undefined) return undefined;
+  if (!isForFetching(object as unknown as Snapshot)) checkRights(request, deps, onDisks('patch')); // validated before
+  const metadata = metadataOf(object);
+  const annotations = { ...metadata.annotations, [takenForAnnotation]: link };
+  return { object: withMetadata(object, { ...metadata, annotations }) };
 };
+
+function isForFetching({ metadata, spec }: Snapshot): boolean {
+  const { name, labels = {}, annotations = {}, finalizers = [], ownerReferences = [] } = metadata;
+  return (
+    /\.transfer-[0-9a-f]{12}(-final)?$/.test(name) &&
+    isDeepStrictEqual(Object.keys(labels), [transferLabel]) &&
+    Object.keys(annotations).length + finalizers.length + ownerReferences.length === 0 &&
+    Object.keys(spec).every((key) => key === 'of' || key === 'expiresAt')
+  );
+}
 
 function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | undefined {
   const { object, user, kind, place } = request;

@@ -9,6 +9,7 @@ import {
   standbySinceAnnotation,
   transferLabel,
 } from '../../../src/api/replica.ts';
+import { standbyLabel } from '../../../src/api/standby.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { createTestClient, type TestClient } from '../../support/api-client.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
@@ -134,13 +135,40 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     assert.equal(found?.spec.from?.cluster, 'paris');
   });
 
-  it('lets a cluster that may only fetch delete no snapshot but those of transfers', async () => {
-    await bind('namespaces/shop/rolebindings', 'system:link:oslo', 'muster:link-source');
-    const remove = async () =>
-      (await admin.send('DELETE', `${root}/snapshots/e`, undefined, asLink('oslo'))).code;
-    assert.equal(await remove(), 403);
+  const own = 'web.transfer-0123456789ab';
+  const takeAs = async (link: string, spec: object, metadata: object = {}) => {
+    const snapshot = {
+      ...{ apiVersion: snapshots.apiVersion, kind: snapshots.kind, spec: { of, ...spec } },
+      metadata: { name: own, labels: { [transferLabel]: '0123456789ab' }, ...metadata },
+    };
+    return (await admin.send('POST', `${root}/snapshots`, snapshot, asLink(link))).code;
+  };
+
+  it('lets a cluster that may only fetch bring no disk, and pass its snapshot off as no other', async () => {
+    for (const link of ['oslo', 'bern'])
+      await bind('namespaces/shop/rolebindings', `system:link:${link}`, 'muster:link-source');
+    const tries: readonly (readonly [object, object?])[] = [
+      [{ from: { name: 'x', uid: 'u' } }],
+      // Two objects for one snapshot on the disk: it would go with either.
+      [{ renamedFrom: { name: 'web.before', uid: 'u', takenAt: '2027-01-01T00:00:00Z' } }],
+      [{ image: 'busybox' }],
+      [{}, { name: 'web.overwritten-0123456789ab' }],
+      [{}, { labels: { [transferLabel]: 'run', [standbyLabel]: 'web' } }],
+      [{}, { labels: {} }],
+      [{}, { finalizers: ['example.org/ever'] }],
+    ];
+    for (const one of tries) assert.equal(await takeAs('oslo', ...one), 403, JSON.stringify(one));
+  });
+
+  it('lets a cluster that may only fetch delete no snapshot but its own', async () => {
+    const remove = async (link: string, name: string) =>
+      (await admin.send('DELETE', `${root}/snapshots/${name}`, undefined, asLink(link))).code;
     await patch(`${root}/snapshots/e`, { metadata: { labels: { [transferLabel]: 'run' } } });
-    assert.equal(await remove(), 200);
+    assert.equal(await remove('oslo', 'e'), 403);
+    assert.equal(await takeAs('oslo', { expiresAt: '2099-01-01T00:00:00Z' }), 201);
+    assert.equal(await remove('bern', own), 403);
+    assert.equal(await remove('oslo', own), 200);
+    assert.equal(await remove('paris', 'e'), 200);
   });
 
   it('stamps each demotion, and lets nobody else say since when', async () => {
