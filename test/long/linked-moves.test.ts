@@ -98,6 +98,18 @@ describe('long: copies and moves between linked clusters', function () {
     assert.equal(await runInside(a, 'web', 'cat /diary'), 'start\n');
   });
 
+  it('gives up on an instance that gets a volume meanwhile', async () => {
+    const { a, b } = open();
+    await begin(a, 'late', { to: 'b' });
+    await until(a, 'late', /storage pool/);
+    await runMuster(a, ['volume', 'create', 'fast', 'late']);
+    await runMuster(a, ['volume', 'attach', 'fast', 'late', 'web', '/srv']);
+    await until(a, 'late', /given volume late meanwhile.*"Failed"/);
+    await runMuster(a, ['volume', 'detach', 'fast', 'late', 'web']);
+    await a.kubectl(['delete', 'storagevolume', 'late']);
+    await untilStates(b, {});
+  });
+
   it('loses nothing when the members of both clusters are killed in every phase', async () => {
     const { a, b } = open();
     await runInside(a, 'web', 'head -c 30000000 /dev/urandom >/large; md5sum /large >/sum');

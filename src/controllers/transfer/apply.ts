@@ -20,20 +20,23 @@ import {
   type Passage,
   type Phase,
 } from './passage.ts';
-import { requireSameStandby } from './prepare.ts';
+import { carryAlong, requireSameStandby } from './prepare.ts';
 
 /** All disks are whole there: each copy goes back to its snapshot, which its member does in one step and without this cluster. */
 export const apply: Phase = async (passage) => {
   const { spec, status, target } = passage;
   await requireSameStandby(passage);
+  const originals = new Map<Pair, Disk>();
+  for (const pair of listPairs(passage)) originals.set(pair, await requireOriginal(passage, pair));
+  for (const original of originals.values()) if (isInstance(original)) await carryAlong(passage, original);
   const pending: Disk[] = [];
   // Volumes first: the instance may name one that is new.
-  for (const pair of listPairs(passage).toReversed()) {
+  for (const [pair, original] of [...originals].toReversed()) {
     const copy = await requireCopy(passage, pair);
     const restore = { snapshot: namePassSnapshot(passage, pair.copy) };
     if (isDeepStrictEqual(copy.status?.restored, restore)) continue;
     requireUnused(passage, copy, restore.snapshot);
-    await target.changeDisk(copy, await describeCopy(passage, pair, copy));
+    await target.changeDisk(copy, await describeCopy(passage, pair, original, copy));
     pending.push(copy);
   }
   const [first] = pending;
@@ -48,9 +51,8 @@ function requireUnused({ spec, run, target }: Passage, copy: Disk, snapshot: str
     throw new TransferRefused(`somebody has taken ${sayDisk(copy)} into use ${target.where} meanwhile`);
 }
 
-async function describeCopy(passage: Passage, pair: Pair, existing: Disk): Promise<Disk> {
+async function describeCopy(passage: Passage, pair: Pair, original: Disk, existing: Disk): Promise<Disk> {
   const { spec, status, run, target } = passage;
-  const original = await requireOriginal(passage, pair);
   const { labels, annotations } = carryMarks(original.metadata);
   const replica = {
     [standbySinceAnnotation]: status.targetSince,

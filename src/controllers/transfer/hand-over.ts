@@ -6,21 +6,18 @@ import {
   isAtRest,
   isInstance,
   judgeOriginal,
-  listVolumesAlong,
   sayDisk,
   type Disk,
 } from '../../reconcilers/transfer/judge-plan.ts';
 import { listPairs, requireOriginal, TransferRefused, waitFor, type Passage, type Phase } from './passage.ts';
+import { requireSameVolumes } from './plan.ts';
 import { resourceOf, type Side } from './side.ts';
 
 /** Holds the originals of a move, and waits until their member has said that the instance does not run. */
 export const stop: Phase = async (passage) => {
   const { spec, status, run, source } = passage;
   const origin = await source.readOrigin();
-  const added = listVolumesAlong(spec, origin).find(
-    (name) => !status.disks?.slice(1).some((one) => one.name === name),
-  );
-  if (added !== undefined) throw new TransferRefused(`it has been given volume ${added} meanwhile`);
+  requireSameVolumes(passage, origin);
   for (const pair of listPairs(passage)) {
     const original = await requireOriginal(passage, pair);
     if (original.spec.hold !== run) {

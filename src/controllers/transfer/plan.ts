@@ -43,6 +43,13 @@ async function readOriginals({ spec, source }: Passage, origin: Origin) {
   return originals;
 }
 
+/** A copy that names a volume which nothing brings would wait for ever. The next run plans anew. */
+export function requireSameVolumes({ spec, status }: Passage, origin: Origin): void {
+  const planned = new Set(status.disks?.slice(1).map(({ name }) => name));
+  const added = listVolumesAlong(spec, origin).find((name) => !planned.has(name));
+  if (added !== undefined) refuse(`it has been given volume ${added} meanwhile`);
+}
+
 export async function requireModes({ spec, source, target }: Passage) {
   const there = await target.readState();
   if (spec.mode !== 'Replicate') {

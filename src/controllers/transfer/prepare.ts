@@ -5,7 +5,14 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isMereReplica, replicaOfAnnotation, standbySinceAnnotation } from '../../api/replica.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import { carryInstance, carryMarks, carryVolume, findRoot } from '../../reconcilers/transfer/carry-over.ts';
-import { isAtRest, isInstance, isMade, sayDisk, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
+import {
+  isAtRest,
+  isInstance,
+  isMade,
+  sayDisk,
+  type Disk,
+  type Origin,
+} from '../../reconcilers/transfer/judge-plan.ts';
 import { digestOf, nameOwnSnapshot, overwrittenLabel } from '../../reconcilers/transfer/name-snapshots.ts';
 import {
   chooseWait,
@@ -18,7 +25,7 @@ import {
   type Phase,
   type Waiting,
 } from './passage.ts';
-import { requireModes } from './plan.ts';
+import { requireModes, requireSameVolumes } from './plan.ts';
 import { resourceOf } from './side.ts';
 
 /** On a Profile that a transfer has brought: replicators keep it like its original. */
@@ -33,7 +40,7 @@ export const prepare: Phase = async (passage) => {
   let isRunning = false;
   for (const pair of listPairs(passage)) {
     const original = await requireOriginal(passage, pair);
-    if (isInstance(original)) await carryProfiles(passage, original);
+    if (isInstance(original)) await carryAlong(passage, original);
     const existing = await target.getDisk(pair.copy);
     const copy = existing ?? (await create(passage, pair, original, member));
     if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));
@@ -54,9 +61,21 @@ export async function requireSameStandby(passage: Passage): Promise<void> {
     throw new TransferRefused(`the namespace has been the leader ${passage.target.where} meanwhile`);
 }
 
+/** For the original as it has just been read: its spec may have changed since the transfer began. */
+export async function carryAlong(passage: Passage, original: Instance): Promise<void> {
+  const origin = await passage.source.readOrigin();
+  const others = origin.instances.filter(({ metadata }) => metadata.name !== original.metadata.name);
+  requireSameVolumes(passage, { ...origin, instances: [...others, original] });
+  await carryProfiles(passage, original, origin);
+}
+
 /** A profile of the other cluster's own is never changed: it says what pools and networks are called there. */
-async function carryProfiles({ spec, source, target }: Passage, original: Instance): Promise<void> {
-  const [theirs, ours] = [await source.readProfiles(), await target.readProfiles()];
+async function carryProfiles(
+  { spec, target }: Passage,
+  original: Instance,
+  { getProfile: theirs }: Origin,
+): Promise<void> {
+  const ours = await target.readProfiles();
   for (const name of instanceProfiles(original.spec)) {
     const [wanted, existing] = [theirs(name), ours(name)];
     if (wanted === undefined) continue;
