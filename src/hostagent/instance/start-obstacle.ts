@@ -1,7 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isApiError } from '../../api/api-error.ts';
+import { namespaces } from '../../api/builtin.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import { isHeldStill } from '../../api/move.ts';
+import { heldReason, readReplicaState } from '../../api/replica.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { DeviceTrouble } from '../device/driver.ts';
 import { mayRun } from '../lease/run-leases.ts';
@@ -28,18 +31,34 @@ export async function findStartObstacle(
   const { name, namespace = 'default' } = stored.metadata;
   const answerMs = isRestart ? restartAnswerMs : startAnswerMs;
   using deadline = createDeadline(clock, answerMs, 'asking for its placement', signal);
-  const current = await clusterApi
-    .get(resource, { name, namespace }, deadline.signal)
-    .catch((error: unknown) => {
-      if (isRestart && !signal.aborted) return stored;
-      throw error;
-    });
+  const [current, isStandby] = await Promise.all([
+    clusterApi.get(resource, { name, namespace }, deadline.signal),
+    askIsStandby(clusterApi, namespace, deadline.signal),
+  ]).catch((error: unknown) => {
+    if (isRestart && !signal.aborted) return [stored, false] as const;
+    throw error;
+  });
   if (current === undefined || !isSamePlacement(stored, current, memberName) || isHeldStill(current)) {
     return { reason: 'PlacementChanged', message: 'its placement has changed in the meantime' };
   }
-  if (current.spec.hold !== undefined) return { reason: 'Held', message: 'a transfer keeps it stopped' };
+  if (current.spec.hold !== undefined) return { reason: heldReason, message: 'a transfer keeps it stopped' };
+  if (isStandby) return { reason: heldReason, message: 'its namespace is a standby' };
   if (mayRun(guard, current)) return undefined;
   return { reason: 'NoRunLease', message: 'it starts when this member has renewed its run lease' };
+}
+
+/** A member that has just started does not wait for its list of namespaces, and a replica must not run even for a moment. */
+async function askIsStandby(
+  clusterApi: InstanceAgentDeps['clusterApi'],
+  name: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    return readReplicaState(await clusterApi.get(namespaces, { name }, signal)).mode === 'standby';
+  } catch (error) {
+    if (isApiError(error, 'Forbidden')) return false; // By the roles of an earlier release, which has no standbys.
+    throw error;
+  }
 }
 
 function isSamePlacement(stored: Instance, { metadata, status }: Instance, memberName: string): boolean {
