@@ -6,6 +6,7 @@ import { isCreatedOn } from '../api/is-created-on.ts';
 import { isOnOrBoundFor } from '../api/move.ts';
 import { isWrittenOff } from '../api/outage.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
+import { isInGroups } from '../api/restriction.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { unavailability } from '../reconcilers/member/availability.ts';
 import { following, type FollowingDeps } from '../reconcilers/storagevolume/following.ts';
@@ -17,6 +18,7 @@ import { relatedKeys } from '../runtime/key-stream.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listNamesakes } from './views/carried-volumes.ts';
+import { findAllowedGroups } from './views/place-finder.ts';
 import { nameInstance } from './views/references.ts';
 import { findSharedPool } from './views/shared-storage.ts';
 import { isBeside, onAvailability, onChange, onReference, onRelief } from './views/wakers.ts';
@@ -39,8 +41,10 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
       snapshots.get(formatKey({ namespace: metadata.namespace ?? 'default', name }))?.status?.member,
     findAnyMember() {
       const pool = informers.storagePools.get(spec.pool);
+      const groups = findAllowedGroups(informers, { metadata });
       const names = informers.members
         .list()
+        .filter((member) => isInGroups(member, groups))
         .filter((member) => unavailability(member) === undefined && isCreatedOn(pool, member.metadata.name))
         .map((member) => member.metadata.name);
       return names.toSorted()[crc32(metadata.namespace ?? '') % names.length];
@@ -84,10 +88,9 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           when: ({ before, after }) => before?.status?.keeper !== after?.status?.keeper,
           concerns: ({ spec }, { key }) => spec.pool === key,
         }),
-        onRelief(informers.storagePools, storageVolumes, clock, {
-          when: isNewsToUsers,
-          waits: ({ spec, status }) => spec.from?.kind === 'Transfer' && status?.member === undefined,
-        }),
+        onRelief(informers.storagePools, storageVolumes, clock, { when: isNewsToUsers, waits: isArriving }),
+        onRelief(informers.restrictions, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
+        onRelief(informers.members, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
         onReference(world, resource, clock),
         onChange(profiles, storageVolumes, clock, { when: isOtherSpec, concerns: isBeside }),
         onChange(snapshots, storageVolumes, clock, {
@@ -98,6 +101,11 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     },
     tools,
   );
+}
+
+/** From another cluster, and without a member so far. */
+function isArriving({ spec, status }: StorageVolume): boolean {
+  return spec.from?.kind === 'Transfer' && status?.member === undefined;
 }
 
 function listCarriedKeys(instance: Instance | undefined): readonly string[] {

@@ -75,9 +75,9 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
 /** The cluster groups that its namespace is kept to, if it is. */
 export function findAllowedGroups(
   { restrictions }: ControllerInformers,
-  instance: Instance,
+  object: Pick<Instance, 'metadata'>,
 ): readonly string[] | undefined {
-  return restrictions.get(keyBeside(instance, restrictionName))?.spec.clusterGroups;
+  return restrictions.get(keyBeside(object, restrictionName))?.spec.clusterGroups;
 }
 
 function findNeed(

@@ -10,7 +10,7 @@ export interface VolumeDeps {
   readonly listInstances: () => readonly Instance[];
   /** The object that has the volume's name in its pool on that member. */
   readonly findNamesake: (member: string) => string | undefined;
-  /** One that has its pool; the same for a whole namespace, whose volumes may have users in common. */
+  /** One that has its pool, and that its namespace may use; the same for a whole namespace, whose volumes may have users in common. */
   readonly findAnyMember: () => string | undefined;
   /** Where a snapshot of the volume's namespace is. */
   readonly memberOfSnapshot: (name: string) => string | undefined;

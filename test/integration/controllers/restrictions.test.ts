@@ -6,6 +6,7 @@ import {
   members,
   profiles,
   restrictions,
+  storageVolumes,
 } from '../../../src/api/generated/resources.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { buildInstance } from '../../support/build-objects.ts';
@@ -76,6 +77,19 @@ describe('controllers: a Restriction', function () {
     });
     await cluster.patch(restrictions, 'default', { spec: { clusterGroups: ['blue'] } });
     await waitUntil(async () => assert.equal((await cluster.get(instances, 'new'))?.status?.member, 'a'));
+  });
+
+  it('has a volume from another cluster wait for a member of its groups, too', async () => {
+    await cluster.patch(restrictions, 'default', { spec: { clusterGroups: [] } });
+    await untilListed(['Instance new clusterGroups', 'Instance old clusterGroups']);
+    await cluster.create(storageVolumes, {
+      ...{ apiVersion, kind: 'StorageVolume', metadata: { name: 'data', namespace: 'default' } },
+      spec: { pool: 'local', from: { kind: 'Transfer', name: 'data' } },
+    });
+    const read = async () => (await cluster.get(storageVolumes, 'data'))?.status;
+    await waitUntil(async () => assert.equal(findCondition(await read(), 'Placed')?.status, 'False'));
+    await cluster.patch(restrictions, 'default', { spec: { clusterGroups: ['blue'] } });
+    await waitUntil(async () => assert.equal((await read())?.member, 'a'));
   });
 
   it('keeps a group that it names from being deleted', async () => {
