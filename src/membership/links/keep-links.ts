@@ -8,6 +8,7 @@ import { controllerComponent, systemNamespace } from '../../api/names.ts';
 import { parseKey } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
+import { orAborted } from '../../base/or-aborted.ts';
 import { describeLink, type Finding } from '../../reconcilers/clusterlink/link-status.ts';
 import type { Random } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -25,7 +26,7 @@ import { probeSite } from './probe-site.ts';
 export interface KeepLinksDeps {
   /** Speaks for the cluster. */
   readonly clusterApi: ClusterApi;
-  readonly members: Pick<Informer<Member>, 'list'>;
+  readonly members: Pick<Informer<Member>, 'list' | 'synced'>;
   readonly memberName: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -52,13 +53,16 @@ export async function keepLinks(deps: KeepLinksDeps, signal: AbortSignal): Promi
   links.subscribe(({ key, before, after }) => {
     const [was, is] = [before, after].map((link) => `${link?.metadata.uid} ${link?.metadata.generation}`);
     if (was !== is) queue.add(key);
+    // With the first link: among these Secrets are the commits of all Git repositories.
+    ownSecrets.start(signal);
   });
   ownSecrets.subscribe(({ key }) => {
     for (const link of links.list())
       if (isWaitingFor(link, parseKey(key).name)) queue.add(link.metadata.name);
   });
+  // A token that is taken without our addresses leaves the other cluster with nobody to ask, for good.
+  await orAborted(deps.members.synced, signal);
   links.start(signal);
-  ownSecrets.start(signal);
   await Promise.all([queue.run(signal), events.run(signal)]);
 }
 
