@@ -6,7 +6,7 @@ export const replicaModeLabel = 'muster.dev/replica-mode';
 export const replicaClusterAnnotation = 'muster.dev/replica-cluster';
 /** On a standby Namespace, by the API: since when it is one. On a replica: what that said when the replica was last written. */
 export const standbySinceAnnotation = 'muster.dev/standby-since';
-/** On a replica: the uid of its original. */
+/** On a replica or a copy: the uid of its original. */
 export const replicaOfAnnotation = 'muster.dev/replica-of';
 /** On a replica: the moment that it holds. */
 export const replicatedAtAnnotation = 'muster.dev/replicated-at';

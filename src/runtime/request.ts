@@ -77,7 +77,18 @@ async function exchange(
     },
     signal,
   );
-  return { code: response.statusCode ?? 0, body: await readText(response, mostBytes) };
+  const text = await readText(response, mostBytes);
+  if (mostBytes < Infinity) checkValues(text, mostBytes / bytesPerValue);
+  return { code: response.statusCode ?? 0, body: text };
+}
+
+// About what real objects have. Three bytes, "{},", become a hundred in memory.
+const bytesPerValue = 16;
+
+function checkValues(json: string, most: number): void {
+  const opening = /[,[{]/g;
+  for (let count = 0; opening.test(json); count += 1)
+    if (count >= most) throw new Error(`the answer has more than ${most} values`);
 }
 
 /** An answer that is longer is an error: its sender may be another party. */

@@ -56,7 +56,6 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
   const { labels, annotations } = carryMarks(original.metadata);
   const replica = {
     [standbySinceAnnotation]: status.targetSince,
-    [replicaOfAnnotation]: pair.original.uid,
     [replicatedAtAnnotation]: status.passAt,
     [finalAnnotation]: status.sourceSince,
   } as Record<string, string>; // what is undefined is taken away
@@ -66,6 +65,7 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
     annotations: {
       ...existing.metadata.annotations,
       ...annotations,
+      ...(spec.mode === 'Move' ? {} : { [replicaOfAnnotation]: pair.original.uid }),
       ...(spec.mode === 'Replicate' ? replica : {}),
     },
   };

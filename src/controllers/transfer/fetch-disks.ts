@@ -5,6 +5,7 @@ import { transferLabel } from '../../api/replica.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import { carryMarks } from '../../reconcilers/transfer/carry-over.ts';
 import {
+  digestOf,
   listHistory,
   nameOwnSnapshot,
   overwrittenLabel,
@@ -28,8 +29,10 @@ import type { Side } from './side.ts';
 // For when the other cluster never comes back to remove them.
 const keptMs = 14 * 24 * 3_600_000;
 
-export function namePassSnapshot({ run, status }: Passage, of: SnapshotOf): string {
-  return nameOwnSnapshot(of, `transfer-${run}${status.final === true ? '-final' : ''}`);
+export function namePassSnapshot({ run, status, stored }: Passage, of: SnapshotOf): string {
+  // Who may take snapshots sees the first name. With the last one they could have a move arrive with an earlier disk.
+  const own = status.final === true ? `${digestOf(stored.metadata.uid, run)}-final` : run;
+  return nameOwnSnapshot(of, `transfer-${own}`);
 }
 
 /** Takes a snapshot of each original, and has each fetched into a snapshot of its copy: the copy itself is not touched yet. */

@@ -9,6 +9,7 @@ import {
   sayDisk,
   type Disk,
 } from '../../reconcilers/transfer/judge-plan.ts';
+import { namePassSnapshot } from './fetch-disks.ts';
 import { listPairs, requireOriginal, TransferRefused, waitFor, type Passage, type Phase } from './passage.ts';
 import { requireSameVolumes } from './plan.ts';
 import { resourceOf, type Side } from './side.ts';
@@ -49,9 +50,13 @@ export const handOver: Phase = async (passage) => {
   const { status, run, source, target, stored } = passage;
   const pairs = listPairs(passage);
   const copies = await releaseAll(passage, target, 'copy');
-  const wait = pairs.flatMap(({ copy: { name } }, index) => {
+  const wait = pairs.flatMap((pair, index) => {
     const copy = copies[index];
-    if (copy === undefined) return [{ waitsFor: `${name}, which is gone ${target.where}`, isTrouble: true }];
+    // Another one of that name, as a manifest makes it anew, has nothing of the original.
+    if (copy?.status?.restored?.snapshot !== namePassSnapshot(passage, pair.copy))
+      return [
+        { waitsFor: `${pair.copy.name}, which is gone or has another disk ${target.where}`, isTrouble: true },
+      ];
     return isThere(copy) ? [] : [waitFor(`${sayDisk(copy)} to start`, target, copy)];
   })[0];
   if (wait !== undefined && stored.metadata.deletionTimestamp === undefined) return wait;

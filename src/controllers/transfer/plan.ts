@@ -5,6 +5,7 @@ import {
   judgeExisting,
   judgeOriginal,
   listVolumesAlong,
+  mapUsers,
   type Origin,
 } from '../../reconcilers/transfer/judge-plan.ts';
 import { listPairs, TransferRefused, type Passage, type Phase } from './passage.ts';
@@ -27,8 +28,19 @@ export const plan: Phase = async (passage) => {
     const [original, existing] = [originals[index]?.found, await target.getDisk(copy)];
     refuse(original && existing && judgeExisting(spec, original, existing));
   }
+  if (spec.mode === 'Refresh') await requireUnmounted(passage);
   return 'Preparing';
 };
+
+/** It would take its new disk only when that instance next stops, and lose all that was written until then. */
+async function requireUnmounted(passage: Passage): Promise<void> {
+  const there = await passage.target.readOrigin();
+  const users = mapUsers({ ...there, instances: there.instances.filter((one) => !isAtRest(one)) });
+  for (const { copy } of listPairs(passage)) {
+    const [user] = (copy.kind === 'StorageVolume' && users.get(copy.name)) || [];
+    refuse(user && `instance ${user} runs with volume ${copy.name} ${passage.target.where}; stop it first`);
+  }
+}
 
 async function readOriginals({ spec, source }: Passage, origin: Origin) {
   const volumes = listVolumesAlong(spec, origin);

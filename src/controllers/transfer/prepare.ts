@@ -127,13 +127,13 @@ async function prepareExisting(
   return undefined;
 }
 
-/** A refresh is asked for by a person, and is meant to overwrite the copy that an earlier one has made. */
+/** A refresh is asked for by a person, and is meant to overwrite the copy that was made of this very original, and nothing else. */
 function isExpendable({ spec, status }: Passage, { original }: Pair, copy: Disk): boolean {
-  if (spec.mode === 'Refresh') return copy.spec.from?.kind === 'Transfer';
-  return (
-    isMereReplica(copy, status.targetSince) &&
-    copy.metadata.annotations?.[replicaOfAnnotation] === original.uid
-  );
+  const { annotations = {} } = copy.metadata;
+  if (annotations[replicaOfAnnotation] !== original.uid) return false;
+  return spec.mode === 'Refresh'
+    ? annotations[standbySinceAnnotation] === undefined
+    : isMereReplica(copy, status.targetSince);
 }
 
 async function keepOverwritten(

@@ -9,6 +9,7 @@ import { keyBeside, parseKey } from '../../api/resource.ts';
 import { parseSchedule } from '../../api/schedule.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { findDueMs, findOldestCopy, judgeLag, reportRun } from '../../reconcilers/replicator/report.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
@@ -144,7 +145,7 @@ async function beginDue(
     status.run = { ...run, count: await beginRun(tools, stored, run, signal) };
   } catch (error) {
     signal.throwIfAborted();
-    status.run = { ...run, refusal: describeError(error).slice(0, 1_000).toWellFormed() };
+    status.run = { ...run, refusal: briefLine(describeError(error), 1_000) };
   }
 }
 

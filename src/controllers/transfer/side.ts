@@ -1,5 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
+import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
@@ -8,6 +9,11 @@ import { readReplicaState, type ReplicaState } from '../../api/replica.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/snapshot-source.ts';
 import type { Disk, Origin } from '../../reconcilers/transfer/judge-plan.ts';
+import {
+  judgeInstanceWeight,
+  judgeOriginWeight,
+  judgeProfileWeight,
+} from '../../reconcilers/transfer/judge-weight.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 
@@ -41,6 +47,7 @@ export class Side {
 
   async getDisk({ kind, name }: SnapshotOf): Promise<Disk | undefined> {
     const found = await this.get<Disk>(snapshotSources[kind], name);
+    if (found !== undefined && kind === 'Instance') this.#refuse(judgeInstanceWeight(found as Instance)); // as was asked for
     // Whatever it claims to be.
     return found && { ...found, kind, metadata: { ...found.metadata, name } };
   }
@@ -55,11 +62,14 @@ export class Side {
 
   async readProfiles(): Promise<(name: string) => Profile | undefined> {
     const all = new Map((await this.list(profiles)).map((profile) => [profile.metadata.name, profile]));
+    for (const profile of all.values()) this.#refuse(judgeProfileWeight(profile));
     return (name) => all.get(name);
   }
 
   async readOrigin(): Promise<Origin> {
-    return { instances: await this.list(instances), getProfile: await this.readProfiles() };
+    const origin = { instances: await this.list(instances), getProfile: await this.readProfiles() };
+    this.#refuse(judgeOriginWeight(origin));
+    return origin;
   }
 
   async readState(): Promise<ReplicaState> {
@@ -97,6 +107,10 @@ export class Side {
     const { name, uid = '', deletionTimestamp } = metadata;
     if (deletionTimestamp !== undefined) return;
     await this.#ask(this.#api.delete(resource, { namespace: this.#namespace, name }, { uid }, this.#signal));
+  }
+
+  #refuse(problem: string | undefined): void {
+    if (problem !== undefined) throw new Error(`${problem} ${this.where}`);
   }
 
   /** People have to know which of the two has refused. */

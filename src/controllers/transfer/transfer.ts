@@ -6,6 +6,7 @@ import { controllerComponent, transferFinalizer } from '../../api/names.ts';
 import { readyCondition, recheckStalledMs, reportCondition } from '../../api/report-condition.ts';
 import { parseKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import { addFinalizer, hasFinalizer, isDeleting, removeFinalizer } from '../../reconcilers/finalizers.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -143,7 +144,7 @@ async function advance(
   } catch (error) {
     signal.throwIfAborted();
     if (isApiError(error, 'AlreadyExists', 'Conflict')) return { waitsFor: 'a change that has come between' };
-    const message = describeError(error).slice(0, longestMessage);
+    const message = briefLine(describeError(error), longestMessage);
     if (!isLasting(error, status)) return { waitsFor: `another try after: ${message}`, isTrouble: true };
     Object.assign(status, { phase: 'Tidying', failure: message });
     return undefined;
@@ -163,10 +164,7 @@ function describe({ phase = 'Pending', failure }: TransferStatus, wait: Waiting 
   if (phase === 'Completed') return { status: 'True', reason: phase, message: '' };
   if (phase === 'Failed') return { status: 'False', reason: phase, message: failure ?? '', isStalled: true };
   const words = [failure, wait && `waits for ${wait.waitsFor}`].filter((word) => word !== undefined);
-  const message = words
-    .join('; ')
-    .slice(0, 2 * longestMessage)
-    .toWellFormed();
+  const message = briefLine(words.join('; '), 2 * longestMessage);
   return { status: 'False', reason: wait?.isTrouble === true ? 'Retrying' : phase, message };
 }
 

@@ -45,6 +45,16 @@ describe('runtime cluster API over HTTPS', () => {
     await server.close();
   });
 
+  it("takes no answer of another party's that has so many values that they would fill the memory", async () => {
+    const wary = createClusterApi({ server: server.url, ...server.adminTls, mostAnswerBytes: 16_000 });
+    await clusterApi.create(configMaps, buildSettings({ a: 'x'.repeat(5_000) }), signal);
+    assert(await wary.get(configMaps, name, signal));
+    const data = Object.fromEntries(Array.from({ length: 600 }, (_, key) => [key, '']));
+    await clusterApi.update(configMaps, buildSettings(data), signal);
+    const error = await refusal(wary.get(configMaps, name, signal).finally(() => wary.close()));
+    assert.match(String(error.cause), /more than 1000 values/);
+  });
+
   it('creates, reads, changes and deletes, and keeps times as they are written', async () => {
     const created = await clusterApi.create(configMaps, buildSettings({ a: '1' }), signal);
     assert.match(String(created.metadata.creationTimestamp), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);

@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import type { TransferSpec, TransferStatus } from '../../../src/api/generated/transfer.ts';
+import type { KubernetesObject } from '../../../src/api/meta.ts';
+import { replicaOfAnnotation, standbySinceAnnotation } from '../../../src/api/replica.ts';
+import { fetchDisks, namePassSnapshot } from '../../../src/controllers/transfer/fetch-disks.ts';
+import { handOver } from '../../../src/controllers/transfer/hand-over.ts';
+import type { Passage } from '../../../src/controllers/transfer/passage.ts';
+import { plan } from '../../../src/controllers/transfer/plan.ts';
+import { prepare } from '../../../src/controllers/transfer/prepare.ts';
+import { Side } from '../../../src/controllers/transfer/side.ts';
+import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
+import { buildInstance, buildProfile, buildVolume, neverAborted } from '../../support/build-objects.ts';
+
+const run = '0123456789ab';
+const web = { kind: 'Instance', name: 'web' } as const;
+
+/** Answers with these objects, whatever they are, and notes what is made and deleted. */
+function openSide(objects: readonly KubernetesObject[], deeds: string[] = []): Side {
+  const list = (kind: string) => objects.filter((one) => one.kind === kind);
+  const api = {
+    get: ({ kind }: KubernetesObject, { name }: { name: string }) =>
+      kind === 'Namespace' ? { metadata: { name } } : list(kind).find((one) => one.metadata.name === name),
+    list: ({ kind }: KubernetesObject) => ({ items: list(kind) }),
+    create: (_resource: object, one: KubernetesObject) => (deeds.push(`create ${one.metadata.name}`), one),
+    mergePatch: () => undefined,
+    delete: (_resource: object, { name }: { name: string }) => deeds.push(`delete ${name}`),
+  } as unknown as ClusterApi; // all that a Side asks
+  return new Side({ own: api, linked: () => api }, 'rome', 'default', neverAborted);
+}
+
+function buildPassage(spec: TransferSpec, status: TransferStatus, source: Side, target: Side): Passage {
+  const stored = { apiVersion: '', kind: 'Transfer', metadata: { name: 'away', uid: 'secret' }, spec };
+  const disks = [{ ...spec.of, uid: 'original' }];
+  const passage = { stored, spec, status: { disks, ...status }, run, source, target };
+  return { ...passage, nowMs: 0, warn: () => undefined } as Passage;
+}
+
+describe('controllers: a Transfer', () => {
+  const move = { of: web, to: 'rome', mode: 'Move' } as const;
+  const held = buildInstance('web', { uid: 'original', spec: { hold: run } });
+
+  it('takes no snapshot for the last one that somebody has made beforehand, who has seen the first', async () => {
+    const deeds: string[] = [];
+    const early = {
+      apiVersion: '',
+      kind: 'Snapshot',
+      metadata: { name: `web.transfer-${run}-final` },
+      spec: { of: web },
+    };
+    await fetchDisks(buildPassage(move, { final: true }, openSide([held, early], deeds), openSide([held])));
+    assert.match(deeds.join(), /^create web\.transfer-[0-9a-f]{12}-final$/);
+  });
+
+  it('deletes an original for its copy, and not for another instance of that name', async () => {
+    const handOverTo = async (isCopy: boolean) => {
+      const deeds: string[] = [];
+      const passage = buildPassage(move, { final: true }, openSide([held], deeds), openSide([]));
+      const restored = isCopy ? { snapshot: namePassSnapshot(passage, web) } : undefined;
+      const target = openSide([buildInstance('web', { status: { state: 'Running', restored } })]);
+      await handOver({ ...passage, target });
+      return deeds;
+    };
+    assert.deepEqual(await handOverTo(true), ['delete web']);
+    assert.deepEqual(await handOverTo(false), []);
+  });
+
+  const volume = { ...buildVolume('data', { path: '/made' }), metadata: { name: 'data', uid: 'original' } };
+  const refresh = { of: { kind: 'StorageVolume', name: 'data' }, from: 'rome', mode: 'Refresh' } as const;
+
+  it('refreshes no volume below a running instance: what that writes would be lost when it next stops', async () => {
+    const spec = { devices: { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } } as const;
+    const planWith = (status: Instance['status']) =>
+      plan(
+        buildPassage(
+          refresh,
+          {},
+          openSide([volume]),
+          openSide([volume, buildInstance('db', { spec, status })]),
+        ),
+      );
+    await assert.rejects(planWith({ member: 'a', state: 'Running' }), /instance db runs with volume data/);
+    assert.equal(await planWith({}), 'Preparing');
+  });
+
+  for (const [what, annotations, isKept] of [
+    ['a copy of this very original', { [replicaOfAnnotation]: 'original' }, false],
+    ['a copy of something else', { [replicaOfAnnotation]: 'other' }, true],
+    ['what was moved there', {}, true],
+    ['a promoted replica', { [replicaOfAnnotation]: 'original', [standbySinceAnnotation]: 'once' }, true],
+  ] as const) {
+    it(`${isKept ? 'keeps' : 'overwrites'} ${what} at a refresh`, async () => {
+      const deeds: string[] = [];
+      const source = openSide([volume]);
+      const from = { kind: 'Transfer', name: 'earlier' } as const;
+      const copy = { ...volume, metadata: { name: 'data', annotations }, spec: { ...volume.spec, from } };
+      await prepare(buildPassage(refresh, {}, source, openSide([copy], deeds)));
+      assert.match(deeds.join(), isKept ? /^create volume-data\.overwritten-\w+$/ : /^$/);
+    });
+  }
+
+  describe('with a cluster whose objects would take hours to lay over one another', () => {
+    const naming = (count: number) =>
+      buildInstance('web', { spec: { profiles: Array<string>(count).fill('p') } });
+    const withKeys = (count: number) =>
+      buildProfile('p', {
+        spec: { config: Object.fromEntries(Array.from({ length: count }, (_, key) => [key, ''])) },
+      });
+
+    it('refuses an instance with more profiles than any has', () =>
+      assert.rejects(openSide([naming(51)]).getDisk(web), /more than 50 profiles/));
+
+    it('refuses a profile with more settings than any has', async () => {
+      await assert.rejects(openSide([withKeys(2_000)]).readProfiles(), /more than 1000 settings/);
+      const text = { ...withKeys(0), spec: { devices: 'x'.repeat(2_000) } };
+      await assert.rejects(openSide([text]).readProfiles(), /more than 1000 settings/);
+    });
+
+    it('refuses many of the largest, and takes many of the usual', async () => {
+      const many = (one: KubernetesObject) => Array<KubernetesObject>(5_000).fill(one);
+      await assert.rejects(openSide([withKeys(500), ...many(naming(50))]).readOrigin(), /too many/);
+      await openSide([withKeys(50), ...many(naming(3))]).readOrigin();
+    });
+  });
+});
