@@ -346,7 +346,7 @@ describe('daemon: links between two clusters of one member', function () {
     );
     await suffer(
       (_request, response) => void response.writeHead(403).end('{"message":"\\u001b[2J"}'),
-      /^\?\[2J$/,
+      /^\[2J$/,
     );
     let greetings = 0;
     await suffer((_request, response) => {
