@@ -2,6 +2,7 @@ import { isApiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
 import { systemClock } from '../base/clock.ts';
+import { isRecord } from '../base/is-record.ts';
 import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
 import type { ClusterApi, ListOptions } from './cluster-api.ts';
 import { createRequester, resourcePath } from './request.ts';
@@ -54,6 +55,7 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       const path = resourcePath(resource, namespaceOf(listOptions));
       const query = selectors(listOptions);
       const { metadata, items } = await send<ListBody<T>>({ method: 'GET', path, query }, signal);
+      if (!items.every(isRecord)) throw new Error(`the list at ${path} has more than objects`);
       // The items of a list carry no type of their own.
       const { apiVersion, kind } = resource;
       return {

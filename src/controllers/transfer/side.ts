@@ -13,6 +13,7 @@ import {
   judgeInstanceWeight,
   judgeOriginWeight,
   judgeProfileWeight,
+  judgeShape,
 } from '../../reconcilers/transfer/judge-weight.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
@@ -41,8 +42,12 @@ export class Side {
     this.#signal = signal;
   }
 
-  get<T extends KubernetesObject>(resource: Resource<T>, name: string): Promise<T | undefined> {
-    return this.#ask(this.#api.get(resource, { namespace: this.#namespace, name }, this.#signal));
+  async get<T extends KubernetesObject>(resource: Resource<T>, name: string): Promise<T | undefined> {
+    const found = await this.#ask(
+      this.#api.get(resource, { namespace: this.#namespace, name }, this.#signal),
+    );
+    this.#refuse(judgeShape(found));
+    return found;
   }
 
   async getDisk({ kind, name }: SnapshotOf): Promise<Disk | undefined> {
@@ -57,7 +62,9 @@ export class Side {
     labelSelector?: string,
   ): Promise<readonly T[]> {
     const options = { namespace: this.#namespace, ...(labelSelector === undefined ? {} : { labelSelector }) };
-    return (await this.#ask(this.#api.list(resource, options, this.#signal))).items;
+    const { items } = await this.#ask(this.#api.list(resource, options, this.#signal));
+    for (const item of items) this.#refuse(judgeShape(item));
+    return items;
   }
 
   async readProfiles(): Promise<(name: string) => Profile | undefined> {

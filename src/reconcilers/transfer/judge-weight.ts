@@ -1,11 +1,34 @@
 import { instanceProfiles } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
+import { isRecord } from '../../base/is-record.ts';
 import type { Origin } from './judge-plan.ts';
 
 // No schema has judged what another cluster answers. To lay profiles over one another takes the product of these numbers,
 // on the one thread of the member that leads, and then on that of the next. The first two are above what the schemas allow.
 const most = { profiles: 50, settings: 1_000, layered: 2_000_000 };
+
+const layered = [
+  'boot',
+  'cloudInit',
+  'config',
+  'devices',
+  'migration',
+  'readiness',
+  'resources',
+  'security',
+] as const;
+
+/** Where a map is copied, each letter of a text would become an entry: gigabytes, for one answer. */
+export function judgeShape(object: unknown): string | undefined {
+  const open = (value: unknown) => (isRecord(value) ? value : {});
+  const { metadata, spec } = open(object);
+  const { labels, annotations } = open(metadata);
+  const parts = [...layered, 'standby'].map((key) => open(spec)[key]);
+  return [object, metadata, labels, annotations, spec, ...parts].some((one) => typeof one === 'string')
+    ? 'an object has a text in place of a map'
+    : undefined;
+}
 
 export function judgeInstanceWeight({ spec }: Instance): string | undefined {
   return instanceProfiles(spec).length > most.profiles
@@ -20,21 +43,17 @@ export function judgeProfileWeight(profile: Profile): string | undefined {
 }
 
 export function judgeOriginWeight({ instances, getProfile }: Origin): string | undefined {
-  let layered = 0;
+  let count = 0;
   for (const { spec } of instances) {
     for (const name of instanceProfiles(spec)) {
-      layered += 1 + countSettings(getProfile(name));
-      if (layered > most.layered) return 'the instances have too many settings from profiles';
+      count += 1 + countSettings(getProfile(name));
+      if (count > most.layered) return 'the instances have too many settings from profiles';
     }
   }
   return undefined;
 }
 
 function countSettings(profile: Profile | undefined): number {
-  const { description: _description, ...parts } = profile?.spec ?? {};
-  // A text counts by its letters, as it does where a map is expected.
-  return Object.values<unknown>(parts).reduce<number>(
-    (sum, part) => sum + 1 + Object.keys(part ?? {}).length,
-    0,
-  );
+  const spec = profile?.spec ?? {};
+  return layered.reduce((sum, key) => sum + Object.keys(spec[key] ?? {}).length, 0);
 }

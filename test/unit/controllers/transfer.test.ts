@@ -112,8 +112,18 @@ describe('controllers: a Transfer', () => {
 
     it('refuses a profile with more settings than any has', async () => {
       await assert.rejects(openSide([withKeys(2_000)]).readProfiles(), /more than 1000 settings/);
-      const text = { ...withKeys(0), spec: { devices: 'x'.repeat(2_000) } };
-      await assert.rejects(openSide([text]).readProfiles(), /more than 1000 settings/);
+    });
+
+    it('refuses a text in place of a map, of which each letter would become an entry', async () => {
+      for (const part of [
+        { spec: 'x' },
+        { spec: { config: 'x' } },
+        { metadata: { name: 'web', labels: 'x' } },
+      ]) {
+        const side = openSide([{ ...naming(1), ...part } as KubernetesObject]);
+        await assert.rejects(side.getDisk(web), /a text in place of a map/);
+        await assert.rejects(side.readOrigin(), /a text in place of a map/);
+      }
     });
 
     it('refuses many of the largest, and takes many of the usual', async () => {
