@@ -109,11 +109,11 @@ export const fetchHistory: Phase = async (passage) => {
   const isMove = spec.mode === 'Move';
   const next = !isMove ? 'Tidying' : status.final === true ? 'HandingOver' : 'Stopping';
   if (spec.withoutSnapshots === true) return next;
-  const [theirs, ours] = [await source.list(snapshots), await target.list(snapshots)];
-  const byName = new Map(ours.map((one) => [one.metadata.name, one]));
-  const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
   for (const pair of listPairs(passage)) {
     await requireCopy(passage, pair);
+    const [theirs, ours] = [await listOf(source, pair.original), await listOf(target, pair.copy)];
+    const byName = new Map(ours.map((one) => [one.metadata.name, one]));
+    const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
     // A move arrives with what the original has in the end. Otherwise only what can never become whole is deleted.
     const stale = listHistory(ours, pair.copy, passage.nowMs).find(
       ({ spec: { from }, status }) =>
@@ -132,6 +132,10 @@ export const fetchHistory: Phase = async (passage) => {
   return next;
 };
 
+function listOf(side: Side, { name }: SnapshotOf): Promise<readonly Snapshot[]> {
+  return side.list(snapshots, { fieldSelector: `spec.of.name=${name}` });
+}
+
 async function fetchOne(
   passage: Passage,
   pair: Pair,
@@ -147,6 +151,8 @@ async function fetchOne(
   const { description, expiresAt } = original.spec;
   const found =
     ours.get(name) ??
+    // That of another disk may have the name.
+    (await target.get(snapshots, name)) ??
     (await target.create(snapshots, {
       metadata: { name, ...carryMarks(original.metadata) },
       spec: { of: pair.copy, description, expiresAt, from: pointAt(passage, original) },

@@ -17,7 +17,7 @@ import { resourceOf, type Side } from './side.ts';
 /** Holds the originals of a move, and waits until their member has said that the instance does not run. */
 export const stop: Phase = async (passage) => {
   const { spec, status, run, source } = passage;
-  const origin = await source.readOrigin();
+  const origin = await source.readOriginOf(await source.getDisk(spec.of));
   requireSameVolumes(passage, origin);
   for (const pair of listPairs(passage)) {
     const original = await requireOriginal(passage, pair);
@@ -133,7 +133,7 @@ async function deleteHeld(side: Side, held: Disk): Promise<void> {
 }
 
 async function deleteSnapshots({ run }: Passage, side: Side): Promise<void> {
-  for (const snapshot of await side.list(snapshots, `${transferLabel}=${run}`)) {
+  for (const snapshot of await side.list(snapshots, { labelSelector: `${transferLabel}=${run}` })) {
     const { name, labels } = snapshot.metadata;
     const disk = snapshot.spec.from === undefined ? undefined : await side.getDisk(snapshot.spec.of);
     // It would never start again. The snapshot expires by itself.

@@ -16,7 +16,7 @@ const mostVolumes = 100;
 export const plan: Phase = async (passage) => {
   const { spec, status, source, target } = passage;
   Object.assign(status, await requireModes(passage));
-  const origin = await source.readOrigin();
+  const origin = await source.readOriginOf(await source.getDisk(spec.of));
   // Only what a demotion has stopped is copied without a loss.
   const busy = status.sourceSince === undefined ? undefined : origin.instances.find((one) => !isAtRest(one));
   if (busy !== undefined) return { waitsFor: `instance ${busy.metadata.name} to stop ${source.where}` };

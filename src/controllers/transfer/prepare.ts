@@ -63,9 +63,8 @@ export async function requireSameStandby(passage: Passage): Promise<void> {
 
 /** For the original as it has just been read: its spec may have changed since the transfer began. */
 export async function carryAlong(passage: Passage, original: Instance): Promise<void> {
-  const origin = await passage.source.readOrigin();
-  const others = origin.instances.filter(({ metadata }) => metadata.name !== original.metadata.name);
-  requireSameVolumes(passage, { ...origin, instances: [...others, original] });
+  const origin = await passage.source.readOriginOf(original);
+  requireSameVolumes(passage, origin);
   await carryProfiles(passage, original, origin);
 }
 

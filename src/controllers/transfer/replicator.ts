@@ -1,7 +1,7 @@
+import { isApiError } from '../../api/api-error.ts';
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
 import { replicators as resource } from '../../api/generated/resources.ts';
-import type { Transfer } from '../../api/generated/transfer.ts';
 import { controllerComponent } from '../../api/names.ts';
 import { readReplicaState, replicatorLabel } from '../../api/replica.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
@@ -89,7 +89,7 @@ async function reconcile(
       ({ metadata }) => metadata.namespace === namespace && metadata.labels?.[replicatorLabel] === name,
     );
   const { lastRunStatus, ready } = reportRun(status, own);
-  const outgoing = own.filter((one: Transfer) => one.spec.to !== undefined && !isDeleting(one.metadata));
+  const outgoing = own.filter((one) => one.spec.to !== undefined && !isDeleting(one.metadata));
   const fresh: Saying = isLeader
     ? judgeLag(stored, outgoing, { nowMs: clock.now(), earlierDueMs })
     : {
@@ -145,6 +145,8 @@ async function beginDue(
     status.run = { ...run, count: await beginRun(tools, stored, run, signal) };
   } catch (error) {
     signal.throwIfAborted();
+    // Our own API has stumbled: the same run is begun again, and is not lost until the next one is due.
+    if (isApiError(error, 'Conflict', 'ServiceUnavailable', 'Timeout', 'TooManyRequests')) throw error;
     status.run = { ...run, refusal: briefLine(describeError(error), 1_000) };
   }
 }

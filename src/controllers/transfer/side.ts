@@ -8,14 +8,14 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { readReplicaState, type ReplicaState } from '../../api/replica.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/snapshot-source.ts';
-import type { Disk, Origin } from '../../reconcilers/transfer/judge-plan.ts';
+import { isInstance, mapUsers, type Disk, type Origin } from '../../reconcilers/transfer/judge-plan.ts';
 import {
   judgeInstanceWeight,
   judgeOriginWeight,
   judgeProfileWeight,
   judgeShape,
 } from '../../reconcilers/transfer/judge-weight.ts';
-import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import type { ClusterApi, ListOptions } from '../../runtime/cluster-api.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 
 /** How transfers reach clusters. Neither way has the rights of a controller. */
@@ -59,9 +59,9 @@ export class Side {
 
   async list<T extends KubernetesObject>(
     resource: Resource<T>,
-    labelSelector?: string,
+    selectors: Pick<ListOptions, 'fieldSelector' | 'labelSelector'> = {},
   ): Promise<readonly T[]> {
-    const options = { namespace: this.#namespace, ...(labelSelector === undefined ? {} : { labelSelector }) };
+    const options = { ...selectors, namespace: this.#namespace };
     const { items } = await this.#ask(this.#api.list(resource, options, this.#signal));
     for (const item of items) this.#refuse(judgeShape(item));
     return items;
@@ -75,6 +75,19 @@ export class Side {
 
   async readOrigin(): Promise<Origin> {
     const origin = { instances: await this.list(instances), getProfile: await this.readProfiles() };
+    this.#refuse(judgeOriginWeight(origin));
+    return origin;
+  }
+
+  /** As much of that as bears on one disk. Each transfer of a replicator asks, so all instances are listed only for volumes. */
+  async readOriginOf(disk: Disk | undefined): Promise<Origin> {
+    const own = disk !== undefined && isInstance(disk) ? [disk] : [];
+    const alone = { instances: own, getProfile: await this.readProfiles() };
+    if (disk === undefined || (own.length > 0 && mapUsers(alone).size === 0)) return alone;
+    const others = (await this.list(instances)).filter(
+      ({ metadata }) => metadata.name !== own[0]?.metadata.name,
+    );
+    const origin = { ...alone, instances: [...own, ...others] };
     this.#refuse(judgeOriginWeight(origin));
     return origin;
   }

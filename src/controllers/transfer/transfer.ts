@@ -9,6 +9,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { addFinalizer, hasFinalizer, isDeleting, removeFinalizer } from '../../reconcilers/finalizers.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
+import { findPauseMs } from '../../reconcilers/transfer/pace.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { commit } from '../../runtime/commit.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -40,7 +41,6 @@ const phases: Readonly<Partial<Record<PhaseName, Phase>>> = {
   Tidying: tidy,
 };
 
-const lookEveryMs = 500;
 const troubleRecheckMs = 5_000;
 // A cluster that is gone for good must not keep a namespace from being deleted.
 const farewellMs = 120_000;
@@ -85,8 +85,9 @@ async function reconcile(
   reportCondition(stored.metadata, status, readyCondition, saying, clock.now());
   await write();
   if (status.phase !== stored.status?.phase) return announce(tools, stored, status);
-  const recheckMs =
-    wait === undefined ? recheckStalledMs(saying, status) : wait.isTrouble ? troubleRecheckMs : lookEveryMs;
+  if (wait !== undefined)
+    return { recheckMs: wait.isTrouble ? troubleRecheckMs : findPauseMs(status, clock.now()) };
+  const recheckMs = recheckStalledMs(saying, status);
   return recheckMs === undefined ? undefined : { recheckMs };
 }
 

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { Side } from '../../../../src/controllers/transfer/side.ts';
+import type { Disk } from '../../../../src/reconcilers/transfer/judge-plan.ts';
+import { buildInstance, buildVolume, neverAborted } from '../../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+
+describe('controllers/transfer/side: the instances that are read for one disk', () => {
+  const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } as const;
+  const [web, db] = [buildInstance('web'), buildInstance('db', { spec: { devices } })];
+  const own = new MemoryClusterApi([web, db]);
+  const side = new Side({ own, linked: () => own }, undefined, 'default', neverAborted);
+  const cases: readonly (readonly [string, Disk | undefined, readonly string[]])[] = [
+    ['are no others for one without volumes', web, ['web']],
+    ['are all for one whose volume others may name', db, ['db', 'web']],
+    ['are all for a volume', buildVolume('web'), ['db', 'web']],
+    ['are none for what is not there', undefined, []],
+  ];
+  for (const [what, disk, want] of cases) {
+    it(what, async () => {
+      const { instances } = await side.readOriginOf(disk);
+      assert.deepEqual(instances.map(({ metadata }) => metadata.name).toSorted(), want);
+    });
+  }
+});
