@@ -3,6 +3,7 @@ import type { ClusterLink } from './generated/cluster-link.ts';
 import { clusterLinks } from './generated/resources.ts';
 import { linkTokenPlace } from './link.ts';
 import { systemNamespace } from './names.ts';
+import { decodeSecretText, encodeSecretText } from './secret-text.ts';
 
 /**
  * Whom a link trusts, and with what it proves itself. It stands in a Secret and not in the link's status: who may write
@@ -45,14 +46,14 @@ export function linkRecordPlace(linkName: string): { readonly namespace: string;
 
 export function buildLinkRecordSecret(link: ClusterLink, record: LinkRecord): Secret {
   return buildOwned(link, linkRecordPlace(link.metadata.name), {
-    [recordKey]: encode(JSON.stringify(record)),
+    [recordKey]: encodeSecretText(JSON.stringify(record)),
   });
 }
 
 /** Undefined where there is none, or it is that of another link. */
 export function readLinkRecord(link: ClusterLink, secret: Secret | undefined): LinkRecord | undefined {
   try {
-    const record = JSON.parse(decode(secret?.data?.[recordKey])) as LinkRecord; // only members write it
+    const record = JSON.parse(decodeSecretText(secret?.data?.[recordKey])) as LinkRecord; // only members write it
     return record.uid === link.metadata.uid ? record : undefined;
   } catch {
     return undefined; // A parser's message would quote the key.
@@ -60,12 +61,12 @@ export function readLinkRecord(link: ClusterLink, secret: Secret | undefined): L
 }
 
 export function buildLinkTokenSecret(link: ClusterLink, token: string): Secret {
-  return buildOwned(link, linkTokenPlace(link.metadata.name), { token: encode(token) });
+  return buildOwned(link, linkTokenPlace(link.metadata.name), { token: encodeSecretText(token) });
 }
 
 export function readLinkTokenSecret(secret: Secret | undefined): string | undefined {
   const token = secret?.data?.['token'];
-  return token === undefined ? undefined : decode(token);
+  return token === undefined ? undefined : decodeSecretText(token);
 }
 
 /** It goes when the link does. */
@@ -73,12 +74,4 @@ function buildOwned(link: ClusterLink, place: Secret['metadata'], data: Record<s
   const { name, uid = '' } = link.metadata;
   const owner = { apiVersion: clusterLinks.apiVersion, kind: clusterLinks.kind, name, uid };
   return { apiVersion: 'v1', kind: 'Secret', metadata: { ...place, ownerReferences: [owner] }, data };
-}
-
-function encode(text: string): string {
-  return Buffer.from(text).toString('base64');
-}
-
-function decode(base64 = ''): string {
-  return Buffer.from(base64, 'base64').toString();
 }

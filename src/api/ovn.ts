@@ -1,5 +1,6 @@
 import type { Cluster } from './generated/cluster.ts';
 import type { Network } from './generated/network.ts';
+import { decodeSecretText } from './secret-text.ts';
 
 /** In the system namespace: the key that signs for the OVN that Muster runs. */
 export const ovnAuthoritySecret = 'ovn-authority';
@@ -42,7 +43,7 @@ export function listRemotes({ spec, status }: Cluster, database: OvnDatabase): r
 export function parseClientSecret(data: Readonly<Record<string, string>> = {}): OvnCredentials {
   const read = (key: string): string => {
     const value = data[key];
-    if (value !== undefined) return Buffer.from(value, 'base64').toString();
+    if (value !== undefined) return decodeSecretText(value);
     throw new Error(
       `spec.ovn of the Cluster names ssl addresses, so the Secret ${ovnClientSecret} in muster-system needs ${key}`,
     );

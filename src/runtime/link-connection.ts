@@ -1,5 +1,5 @@
 import { linkProxyPath } from '../api/link.ts';
-import { openApiConnection, type ApiConnection, type ApiEndpoint } from './api-connection.ts';
+import type { ApiEndpoint } from './api-connection.ts';
 
 /**
  * The other cluster of a ClusterLink, as the link's identity, for whatever takes an endpoint (`createClusterApi`,
@@ -12,8 +12,4 @@ import { openApiConnection, type ApiConnection, type ApiEndpoint } from './api-c
  */
 export function linkEndpoint(own: ApiEndpoint, linkName: string): ApiEndpoint {
   return { ...own, server: own.server.replace(/\/$/, '') + linkProxyPath(linkName) };
-}
-
-export function openLinkConnection(own: ApiEndpoint, linkName: string): ApiConnection {
-  return openApiConnection(linkEndpoint(own, linkName));
 }

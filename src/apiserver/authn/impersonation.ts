@@ -1,7 +1,7 @@
 import { apiError } from '../../api/api-error.ts';
 import { type Authorizer, checkRight } from '../authz/authorizer.ts';
 import { type AnyRequest, headerOf } from '../http/exchange.ts';
-import { type User, authenticatedGroup, userOfAccount } from './user.ts';
+import { type User, authenticatedGroup, parseAccount, userOfAccount } from './user.ts';
 
 const unsupported = /^impersonate-(?:uid|extra-)/;
 
@@ -30,11 +30,6 @@ export function checkMayActAs(user: User, { name, groups }: User, authorizer: Au
     ...groups.map((group) => ({ resource: 'groups', name: group })),
   ];
   for (const other of others) checkRight(authorizer, user, { verb: 'impersonate', group: '', ...other });
-}
-
-function parseAccount(user: string): { readonly namespace: string; readonly name: string } | undefined {
-  const [, namespace, name] = /^system:serviceaccount:([a-z0-9-]+):([a-z0-9.-]+)$/.exec(user) ?? [];
-  return namespace === undefined || name === undefined ? undefined : { namespace, name };
 }
 
 function splitGroups(header: string | undefined): string[] {

@@ -25,3 +25,11 @@ export function userOfAccount(namespace: string, name: string): User {
 export function unauthorized(): Error {
   return apiError('Unauthorized', 'Unauthorized');
 }
+
+/** The ServiceAccount that has this name as a user; undefined for everybody else. */
+export function parseAccount(
+  user: string,
+): { readonly namespace: string; readonly name: string } | undefined {
+  const [, namespace, name] = /^system:serviceaccount:([a-z0-9-]+):([a-z0-9.-]+)$/.exec(user) ?? [];
+  return namespace === undefined || name === undefined ? undefined : { namespace, name };
+}

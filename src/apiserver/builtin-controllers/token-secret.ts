@@ -1,5 +1,6 @@
 import type { ObjectMeta } from '../../api/meta.ts';
 import { isApiError } from '../../api/api-error.ts';
+import { decodeSecretText, encodeSecretText } from '../../api/secret-text.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries, followPrefix } from '../registry/follow-prefix.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
@@ -104,12 +105,17 @@ async function fill(
   const metadata = metadataOf(secret);
   const { namespace = '', annotations } = metadata;
   const data = asObject(secret['data']);
-  const constant = { 'ca.crt': encode(authorities().join('')), namespace: encode(namespace) };
+  const constant = {
+    'ca.crt': encodeSecretText(authorities().join('')),
+    namespace: encodeSecretText(namespace),
+  };
   const isGood = await isTokenOf(uid, tokens, data['token']);
   const isFilled = Object.entries(constant).every(([key, value]) => data[key] === value);
   if (isGood && isFilled && annotations?.[tokenSecret.accountUid] === uid) return undefined;
   const self = { name: metadata.name, uid: metadata.uid ?? '' };
-  const token = isGood ? data['token'] : encode(await tokens.issueFor(self, { namespace, name, uid }));
+  const token = isGood
+    ? data['token']
+    : encodeSecretText(await tokens.issueFor(self, { namespace, name, uid }));
   return {
     ...withMetadata(secret, { ...metadata, annotations: { ...annotations, [tokenSecret.accountUid]: uid } }),
     data: { ...data, ...constant, token },
@@ -120,14 +126,10 @@ async function fill(
 async function isTokenOf(uid: string, tokens: ControllerContext['tokens'], token: unknown): Promise<boolean> {
   if (asText(token) === '') return false;
   try {
-    const user = await tokens.verify(Buffer.from(asText(token), 'base64').toString());
+    const user = await tokens.verify(decodeSecretText(asText(token)));
     return user.uid === uid;
   } catch (error) {
     if (isApiError(error, 'Unauthorized')) return false;
     throw error;
   }
-}
-
-function encode(text: string): string {
-  return Buffer.from(text).toString('base64');
 }

@@ -2,7 +2,7 @@ import { musterGroup } from '../../api/meta.ts';
 import { permissions, type Permission } from '../../api/permissions.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { listLogins } from '../authn/identities.ts';
-import { authenticatedGroup, userOfAccount, type User } from '../authn/user.ts';
+import { authenticatedGroup, parseAccount, userOfAccount, type User } from '../authn/user.ts';
 import { checkRight, everywhere, isSubject, type Authorizer, type Grant } from '../authz/authorizer.ts';
 import type { Subject } from '../authz/parse-policy.ts';
 import { isPathAttributes, type Attributes } from '../authz/policy-rule.ts';
@@ -85,10 +85,10 @@ function findWhatCan(
 }
 
 function findUser(store: Store, name: string): User {
-  const [, namespace, account] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(name) ?? [];
-  return namespace === undefined || account === undefined
+  const account = parseAccount(name);
+  return account === undefined
     ? { name, groups: [...(listLogins(store).get(name) ?? []), authenticatedGroup] }
-    : userOfAccount(namespace, account);
+    : userOfAccount(account.namespace, account.name);
 }
 
 function describe({ binding, namespace }: Grant, { namespace: home, ...subject }: Subject): Permission {

@@ -1,6 +1,7 @@
 import { secrets } from '../../api/builtin.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { systemNamespace } from '../../api/names.ts';
+import { decodeSecretText } from '../../api/secret-text.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 
 /** Runs a program on the leader's host with this standard input. Rejects when it cannot be run or takes too long. */
@@ -28,7 +29,7 @@ export function createFenceAgents(clusterApi: Pick<ClusterReader, 'get'>, runHoo
     if (secret === undefined)
       throw new Error(`secret "${name}" does not exist in namespace ${systemNamespace}`);
     return Object.entries(secret.data ?? {}).map(
-      ([key, value]) => [key, Buffer.from(value, 'base64').toString().trimEnd()] as const,
+      ([key, value]) => [key, decodeSecretText(value).trimEnd()] as const,
     );
   }
 

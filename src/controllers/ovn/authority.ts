@@ -2,6 +2,7 @@ import { createPublicKey, X509Certificate } from 'node:crypto';
 import { secrets } from '../../api/builtin.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { ovnAuthoritySecret, type OvnCredentials, type OvnSigner, type SigningKey } from '../../api/ovn.ts';
+import { decodeSecretText } from '../../api/secret-text.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
@@ -19,7 +20,7 @@ export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner,
   const name = { namespace: systemNamespace, name: ovnAuthoritySecret };
   async function load(signal: AbortSignal): Promise<SigningKey> {
     const { data } = (await clusterApi.get(secrets, name, signal)) ?? {};
-    const decode = (key: string): string => Buffer.from(data?.[key] ?? '', 'base64').toString();
+    const decode = (key: string): string => decodeSecretText(data?.[key]);
     if (data !== undefined) return { certPem: decode('tls.crt'), keyPem: decode('tls.key') };
     const made = await signer.createAuthority(clock.now());
     const stringData = { 'tls.crt': made.certPem, 'tls.key': made.keyPem };

@@ -5,6 +5,7 @@ import { secrets } from '../../api/builtin.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import { syncRequestAnnotation, webhookPath } from '../../api/git.ts';
 import type { ObjectName } from '../../api/resource.ts';
+import { decodeSecretText } from '../../api/secret-text.ts';
 import { textAnswer, type Answer } from '../../apiserver/http/answer.ts';
 import { headerOf, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
@@ -59,9 +60,7 @@ async function readToken(
 ): Promise<string | undefined> {
   const name = (await clusterApi.get(gitRepositories, place, signal))?.spec.webhookSecretName;
   const secret = name === undefined ? undefined : await clusterApi.get(secrets, { ...place, name }, signal);
-  const token = Buffer.from(secret?.data?.['token'] ?? '', 'base64')
-    .toString()
-    .trim();
+  const token = decodeSecretText(secret?.data?.['token']).trim();
   return token === '' ? undefined : token;
 }
 

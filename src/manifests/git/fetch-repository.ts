@@ -4,6 +4,7 @@ import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { GitError, syncRequestAnnotation, type GitFetcher } from '../../api/git.ts';
 import { clusterName } from '../../api/names.ts';
+import { decodeSecretText } from '../../api/secret-text.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 import { isManifest } from '../read-directory.ts';
@@ -60,8 +61,5 @@ async function readSecret(
   if (name === undefined) return {};
   const secret = await clusterApi.get(secrets, { ...metadata, name }, signal);
   const entries = Object.entries(secret?.data ?? {});
-  return (
-    secret &&
-    Object.fromEntries(entries.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]))
-  );
+  return secret && Object.fromEntries(entries.map(([key, value]) => [key, decodeSecretText(value)]));
 }

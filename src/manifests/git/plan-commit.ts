@@ -3,6 +3,7 @@ import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositoryLabel } from '../../api/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
+import { encodeSecretText } from '../../api/secret-text.ts';
 import { isRecord } from '../../base/is-record.ts';
 import { buildDesired } from '../apply-manifest.ts';
 import type { Inventory } from '../inventory.ts';
@@ -74,6 +75,6 @@ function withEncodedData(object: Secret): Secret {
   if (object.kind !== 'Secret' || object.apiVersion !== 'v1' || !isRecord(stringData)) return object;
   const entries = Object.entries<unknown>(stringData);
   if (!entries.every((entry): entry is [string, string] => typeof entry[1] === 'string')) return object;
-  const encoded = entries.map(([key, value]) => [key, Buffer.from(value).toString('base64')] as const);
+  const encoded = entries.map(([key, value]) => [key, encodeSecretText(value)] as const);
   return { ...rest, data: { ...rest.data, ...Object.fromEntries(encoded) } };
 }

@@ -1,6 +1,7 @@
 import { createHash, createPublicKey } from 'node:crypto';
 import { secrets, type Secret } from '../../api/builtin.ts';
 import { systemNamespace } from '../../api/names.ts';
+import { decodeSecretText, encodeSecretText } from '../../api/secret-text.ts';
 import type { HeldCertificate } from '../../reconcilers/cluster/acme-plan.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { listHosts } from '../authority/shown-identity.ts';
@@ -61,7 +62,7 @@ export async function ensureAccountKey(
 ): Promise<string> {
   const stored = await clusterApi.get(secrets, accountPlace, signal);
   if (stored !== undefined) return readAccountKey(stored);
-  const data = { [accountKey]: Buffer.from(createPrivateKeyPem()).toString('base64') };
+  const data = { [accountKey]: encodeSecretText(createPrivateKeyPem()) };
   return readAccountKey(
     await clusterApi.create(
       secrets,
@@ -72,7 +73,7 @@ export async function ensureAccountKey(
 }
 
 function readAccountKey({ data = {} }: Secret): string {
-  return Buffer.from(data[accountKey] ?? '', 'base64').toString();
+  return decodeSecretText(data[accountKey]);
 }
 
 /** RFC 7638, of an elliptic key. Undefined without one. */

@@ -1,5 +1,6 @@
 import type { Secret } from '../../api/builtin.ts';
 import { systemNamespace } from '../../api/names.ts';
+import { decodeSecretText, encodeSecretText } from '../../api/secret-text.ts';
 
 /** Where the certificate is kept that people have brought for the API: a Secret as other tools make them too. */
 export const apiCertificatePlace = { namespace: systemNamespace, name: 'api-certificate' } as const;
@@ -17,19 +18,11 @@ export function buildApiCertificateSecret({ certPem, keyPem }: CertificateFiles)
     kind: 'Secret',
     metadata: { ...apiCertificatePlace },
     type: secretType,
-    data: { 'tls.crt': encode(certPem), 'tls.key': encode(keyPem) },
+    data: { 'tls.crt': encodeSecretText(certPem), 'tls.key': encodeSecretText(keyPem) },
   };
 }
 
 /** Texts that are missing are empty: reading the chain says what is wrong with it. */
 export function parseApiCertificateSecret({ data = {} }: Secret): CertificateFiles {
-  return { certPem: decode(data['tls.crt']), keyPem: decode(data['tls.key']) };
-}
-
-function encode(text: string): string {
-  return Buffer.from(text).toString('base64');
-}
-
-function decode(base64 = ''): string {
-  return Buffer.from(base64, 'base64').toString();
+  return { certPem: decodeSecretText(data['tls.crt']), keyPem: decodeSecretText(data['tls.key']) };
 }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Secret } from '../../api/builtin.ts';
 import { systemNamespace } from '../../api/names.ts';
 import type { ObjectName } from '../../api/resource.ts';
+import { decodeSecretText, encodeSecretText } from '../../api/secret-text.ts';
 import { fingerprintOf } from '../pki/keys.ts';
 
 /** What the cluster keeps of a join token: enough to recognise it, not enough to use it. */
@@ -35,12 +36,12 @@ export function buildJoinTokenSecret(token: StoredJoinToken): Secret {
     metadata: { ...nameJoinTokenSecret(memberName), labels: { [joinTokenLabel]: 'true' } },
     type: joinTokenSecretType,
     data: {
-      memberName: encode(memberName),
-      secretSha256: encode(secretSha256),
-      expiresAt: encode(expiresAt),
-      ...(authoritySha256 === undefined ? {} : { authoritySha256: encode(authoritySha256) }),
-      ...(claimedBy === undefined ? {} : { claimedBy: encode(claimedBy) }),
-      ...(text === undefined || claimedBy !== undefined ? {} : { token: encode(text) }),
+      memberName: encodeSecretText(memberName),
+      secretSha256: encodeSecretText(secretSha256),
+      expiresAt: encodeSecretText(expiresAt),
+      ...(authoritySha256 === undefined ? {} : { authoritySha256: encodeSecretText(authoritySha256) }),
+      ...(claimedBy === undefined ? {} : { claimedBy: encodeSecretText(claimedBy) }),
+      ...(text === undefined || claimedBy !== undefined ? {} : { token: encodeSecretText(text) }),
     },
   };
 }
@@ -51,11 +52,11 @@ export function parseJoinTokenSecret({ type, data = {} }: Secret): StoredJoinTok
   if (type !== joinTokenSecretType || memberName === undefined || secretSha256 === undefined)
     return undefined;
   return {
-    memberName: decode(memberName),
-    secretSha256: decode(secretSha256),
-    expiresAt: decode(expiresAt ?? ''),
-    ...(authoritySha256 === undefined ? {} : { authoritySha256: decode(authoritySha256) }),
-    ...(claimedBy === undefined ? {} : { claimedBy: decode(claimedBy) }),
+    memberName: decodeSecretText(memberName),
+    secretSha256: decodeSecretText(secretSha256),
+    expiresAt: decodeSecretText(expiresAt ?? ''),
+    ...(authoritySha256 === undefined ? {} : { authoritySha256: decodeSecretText(authoritySha256) }),
+    ...(claimedBy === undefined ? {} : { claimedBy: decodeSecretText(claimedBy) }),
   };
 }
 
@@ -69,12 +70,4 @@ export function isOfAuthority(
 
 export function hashJoinSecret(secret: string): string {
   return createHash('sha256').update(secret).digest('hex');
-}
-
-function encode(text: string): string {
-  return Buffer.from(text).toString('base64');
-}
-
-function decode(base64: string): string {
-  return Buffer.from(base64, 'base64').toString();
 }

@@ -6,6 +6,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isRecord } from '../../base/is-record.ts';
 import { briefLine } from '../../base/plain-line.ts';
+import { readText } from '../../runtime/request.ts';
 import { dialMember, StrangerError, type LinkTrust } from './dial-link.ts';
 
 export interface Question {
@@ -60,7 +61,8 @@ async function exchange(
     asked.on('error', () => undefined).end(content && JSON.stringify(content)); // heard below, or by who reads the answer
     const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // what the event carries
     const { statusCode: code = 0 } = response;
-    const body = await readObject(response);
+    const said: unknown = JSON.parse(await readText(response, mostBytes));
+    const body = isRecord(said) ? said : {};
     if (code === 200) return { kind: 'answered', body, key };
     const message =
       typeof body['message'] === 'string' ? briefLine(body['message'], mostSaidChars) : `it answers ${code}`;
@@ -68,16 +70,4 @@ async function exchange(
   } finally {
     socket.destroy();
   }
-}
-
-async function readObject(response: IncomingMessage): Promise<Readonly<Record<string, unknown>>> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > mostBytes) throw new Error(`its answer is longer than ${mostBytes} bytes`);
-    chunks.push(chunk);
-  }
-  const body: unknown = JSON.parse(Buffer.concat(chunks).toString());
-  return isRecord(body) ? body : {};
 }

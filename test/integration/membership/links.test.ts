@@ -16,9 +16,9 @@ import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.t
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { readIdentity } from '../../../src/membership/files/member-identity.ts';
 import { fingerprintOf } from '../../../src/membership/pki/keys.ts';
-import type { ApiEndpoint } from '../../../src/runtime/api-connection.ts';
+import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-connection.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
-import { linkEndpoint, openLinkConnection } from '../../../src/runtime/link-connection.ts';
+import { linkEndpoint } from '../../../src/runtime/link-connection.ts';
 import { requestOnce } from '../../../src/runtime/request.ts';
 import { grant, whoAmI } from '../../support/rights.ts';
 import { DaemonCluster } from '../../support/daemon-cluster.ts';
@@ -303,7 +303,7 @@ describe('daemon: links between two clusters of one member', function () {
       response.addTrailers({ 'muster-outcome': 'complete' });
       request.pipe(response);
     };
-    const connection = openLinkConnection(admin('b'), 'echo');
+    const connection = openApiConnection(linkEndpoint(admin('b'), 'echo'));
     const asked = connection.begin({ method: 'PUT', path: '/transfer', headers: {} }, signal);
     asked.write('first ');
     const [response] = (await once(asked, 'response')) as [IncomingMessage];
