@@ -83,6 +83,9 @@ spec:
                 - rule: "!has(self.source.url) || !self.source.url.startsWith('http://') || has(self.digest)"
                   fieldPath: .digest
                   message: what comes over http:// may be changed on its way, so its digest has to be said
+                - rule: '!has(self.source.file) || has(self.source.member) || has(self.digest)'
+                  fieldPath: .source.member
+                  message: a file needs the name of the member that has it, or its digest if it is yet to be sent
                 - rule: '!self.?autoUpdate.orValue(false) || (has(self.source.remote) && !has(self.digest))'
                   fieldPath: .autoUpdate
                   message: only an image of a remote can be updated, and none that a digest pins to one version
@@ -96,9 +99,9 @@ spec:
                     or a snapshot. Afterwards members fetch it from one another.
                   type: object
                   x-kubernetes-validations:
-                    - rule: has(self.file) == has(self.member)
+                    - rule: has(self.file) || !has(self.member)
                       fieldPath: .member
-                      message: a file needs the name of the member that has it, and only a file does
+                      message: only a file needs the name of the member that has it
                     - rule: has(self.remote) == has(self.alias)
                       fieldPath: .alias
                       message: an image of a remote is named by its alias there, such as debian/13
@@ -115,7 +118,9 @@ spec:
                       maxLength: 255
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9._+-]*$
                     member:
-                      description: The name of the Member that has the file.
+                      description: >-
+                        The name of the Member that has the file. Without one the cluster chooses, as status.importer says,
+                        and the file is sent to the sub-resource content.
                       type: string
                       minLength: 1
                       maxLength: 253

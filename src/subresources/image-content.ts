@@ -2,6 +2,7 @@ import { pipeline } from 'node:stream/promises';
 import { apiError, isApiError } from '../api/api-error.ts';
 import type { Image } from '../api/generated/image.ts';
 import { images } from '../api/generated/resources.ts';
+import { importerOf } from '../api/image-source.ts';
 import { musterGroup } from '../api/meta.ts';
 import { keyOf } from '../api/resource.ts';
 import type {
@@ -56,9 +57,11 @@ async function send(
 async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceRequest): Promise<void> {
   const { memberName, clock, find, uploads } = deps;
   const { name } = image.metadata;
-  const { member } = image.spec.source;
+  const member = importerOf(image);
   const surroundings = find();
-  if (member === undefined) throw apiError('Conflict', `image ${name} does not come from a file`);
+  if (image.spec.source.file === undefined)
+    throw apiError('Conflict', `image ${name} does not come from a file`);
+  if (member === undefined) throw apiError('Conflict', `no member is chosen for image ${name} yet`);
   // What has this very digest is what is being sent.
   if (image.status?.digest !== undefined && image.spec.digest === undefined) {
     throw apiError('Conflict', `image ${name} has its content already`);

@@ -9,6 +9,7 @@ import type { Resource } from '../../src/api/resource.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { clusterTimeoutMs, type TestCluster, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
+import { musterAs } from '../support/muster-as.ts';
 import { createTenant, type Tenant } from '../support/tenant.ts';
 
 interface Owner extends Tenant {
@@ -70,6 +71,16 @@ describe('cluster: two tenants', function () {
       codes,
       paths.map((one) => [one, 403]),
     );
+  });
+
+  it('sends an image of its own, and asks the doctor, without seeing the members', async () => {
+    const { address, dataDirectory } = cluster().lab.member(1);
+    const muster = musterAs(cluster().directory, `https://${address}`, owners.blue.tls);
+    const sent = await muster(
+      `image import ${dataDirectory}/import/default/busybox.tar.xz --alias own -n blue`,
+    );
+    assert.match(sent.stderr, /"own" is here\n$/);
+    assert.match((await muster('doctor')).stdout, /^\? +cluster +not looked at: .*forbidden/m);
   });
 
   it('the digest of an image is no key to it', async () => {

@@ -54,7 +54,7 @@ export interface ImageSource {
    */
   file?: string | undefined;
   /**
-   * The name of the Member that has the file.
+   * The name of the Member that has the file. Without one the cluster chooses, as status.importer says, and the file is sent to the sub-resource content.
    */
   member?: string | undefined;
   /**

@@ -115,15 +115,15 @@ interface Tree extends Pick<SentImage, 'type'> {
 export async function withImage<T>(
   connection: ClusterConnection,
   { archive, entry, disk, member, type }: Tree,
-  use: (image: string) => Promise<T>,
+  use: (image: string, member: string | undefined) => Promise<T>,
 ): Promise<T> {
   const { clusterApi, namespace, signal } = connection;
   const name = `import-${randomBytes(4).toString('hex')}`;
   const open = (): Readable => Readable.from(archive.read(entry), { objectMode: false });
   const annotations = { [exportedAnnotation]: 'true' };
-  await sendImage(connection, name, { ...disk, annotations, open, file: name, member, type });
+  const holder = await sendImage(connection, name, { ...disk, annotations, open, file: name, member, type });
   try {
-    return await use(name);
+    return await use(name, holder);
   } finally {
     const image = await clusterApi.get(images, { name, namespace }, signal);
     if (entry === diskEntry && image?.status?.templates !== undefined) {

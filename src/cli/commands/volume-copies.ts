@@ -5,7 +5,6 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { diskEntry } from '../export/export-index.ts';
-import { chooseMember } from '../images/send-image.ts';
 import { requireExisting } from '../instances/require-existing.ts';
 import { getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';
@@ -79,12 +78,11 @@ export async function importVolume(
     throw new UsageError(`${file} holds an instance; for that there is "muster import"`);
   await requirePlace(connection, pool, target);
   const name = given ?? volume.name;
-  const member = target ?? (await chooseMember(connection));
   const { contentType, shared, size, description, snapshots: schedule } = volume.spec;
-  const { metadata } = await withImage(
+  const { metadata, spec } = await withImage(
     connection,
-    { archive, entry: diskEntry, disk, member },
-    async (image) => {
+    { archive, entry: diskEntry, disk, member: target },
+    async (image, member) => {
       const from = { kind: 'Image', name: image } as const;
       const made = await makeVolume(connection, name, {
         pool,
@@ -99,6 +97,7 @@ export async function importVolume(
       return waitUntilReady(connection, storageVolumes, made);
     },
   );
+  const { member } = spec;
   const of = { kind: 'StorageVolume', name: metadata.name } as const;
   for (const one of snapshots)
     await bringSnapshot(
@@ -107,7 +106,7 @@ export async function importVolume(
       { of, name: nameVolumeSnapshot(of.name, one.name), member },
       one,
     );
-  console.error(`Volume ${name} is on ${member} with ${snapshots.length} snapshots`);
+  console.error(`Volume ${name} is on ${member ?? 'its member'} with ${snapshots.length} snapshots`);
 }
 
 /** It expires, in case this program does not live to delete it. */

@@ -1,9 +1,10 @@
 import type { Readable } from 'node:stream';
-import { isTrue } from '../../api/conditions.ts';
-import { images, members } from '../../api/generated/resources.ts';
+import { images } from '../../api/generated/resources.ts';
+import { importerOf } from '../../api/image-source.ts';
 import { resourcePath } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { waitUntil } from '../wait-until-ready.ts';
 import { waitForImage } from './fetch-image.ts';
 import type { Image } from '../../api/generated/image.ts';
 
@@ -15,19 +16,19 @@ export interface SentImage extends Pick<Image['spec'], 'type'> {
   readonly open: () => Readable;
   /** What it is called where somebody would put it by hand. */
   readonly file: string;
-  /** Who is to have it; any that is online unless said. */
+  /** Who is to have it; unless said the cluster chooses, for a tenant cannot see the members. */
   readonly member?: string | undefined;
 }
 
-/** Makes an image of what is here, and waits until it can be used. Its member checks the digest. */
+/** Makes an image of what is here, and waits until it can be used. Answers its member, which checks the digest. */
 export async function sendImage(
   connection: ClusterConnection,
   name: string,
   { annotations, digest, metadataBytes, open, file, member, type }: SentImage,
-): Promise<void> {
+): Promise<string | undefined> {
   const { clusterApi, endpoint, namespace, signal } = connection;
   const { apiVersion, kind } = images;
-  const spec = { source: { file, member: member ?? (await chooseMember(connection)) }, digest, type };
+  const spec = { source: { file, member }, digest, type };
   const image = await clusterApi.create(
     images,
     { apiVersion, kind, metadata: { name, namespace, ...(annotations && { annotations }) }, spec },
@@ -36,19 +37,12 @@ export async function sendImage(
   const query = metadataBytes === undefined ? '' : `?metadataBytes=${metadataBytes}`;
   const path = `${resourcePath(images, { name, namespace })}/content${query}`;
   try {
+    await waitUntil(connection, images, image, (seen) => importerOf(seen) !== undefined);
     (await sendContent(endpoint, { method: 'PUT', path, body: open() }, signal)).resume();
   } catch (error) {
     // Nobody else would bring what is missing.
     await clusterApi.delete(images, { name, namespace }, {}, signal);
     throw error;
   }
-  await waitForImage(connection, image);
-}
-
-export async function chooseMember({ clusterApi, signal }: ClusterConnection): Promise<string> {
-  const { items } = await clusterApi.list(members, {}, signal);
-  const online = items.filter(({ status }) => isTrue(status, 'Online')).map(({ metadata }) => metadata.name);
-  const chosen = online[Math.floor(Math.random() * online.length)];
-  if (chosen === undefined) throw new Error('no member is online that could take it');
-  return chosen;
+  return importerOf(await waitForImage(connection, image));
 }

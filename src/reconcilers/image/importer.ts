@@ -11,7 +11,7 @@ export interface ImporterDeps {
   readonly memberOfSnapshot: (name: string) => string | undefined;
 }
 
-/** Chooses who gets an image from its url or remote, and another one while that member is away. */
+/** Chooses who gets an image from its url or remote, or is sent its file, and another one while that member is away. */
 export const importer: Step<Draft<Image>, ImporterDeps> = {
   run(draft, { listOnlineMembers, memberOfSnapshot }) {
     const { spec, status } = draft;

@@ -177,6 +177,8 @@ const cases: Record<string, readonly Case[]> = {
     { spec: { source: { ...source, file: '../secrets' } }, refused: ['spec.source.file'] },
     { spec: { source: { ...source, file: '.hidden' } }, refused: ['spec.source.file'] },
     { spec: { source: { file: 'a.tar' } }, refused: ['spec.source.member'] },
+    { spec: { source: { file: 'a.tar' }, digest: `sha256:${'0'.repeat(64)}` } },
+    { spec: { source: { member: 'n1' } }, refused: ['spec.source.member'] },
     { spec: { source: { remote: 'images', alias: 'debian/13' } } },
     { spec: { source: { snapshot: 'web.before' } } },
     { spec: { source: { snapshot: 'web.before', remote: 'images', alias: 'a' } }, refused: ['spec.source'] },
