@@ -1,3 +1,4 @@
+import { isApiError } from '../../api/api-error.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, type Finding } from '../doctor/finding.ts';
@@ -29,7 +30,7 @@ async function examineCluster({ kubeconfig }: GlobalFlags): Promise<readonly Fin
     const reading = await withCluster(kubeconfig, readCluster, patienceMs);
     return judgeCluster(reading);
   } catch (error) {
-    if (error instanceof NoClusterNamed) {
+    if (error instanceof NoClusterNamed || isApiError(error, 'Forbidden')) {
       return [{ subject: 'cluster', state: 'unknown', message: `not looked at: ${error.message}` }];
     }
     const help = 'look at the member of the kubeconfig, or name another one';

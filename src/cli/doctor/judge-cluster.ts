@@ -4,6 +4,7 @@ import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Network } from '../../api/generated/network.ts';
+import type { Replicator } from '../../api/generated/replicator.ts';
 import { isUnheard } from '../../api/is-unheard.ts';
 import type { Condition, KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -15,7 +16,8 @@ export interface ClusterReading {
   readonly members: readonly Member[];
   readonly instances: readonly Instance[];
   readonly networks?: readonly Network[];
-  /** Pools, networks and images. */
+  readonly replicators?: readonly Replicator[];
+  /** Pools, networks, images, links and Git repositories. */
   readonly others: readonly Conditioned[];
   /** The member's clock minus this host's, by name, as far as members could be asked. */
   readonly clockSkewMs: ReadonlyMap<string, number>;
@@ -34,10 +36,12 @@ export function judgeCluster(reading: ClusterReading): readonly Finding[] {
   return [
     judgeQuorum(reading),
     ...judgeAuthority(reading),
+    ...judgeAcme(reading),
     ...reading.members.map((member) => judgeMember(member, reading)),
     ...reading.members.flatMap(judgeAddresses),
     ...reading.members.flatMap(judgeStrays),
     ...judgeNetworks(reading.networks ?? []),
+    ...(reading.replicators ?? []).flatMap(judgeReplicator),
     ...judgeDrift(reading),
   ];
 }
@@ -75,6 +79,12 @@ const exchangeHelp: ReadonlyMap<string, string> = new Map([
   ['Ended', 'bring the members back that are missing, or remove them: they still have to follow'],
   ['Returning', 'it goes on when every member that is online has answered'],
 ]);
+
+function judgeAcme({ cluster }: ClusterReading): readonly Finding[] {
+  const condition = findCondition(cluster?.status, 'ACMECertificateIssued');
+  if (condition?.status !== 'False') return [];
+  return [warning('ACME', condition.message, 'kubectl describe cluster cluster')];
+}
 
 function judgeMember({ metadata: { name }, status }: Member, reading: ClusterReading): Finding {
   const subject = `member ${name}`;
@@ -121,6 +131,20 @@ function judgeStrays({ metadata: { name }, status }: Member): readonly Finding[]
   return [warning(`member ${name}`, condition.message, 'muster stray adopt, or muster stray discard')];
 }
 
+/** Not by Ready, which is false during every run. */
+function judgeReplicator(replicator: Replicator): readonly Finding[] {
+  const { status } = replicator;
+  const said = findCondition(status, status?.lastRunStatus === 'Failed' ? 'Ready' : 'Fresh');
+  return said?.status === 'False' ? [warnOf(replicator, said.message)] : [];
+}
+
+function warnOf(object: KubernetesObject, message: string): Finding {
+  const { name, namespace } = object.metadata;
+  const where = namespace === undefined ? '' : ` -n ${namespace}`;
+  const help = `kubectl describe ${object.kind.toLowerCase()} ${name}${where}`;
+  return warning(`${object.kind} ${keyOf(object)}`, message, help);
+}
+
 /** What is not as it is wanted, said by the objects themselves. */
 function judgeDrift({ instances, others }: ClusterReading): readonly Finding[] {
   const objects: readonly Conditioned[] = [...instances, ...others];
@@ -129,10 +153,7 @@ function judgeDrift({ instances, others }: ClusterReading): readonly Finding[] {
     return ready?.status === 'True' ? [] : [{ object, message: ready?.message ?? 'nothing is known of it' }];
   });
   if (notReady.length === 0) return [good('objects', `all ${objects.length} are as they are wanted`)];
-  const findings = notReady.slice(0, namedAtMost).map(({ object, message }) => {
-    const help = `kubectl describe ${object.kind.toLowerCase()} ${object.metadata.name}`;
-    return warning(`${object.kind} ${keyOf(object)}`, message, help);
-  });
+  const findings = notReady.slice(0, namedAtMost).map(({ object, message }) => warnOf(object, message));
   const more = notReady.length - findings.length;
   if (more === 0) return findings;
   return [...findings, warning('objects', `${more} more are not as they are wanted`, 'kubectl get all -A')];

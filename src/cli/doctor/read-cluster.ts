@@ -1,10 +1,13 @@
 import { request } from 'node:https';
 import {
+  clusterLinks,
   clusters,
+  gitRepositories,
   images,
   instances,
   members,
   networks,
+  replicators,
   storagePools,
 } from '../../api/generated/resources.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -28,13 +31,20 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     clusterApi.list(images, anyState, signal),
     clusterApi.list(clusters, anyState, signal),
   ]);
+  const [links, repositories, foundReplicators] = await Promise.all([
+    clusterApi.list(clusterLinks, anyState, signal),
+    clusterApi.list(gitRepositories, anyState, signal),
+    clusterApi.list(replicators, anyState, signal),
+  ]);
+  const kept = repositories.items.filter(({ spec }) => spec.suspend !== true);
   const clocks = await Promise.all(foundMembers.items.map((member) => askForTime(member, connection)));
   return {
     cluster: foundClusters.items.find(({ metadata }) => metadata.name === clusterName),
     members: foundMembers.items,
     instances: foundInstances.items,
     networks: nets.items,
-    others: [...pools.items, ...nets.items, ...foundImages.items],
+    others: [...pools.items, ...nets.items, ...foundImages.items, ...links.items, ...kept],
+    replicators: foundReplicators.items,
     clockSkewMs: new Map(
       clocks.flatMap(({ name, skewMs }) => (skewMs === undefined ? [] : [[name, skewMs]])),
     ),

@@ -103,6 +103,14 @@ describe('cli/doctor', () => {
   const missed = buildCondition('AuthorityTrusted', {
     ...{ status: 'False', reason: 'Missed', message: 'it was away' },
   });
+  const replicator = (lastRunStatus: 'Failed' | 'Running', type: string) => ({
+    ...({ apiVersion: 'muster.dev/v1alpha1', kind: 'Replicator' } as const),
+    ...{ metadata: { name: 'safe', namespace: 'blue' }, spec: { cluster: 'rome' } },
+    status: {
+      lastRunStatus,
+      conditions: [buildCondition(type, { status: 'False', message: `${lastRunStatus}, not ${type}` })],
+    },
+  });
   const clusters: readonly [string, Partial<ClusterReading>, readonly RegExp[]][] = [
     ['a sound cluster', {}, []],
     [
@@ -147,6 +155,32 @@ describe('cli/doctor', () => {
       },
       [/^warning member n3: it has web$/],
     ],
+    [
+      'a certificate that does not come',
+      {
+        cluster: {
+          ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'cluster' }, spec: {} },
+          status: {
+            conditions: [buildCondition('ACMECertificateIssued', { status: 'False', message: 'no' })],
+          },
+        },
+      },
+      [/^warning ACME: no$/],
+    ],
+    [
+      'replicators that run, have failed and lag',
+      {
+        replicators: [
+          replicator('Running', 'Ready'),
+          replicator('Failed', 'Ready'),
+          replicator('Running', 'Fresh'),
+        ],
+      },
+      [
+        /^warning Replicator blue\/safe: Failed, not Ready$/,
+        /^warning Replicator blue\/safe: Running, not Fresh$/,
+      ],
+    ],
     ['what is not ready', { instances: [failing] }, [/^warning Instance default\/bad: no image$/]],
   ];
   for (const [name, change, want] of clusters) {
@@ -156,6 +190,11 @@ describe('cli/doctor', () => {
       for (const [index, pattern] of want.entries()) assert.match(seen[index] ?? '', pattern);
     });
   }
+
+  it('names the namespace in the command that it suggests', () => {
+    const [last] = judgeCluster({ ...soundCluster, instances: [failing] }).toReversed();
+    assert.equal(last?.help, 'kubectl describe instance bad -n default');
+  });
 
   it('says below each problem what to do', () => {
     const text = formatFindings(judgeHost({ ...soundHost, missingPackages: ['lxc'] }));
