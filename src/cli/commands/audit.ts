@@ -90,13 +90,15 @@ async function chooseScope(
 function readSince({ since, follow }: AuditFlags, now: string): string | undefined {
   if (since === undefined) return follow === true ? now : undefined;
   const wrong = new UsageError(
-    `--since: write a time such as 2027-01-31T12:00:00Z, or how long ago: 30M, 2H, 7d`,
+    `--since: write a time such as 2027-01-31T12:00:00Z, or how long ago: 30m, 2h, 7d`,
   );
+  // As kubectl has it: 30m are minutes. To LXD they would be months, which no log lasts.
+  const ago = since.replaceAll(/[hms]/g, (unit) => unit.toUpperCase()).replaceAll(/(?<=[a-z])(?=\d)/gi, ' ');
   try {
     const nowMs = Date.parse(now);
     const ms = /^\d{4}-\d\d-\d\d/.test(since)
       ? Date.parse(since)
-      : 2 * nowMs - (addDuration(nowMs, since) ?? NaN);
+      : 2 * nowMs - (addDuration(nowMs, ago) ?? NaN);
     if (Number.isNaN(ms)) throw wrong;
     return new Date(Math.max(0, ms)).toISOString();
   } catch (error) {

@@ -13,7 +13,7 @@ export function addAuditCommand(program: Command): void {
     .option('--kind <kind>', 'as kubectl calls it, such as instance')
     .option('--name <name>', 'of the object')
     .option('--verb <verbs>', 'create, update, patch, delete, ..., joined by commas')
-    .option('--since <time>', 'such as 2027-01-31T12:00:00Z, or how long ago: 30M, 2H, 7d')
+    .option('--since <time>', 'such as 2027-01-31T12:00:00Z, or how long ago: 30m, 2h, 7d')
     .option('--denied', 'only what was refused for want of a login or a right, or by a limit')
     .option('-f, --follow', 'go on with what comes; without --since, show only that')
     .addOption(

@@ -90,6 +90,14 @@ describe('cli: muster audit', function () {
     );
   });
 
+  it('takes --since as kubectl does', async () => {
+    const { code, stderr, stdout } = await admin('audit --user blue-admin --since 1h30m');
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, /instances\/web/);
+    // As months these would reach back to the entry of 2020.
+    assert.deepEqual(readRows(await admin('audit --user former --since 600m')), []);
+  });
+
   for (const [query, want] of [
     ['/auditevents?denied=true', ['delete db 403']],
     ['/auditevents?user=former', ['delete old 200']],
