@@ -6,6 +6,7 @@ import { expandSpec } from '../instances/expand-spec.ts';
 import { parseFilter } from '../instances/parse-filter.ts';
 import { formatObjects } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
+import { UsageError } from '../usage-error.ts';
 
 interface ListFlags extends OutputFlags {
   readonly allNamespaces?: boolean;
@@ -21,6 +22,9 @@ export async function listInstances(
 ): Promise<void> {
   const filters = words.filter((word) => word.includes('=')).map(parseFilter);
   const names = words.filter((word) => !word.includes('='));
+  const link = names.find((name) => name.includes(':'))?.split(':')[0];
+  if (link !== undefined)
+    throw new UsageError(`the instances of a linked cluster are listed by "muster --cluster ${link} list"`);
   const columns = instanceColumns(letters, isEverywhere);
   const scope = isEverywhere ? {} : { namespace };
   const { items } = await clusterApi.list(

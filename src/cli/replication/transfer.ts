@@ -6,6 +6,7 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntil } from '../wait-until-ready.ts';
+import { requireLink } from './replicators.ts';
 
 export interface TransferFlags extends WaitFlags {
   readonly target?: string | undefined;
@@ -23,7 +24,7 @@ export function namesLink(...words: readonly (string | undefined)[]): boolean {
 
 function parseWords(source: string, target: string) {
   const [from, to] = [source, target].map((word) => (word.includes(':') ? word.split(':')[0] : undefined));
-  if ((from === undefined) === (to === undefined))
+  if ((from === undefined) === (to === undefined) || (from ?? to) === '')
     throw new UsageError(
       'one of the two is in this cluster, and the other has its link before it: LINK:NAME',
     );
@@ -84,6 +85,7 @@ async function carryOut(
   const { clusterApi, namespace, signal } = connection;
   if (given.member?.startsWith('@') === true)
     throw new UsageError('a cluster group cannot be named in another cluster; name a member, or none');
+  await requireLink(connection, given.to ?? given.from ?? '');
   const spec: TransferSpec = {
     ...given,
     ...(flags.refresh === true ? { mode: 'Refresh' } : {}),

@@ -70,6 +70,11 @@ describe('cli: roles, groups, and who may do what', function () {
     rmSync(folder, { recursive: true, force: true });
   });
 
+  it('refuses at once a link that is none, or is named in the wrong way', async () => {
+    await refuse(admin, 'copy web rome: -n blue', /cluster link "rome" does not exist/);
+    await refuse(admin, 'list rome:', /muster --cluster rome list/);
+  });
+
   it('grants roles, and nobody more than they have', async () => {
     await run(admin, 'auth grant ann manager -n blue');
     await run(admin, 'auth grant group:ops operator --cluster-wide');
