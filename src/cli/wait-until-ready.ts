@@ -3,7 +3,7 @@ import { findCondition, isTrue } from '../api/conditions.ts';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
-import { openProgressLine } from './progress-line.ts';
+import { isWorthShowing, openProgressLine } from './progress-line.ts';
 
 interface HasConditions extends KubernetesObject {
   readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
@@ -25,20 +25,24 @@ export function waitUntilReady<T extends HasConditions>(
 export async function waitUntil<T extends HasConditions>(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
-  { metadata: { name, namespace, uid } }: T,
+  { metadata: { name, namespace, uid }, status: before }: T,
   isDone: (seen: T) => boolean,
   isHopeless: (seen: T) => boolean = isStalled,
 ): Promise<T> {
   const what = `${resource.kind} ${name}`;
   using line = openProgressLine();
+  const startMs = performance.now();
   for (;;) {
     const named = { name, ...(namespace === undefined ? {} : { namespace }) };
     const seen = await clusterApi.get(resource, named, signal);
     if (seen === undefined || seen.metadata.uid !== uid) throw new Error(`${what} was deleted meanwhile`);
     if (isDone(seen)) return seen;
     if (isHopeless(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
-    if (findCondition(seen.status, 'Ready')?.status === 'False')
-      line.show(`${what}: ${explainUnready(seen)}`);
+    const { status, message = '' } = findCondition(seen.status, 'Ready') ?? {};
+    // What was said before the request would be taken for its answer.
+    const isNews = message !== findCondition(before, 'Ready')?.message;
+    if (status === 'False' && message !== '' && (isNews || isWorthShowing(performance.now() - startMs)))
+      line.show(`${what}: ${message}`);
     await sleep(lookEveryMs, undefined, { signal });
   }
 }

@@ -105,6 +105,18 @@ describe('long: a Git repository of 200 objects on three members', function () {
     await waitUntilReady(cluster(), running);
   });
 
+  it('says that a repository stays which does not work, and does not repeat what is past', async () => {
+    await assert.rejects(
+      git('add', 'typo', repository.url, '--service-account', 'gti'),
+      /"gti" does not exist\n.*git remove typo/,
+    );
+    await assert.rejects(
+      git('sync', 'typo'),
+      ({ message }: Error) => !message.includes('GitRepository typo:'),
+    );
+    await git('remove', 'typo');
+  });
+
   it('writes nothing at the following syncs', async () => {
     // Until the instances have told of their addresses.
     await delay(10_000);

@@ -59,10 +59,12 @@ export async function addRepository(
     .create(gitRepositories, { apiVersion, kind, metadata: { name, namespace }, spec }, signal)
     .catch((error: unknown) => {
       throw isApiError(error, 'AlreadyExists')
-        ? new UsageError(`repository "${name}" exists already`)
+        ? new UsageError(`repository "${name}" exists already; "kubectl edit gitrepo ${name}" changes it`)
         : error;
     });
-  if (flags.wait !== false) await waitForSync(connection, made);
+  if (flags.wait === false) return;
+  const stays = `it is added, and tried again; "muster git sync ${name}" does so now, "muster git remove ${name}" gives up`;
+  await waitForSync(connection, made, [stays]);
 }
 
 export async function listRepositories(
@@ -147,6 +149,7 @@ function isLookedAt({ metadata, status }: GitRepository): boolean {
 async function waitForSync(
   { clusterApi, signal }: ClusterConnection,
   repository: GitRepository,
+  advice: readonly string[] = [],
 ): Promise<void> {
   const isAnswered = (seen: GitRepository): boolean =>
     isLookedAt(seen) &&
@@ -160,6 +163,7 @@ async function waitForSync(
     () => false,
   );
   const { status: isReady, message = '' } = findCondition(status, 'Ready') ?? {};
-  if (isReady !== 'True') throw new Error([message, ...(status?.problems?.slice(1) ?? [])].join('\n  '));
+  if (isReady !== 'True')
+    throw new Error([message, ...(status?.problems?.slice(1) ?? []), ...advice].join('\n  '));
   console.log(`applied ${message}`);
 }
