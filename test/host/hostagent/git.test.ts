@@ -219,6 +219,15 @@ describe('hostagent/git', () => {
     );
   });
 
+  it('names what a kustomization lacks by its path in the repository', async () => {
+    await repository.commit({ 'live/kustomization.yaml': 'resources: [gone.yaml]' });
+    await refuses(
+      fetch({ path: 'live' }),
+      'CommitRefused',
+      /^(?!.*\/disk\/).* live\/gone\.yaml: no such file/,
+    );
+  });
+
   it('says so where the host has nothing to build a kustomization with', async () => {
     await repository.commit({ 'kustomization.yaml': '' });
     builders.splice(0, 1, '/nowhere/kustomize');
