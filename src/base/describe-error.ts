@@ -1,8 +1,10 @@
 /** One line for people: the message and its causes, without stacks. */
 export function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const cause = error.cause === undefined ? '' : `: ${describeError(error.cause)}`;
-  return error.message + cause;
+  if (error.cause === undefined) return error.message;
+  const cause = describeError(error.cause);
+  // Some libraries wrap an error in its own words.
+  return cause === error.message ? cause : `${error.message}: ${cause}`;
 }
 
 /** For what is a mistake of ours: where it happened says more than its message. */
