@@ -221,11 +221,7 @@ describe('hostagent/git', () => {
 
   it('names what a kustomization lacks by its path in the repository', async () => {
     await repository.commit({ 'live/kustomization.yaml': 'resources: [gone.yaml]' });
-    await refuses(
-      fetch({ path: 'live' }),
-      'CommitRefused',
-      /^(?!.*\/disk\/).* live\/gone\.yaml: no such file/,
-    );
+    await refuses(fetch({ path: 'live' }), 'CommitRefused', /lstat live\/gone\.yaml: no such file/);
   });
 
   it('says so where the host has nothing to build a kustomization with', async () => {
