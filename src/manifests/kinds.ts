@@ -33,11 +33,16 @@ export function listDefined(object: KubernetesObject & { readonly spec?: unknown
   if (object.kind !== builtin.customResourceDefinitions.kind || !isRecord(object.spec)) return [];
   const { group, names, scope, versions } = object.spec;
   const { kind, plural } = isRecord(names) ? names : {};
-  if (typeof group !== 'string' || typeof kind !== 'string' || typeof plural !== 'string') return [];
+  if (!isName(group) || !isName(kind) || !isName(plural)) return [];
   return (Array.isArray(versions) ? versions : []).filter(isRecord).flatMap(({ name, served }) => {
-    if (served !== true || typeof name !== 'string') return [];
+    if (served !== true || !isName(name)) return [];
     return [{ apiVersion: `${group}/${name}`, kind, plural, namespaced: scope === 'Namespaced' }];
   });
+}
+
+/** These go into paths, and each is repeated for every version. */
+function isName(value: unknown): value is string {
+  return typeof value === 'string' && /^[a-z0-9][a-z0-9.-]{0,252}$/i.test(value);
 }
 
 function createKinds(resources: readonly AnyResource[]): Kinds {

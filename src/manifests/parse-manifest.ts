@@ -74,7 +74,9 @@ function findProblem(value: unknown): string | undefined {
   if (!isText(apiVersion)) return 'apiVersion is missing';
   if (!isText(kind)) return 'kind is missing';
   if (!isRecord(metadata) || !isText(metadata['name'])) return `${kind}: metadata.name is missing`;
-  const { namespace } = metadata;
+  const { namespace, labels, annotations } = metadata;
+  if (![labels, annotations].every((marks) => isRecord(marks ?? {})))
+    return `${kind}: metadata.labels and metadata.annotations have to be mappings`;
   if (namespace !== undefined && !isText(namespace)) return `${kind}: metadata.namespace is no text`;
   return undefined;
 }

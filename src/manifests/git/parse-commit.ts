@@ -10,6 +10,8 @@ export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
 // As much as the API takes of YAML: while it is read, this member serves nobody.
 const mostChars = 1024 * 1024;
 const mostObjects = 2_000;
+// Git takes names of any length, and each object carries that of its file.
+const longestPath = 4_096;
 
 export async function parseCommit({ files, isBuilt }: Omit<GitContent, 'commit'>): Promise<ParsedCommit> {
   const room = makeRoom(files.reduce((sum, { text }) => sum + text.length, 0));
@@ -32,6 +34,8 @@ async function parsePieces(
   pieces: readonly string[],
   room: Room,
 ): Promise<FileProblem | ParsedFile> {
+  if (file.length > longestPath)
+    return { file: file.slice(0, 200), problem: `its name has more than ${longestPath} characters` };
   const objects: (readonly ManifestObject[])[] = [];
   for (const piece of pieces) {
     if (piece.length > mostChars) return { file, problem: 'it has more than 1 MiB in one piece' };

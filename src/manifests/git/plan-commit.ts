@@ -73,6 +73,7 @@ function stamp(repository: Named, { object, file }: DesiredObject): KubernetesOb
 function withEncodedData(object: Secret): Secret {
   const { stringData, ...rest } = object;
   if (object.kind !== 'Secret' || object.apiVersion !== 'v1' || !isRecord(stringData)) return object;
+  if (!isRecord(rest.data ?? {})) return object;
   const entries = Object.entries<unknown>(stringData);
   if (!entries.every((entry): entry is [string, string] => typeof entry[1] === 'string')) return object;
   const encoded = entries.map(([key, value]) => [key, encodeSecretText(value)] as const);

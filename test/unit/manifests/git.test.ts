@@ -118,6 +118,33 @@ describe('manifests/git', () => {
       }
     });
 
+    it('believes no definition whose names are none: they go into paths, and into a key for each version', async () => {
+      const [names, versions] = [{ kind: 'Thing', plural: 'things' }, [{ name: 'v1', served: true }]];
+      const count = async (group: string, more: object = {}) =>
+        (
+          await plan([
+            define({ group, names, versions, ...more }),
+            { ...build('Thing'), apiVersion: `${group}/v1` },
+          ])
+        ).problems.length;
+      assert.equal(await count('example.org'), 0);
+      assert.equal(await count('g'.repeat(254)), 1);
+      assert.equal(await count('example.org', { names: { ...names, plural: '../../../api/v1/secrets' } }), 1);
+    });
+
+    it('refuses a text in place of labels or data, of which each letter would become one', async () => {
+      const objects = [build('ConfigMap', { labels: 'abc' }), build('ConfigMap', { annotations: 'abc' })];
+      for (const object of objects)
+        assert.match((await plan([object])).problems[0]?.problem ?? '', /have to be mappings/);
+      const secret = build('Secret', {}, { data: 'abc', stringData: {} });
+      assert.equal(((await plan([secret])).objects[0]?.object as { data?: unknown }).data, 'abc');
+    });
+
+    it('refuses a name of a file that is longer than any path, since each of its objects carries it', async () => {
+      const files = [{ file: `${'a'.repeat(5_000)}.yaml`, text: JSON.stringify(build('ConfigMap')) }];
+      assert.match(JSON.stringify(await parseCommit({ files, isBuilt: false })), /its name has more than/);
+    });
+
     it('names no line of what kustomize has built', async () => {
       const { problems } = await plan([build('Thing')], true);
       assert.deepEqual(problems.map(describeProblem), [
