@@ -1,6 +1,8 @@
 import type { OwnerReference } from '../../api/meta.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
 import { storedKinds } from '../registry/kind-registry.ts';
+import { rbacGroup } from '../authz/policy-rule.ts';
+import { instancePrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { storageKey } from '../registry/storage-key.ts';
@@ -52,7 +54,8 @@ async function settleOwner(context: ControllerContext, owner: Found, find: Find)
     .filter((one) => one !== undefined)
     .filter(isNear);
   if (finalizers.includes('orphan')) {
-    for (const dependent of dependents) await dropReferences(context, dependent, refersToOwner);
+    for (const dependent of dependents.filter((one) => !isRightTo(owner, one)))
+      await dropReferences(context, dependent, refersToOwner);
     await editStored(context, owner, withoutFinalizer(owner.object, 'orphan'));
   } else if (finalizers.includes('foregroundDeletion')) {
     for (const dependent of dependents) await removeStored(context, dependent, 'Foreground');
@@ -62,6 +65,11 @@ async function settleOwner(context: ControllerContext, owner: Found, find: Find)
     if (dependents.some(isBlocking)) return;
     await editStored(context, owner, withoutFinalizer(owner.object, 'foregroundDeletion'));
   }
+}
+
+/** Rights go by name. Who may delete an instance must not keep them for the next one that has it. */
+function isRightTo(owner: Found, dependent: Found): boolean {
+  return owner.kind.prefix === instancePrefix && dependent.kind.served.group === rbacGroup;
 }
 
 async function settleDependent(context: ControllerContext, dependent: Found): Promise<void> {

@@ -238,7 +238,8 @@ describe('cli: roles, groups, and who may do what', function () {
     assert.deepEqual([await codeOf('ann'), await codeOf('eve')], [403, 200]);
     await run(admin, 'auth group remove ops olga');
     assert.deepEqual((await api.send('GET', `${root}/identities/olga`)).body.spec, { groups: [] });
-    await api.send('DELETE', `${root}/namespaces/blue/instances/web`);
+    // Its manager could ask for this, and would have the next instance of that name too.
+    await api.send('DELETE', `${root}/namespaces/blue/instances/web?propagationPolicy=Orphan`);
     await eventually('end of its binding', 20_000, async () => {
       assert.deepEqual(
         (await api.send('GET', bindings)).body.items.map(({ metadata }) => metadata.name),
