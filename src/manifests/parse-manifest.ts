@@ -52,7 +52,8 @@ export function parseManifest(text: string, room = makeRoom(text.length)): Parse
 }
 
 function fitsInto(room: Room, value: unknown, depth: number): boolean {
-  room.chars -= 1 + (typeof value === 'string' ? value.length : 0);
+  // By what it takes in memory rather than in the text: `{}` is not small there.
+  room.chars -= typeof value === 'object' ? 16 : 4 + (typeof value === 'string' ? value.length : 0);
   if (room.chars < 0 || depth > mostDepth) return false;
   if (typeof value !== 'object' || value === null) return true;
   const inside: readonly unknown[] = Array.isArray(value) ? value : Object.entries(value).flat();

@@ -52,6 +52,11 @@ describe('daemon/manifests/parse-manifest', () => {
       line: 6,
     },
     { name: 'aliases that stand for billions', text: `${object('a')}${bomb}`, line: 1 },
+    {
+      name: 'aliases that stand for a million empty mappings',
+      text: `${object('a')}data: &a [${'{},'.repeat(10_000)}]\nmore: [${'*a,'.repeat(100)}]\n`,
+      line: 1,
+    },
     { name: 'an alias within its own anchor', text: `${object('a')}data: &a [*a]\n`, line: 1 },
     { name: 'a text', text: 'hello\n', line: 1 },
     {
