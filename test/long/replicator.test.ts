@@ -175,7 +175,7 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
     await runMuster(a, ['replicator', 'run', 'safe']);
     assert.equal((await b.get(instances, 'five')).spec.running, false);
     await runMuster(a, ['replicator', 'delete', 'safe']);
-    await mode(b, 'clear');
+    await mode(b, 'clear', '--force');
     await untilStates(b, { ...allIn('Running'), five: 'Stopped' });
     assert.equal(await runInside(b, 'one', 'cat /mnt/note'), 'unreplicated\n');
   });

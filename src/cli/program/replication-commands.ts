@@ -71,5 +71,6 @@ export function addReplicaModeCommands(program: Command): void {
   project
     .command('clear-replica <namespace>')
     .description('make it an ordinary namespace again')
+    .option('--force', 'also if replicas start then')
     .action(doesInCluster(async () => (await load()).clearReplica));
 }

@@ -1,5 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
+import { wantsRunning } from '../../api/defaults.ts';
 import { instances, replicators, snapshots, storageVolumes } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import {
@@ -124,9 +125,22 @@ export async function demoteReplica(
   );
 }
 
-export async function clearReplica(connection: ClusterConnection, name: string): Promise<void> {
-  if ((await readState(connection, name)).mode === undefined)
-    throw new UsageError(`namespace "${name}" is not in a replica mode`);
+export async function clearReplica(
+  connection: ClusterConnection,
+  name: string,
+  { force }: ModeFlags,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const { mode } = await readState(connection, name);
+  if (mode === undefined) throw new UsageError(`namespace "${name}" is not in a replica mode`);
+  if (mode === 'standby' && force !== true) {
+    const { items } = await clusterApi.list(instances, { namespace: name }, signal);
+    const starting = items.find(({ spec }) => wantsRunning(spec));
+    if (starting !== undefined)
+      throw new UsageError(
+        `${starting.metadata.name} would start here, also if its original runs; stop or delete the replicas first, or pass --force`,
+      );
+  }
   await setMode(connection, name, null);
   console.error(`Namespace ${name} is neither leader nor standby; its instances run as their specs say.`);
 }
