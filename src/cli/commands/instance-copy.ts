@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { findCondition } from '../../api/conditions.ts';
 import { images, instances } from '../../api/generated/resources.ts';
+import { gitRepositoryLabel } from '../../api/git.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { parseRemoteWord, requireRemoteImage } from '../images/fetch-image.ts';
@@ -13,6 +14,7 @@ import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { withoutHistory } from '../instances/without-history.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { namesLink, transferInstance, type TransferFlags } from '../replication/transfer.ts';
+import { warnOfGit } from '../instances/warn-of-git.ts';
 import { UsageError } from '../usage-error.ts';
 import { removeSnapshot, takeOne } from './instance-snapshots.ts';
 
@@ -60,11 +62,13 @@ export async function renameInstance(
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const former = await getInstance(connection, from);
-  const { labels = {}, annotations: all = {}, ownerReferences: [owner] = [] } = former.metadata;
+  const { labels: allLabels = {}, annotations: all = {}, ownerReferences: [owner] = [] } = former.metadata;
   if (owner !== undefined)
     throw new UsageError(`${from} belongs to ${owner.kind} ${owner.name}, which knows it by this name`);
   // That one describes the object under its former name.
   const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
+  const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
+  warnOfGit(former, 'gone');
   const spec = { ...withoutHistory(former.spec), renamedFrom: from };
   const created = await clusterApi.create(
     instances,

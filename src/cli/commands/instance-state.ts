@@ -8,6 +8,7 @@ import { freeze, restartEach, setRunning, type StateFlags } from '../instances/s
 import { parseSnapshotWord } from '../instances/snapshot-access.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { deleteSnapshot } from './instance-snapshots.ts';
+import { warnOfGit } from '../instances/warn-of-git.ts';
 import { UsageError } from '../usage-error.ts';
 
 interface ChoiceFlags extends StateFlags {
@@ -85,8 +86,9 @@ export async function deleteInstances(
   if (running !== undefined && force !== true) {
     throw new UsageError(`${running.metadata.name} runs; stop it first, or pass --force`);
   }
-  for (const { metadata } of found) {
-    const { name, namespace = '', uid } = metadata;
+  for (const instance of found) {
+    const { name, namespace = '', uid } = instance.metadata;
+    warnOfGit(instance, 'gone');
     await clusterApi.delete(instances, { namespace, name }, uid === undefined ? {} : { uid }, signal);
   }
   if (wait === false) return;

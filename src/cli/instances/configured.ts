@@ -5,6 +5,7 @@ import { nameKnown } from '../name-known.ts';
 import { UsageError } from '../usage-error.ts';
 import { tellHindrance } from './find-hindrance.ts';
 import { getInstance } from './instance-access.ts';
+import { warnOfGit } from './warn-of-git.ts';
 
 /** Instances and profiles have the same settings and devices, so the same commands serve both. */
 export interface Configured {
@@ -26,12 +27,13 @@ export async function openConfigured(
   const { clusterApi, namespace, signal } = connection;
   if (kind === 'profile') {
     const change = async (spec: object): Promise<void> => {
-      await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal);
+      warnOfGit(await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal), 'changed');
     };
     return { name, command: 'muster profile', spec: (await getProfile(connection, name)).spec, change };
   }
   const change = async (spec: object): Promise<void> => {
     const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
+    warnOfGit(changed, 'changed');
     await tellHindrance(connection, changed);
   };
   return { name, command: 'muster config', spec: (await getInstance(connection, name)).spec, change };

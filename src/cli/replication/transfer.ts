@@ -3,6 +3,8 @@ import { transfers } from '../../api/generated/resources.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { getInstance } from '../instances/instance-access.ts';
+import { warnOfGit } from '../instances/warn-of-git.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntil } from '../wait-until-ready.ts';
@@ -32,7 +34,7 @@ function parseWords(source: string, target: string) {
   return { from, to, original, copy };
 }
 
-export function transferInstance(
+export async function transferInstance(
   connection: ClusterConnection,
   mode: 'Copy' | 'Move',
   [source, target]: readonly [string, string],
@@ -45,6 +47,7 @@ export function transferInstance(
     );
   if (flags.live === true)
     throw new UsageError('a live move to another cluster is not served; without --live it is shut down once');
+  if (mode === 'Move' && to !== undefined) warnOfGit(await getInstance(connection, original), 'gone');
   const spec = { of: { kind: 'Instance', name: original }, from, to, mode, name: copy || undefined } as const;
   return carryOut(connection, { ...spec, pool: flags.storage, member: flags.target }, flags);
 }

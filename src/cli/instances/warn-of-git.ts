@@ -1,0 +1,14 @@
+import { gitRepositoryLabel } from '../../api/git.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+
+const outcomes = {
+  changed: 'what Git sets may be put back',
+  gone: 'while it is in Git, it may be made anew from its image',
+};
+
+/** Or the command seems to succeed, and is undone without a word. "May": the repository can be suspended, or only report. */
+export function warnOfGit({ metadata }: KubernetesObject, what: keyof typeof outcomes): void {
+  const repository = metadata.labels?.[gitRepositoryLabel];
+  if (repository !== undefined)
+    console.error(`warning: ${metadata.name} comes from GitRepository ${repository}: ${outcomes[what]}`);
+}
