@@ -120,7 +120,7 @@ function buildTransfer(
   };
 }
 
-/** The replica of an instance that was deleted stays, and must not come to life at a failover. */
+/** The replica of an instance that was deleted, or is moving away, stays, and must not come to life at a failover. */
 async function keepStopped(
   { spec: { of, to } }: Transfer,
   local: Side,
@@ -130,7 +130,7 @@ async function keepStopped(
   if (of.kind !== 'Instance' || to === undefined) return;
   const original = await local.get(instances, of.name);
   const replica =
-    original === undefined || isDeleting(original.metadata)
+    original === undefined || isDeleting(original.metadata) || original.spec.hold !== undefined
       ? await remote.get(instances, of.name)
       : undefined;
   if (replica?.metadata.annotations?.[replicaOfAnnotation] === undefined || !isMereReplica(replica, since))

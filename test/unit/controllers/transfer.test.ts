@@ -9,23 +9,17 @@ import type { Passage } from '../../../src/controllers/transfer/passage.ts';
 import { plan } from '../../../src/controllers/transfer/plan.ts';
 import { prepare } from '../../../src/controllers/transfer/prepare.ts';
 import { Side } from '../../../src/controllers/transfer/side.ts';
-import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
+import { answerWith } from '../../support/answer-with.ts';
 import { buildInstance, buildProfile, buildVolume, neverAborted } from '../../support/build-objects.ts';
 
 const run = '0123456789ab';
 const web = { kind: 'Instance', name: 'web' } as const;
 
-/** Answers with these objects, whatever they are, and notes what is made and deleted. */
-function openSide(objects: readonly KubernetesObject[], deeds: string[] = []): Side {
-  const list = (kind: string) => objects.filter((one) => one.kind === kind);
-  const api = {
-    get: ({ kind }: KubernetesObject, { name }: { name: string }) =>
-      kind === 'Namespace' ? { metadata: { name } } : list(kind).find((one) => one.metadata.name === name),
-    list: ({ kind }: KubernetesObject) => ({ items: list(kind) }),
-    create: (_resource: object, one: KubernetesObject) => (deeds.push(`create ${one.metadata.name}`), one),
-    mergePatch: () => undefined,
-    delete: (_resource: object, { name }: { name: string }) => deeds.push(`delete ${name}`),
-  } as unknown as ClusterApi; // all that a Side asks
+function openSide(objects: readonly KubernetesObject[], deeds?: string[]): Side {
+  const api = answerWith(
+    [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } }, ...objects],
+    deeds,
+  );
   return new Side({ own: api, linked: () => api }, 'rome', 'default', neverAborted);
 }
 

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import type { Replicator } from '../../../src/api/generated/replicator.ts';
+import type { KubernetesObject } from '../../../src/api/meta.ts';
+import { replicaModeLabel, replicaOfAnnotation, standbySinceAnnotation } from '../../../src/api/replica.ts';
+import { beginRun } from '../../../src/controllers/transfer/begin-run.ts';
+import type { TransferTools } from '../../../src/controllers/transfer/transfer.ts';
+import { buildInstance, neverAborted } from '../../support/build-objects.ts';
+import { answerWith } from '../../support/answer-with.ts';
+
+describe('controllers: a run of a Replicator', () => {
+  const annotations = { [standbySinceAnnotation]: 'then', [replicaOfAnnotation]: 'original' };
+  const namespace = (mode: string) => ({
+    ...{ apiVersion: 'v1', kind: 'Namespace' },
+    metadata: { name: 'default', labels: { [replicaModeLabel]: mode }, annotations },
+  });
+  const spec = { of: { kind: 'Instance', name: 'web' }, to: 'rome' };
+  const transfer = { apiVersion: '', kind: 'Transfer', metadata: { name: 'safe.to.rome.web' }, spec };
+  const replicator = { metadata: { name: 'safe' }, spec: { cluster: 'rome' } } as Replicator;
+  const status = { imageDigest: 'made' };
+
+  const cases: readonly (readonly [string, readonly KubernetesObject[], readonly string[]])[] = [
+    ['is there', [buildInstance('web', { status })], []],
+    ['was deleted', [], ['patch web {"running":false}']],
+    // No later run would know of it, and after a failover it would run there and in the third cluster.
+    [
+      'is moving away',
+      [buildInstance('web', { spec: { hold: 'run' }, status })],
+      ['patch web {"running":false}'],
+    ],
+  ];
+  for (const [what, originals, want] of cases) {
+    it(`${want.length > 0 ? 'keeps from starting' : 'leaves alone'} a replica whose original ${what}`, async () => {
+      const deeds: string[] = [];
+      const own = answerWith([namespace('leader'), transfer, ...originals]);
+      const other = answerWith([namespace('standby'), buildInstance('web', { annotations })], deeds);
+      const tools = { clusterApi: own, clusters: { own, linked: () => other } } as unknown as TransferTools;
+      await beginRun(tools, replicator, { id: 'next' }, neverAborted);
+      assert.deepEqual(deeds, want);
+    });
+  }
+});
