@@ -25,7 +25,9 @@ describe('a certificate from an ACME authority', function () {
   const cluster = useTestCluster({
     ...{ name: 'acmeone', subnet: 182, members: 1 },
     async prepare({ lab, directory }) {
-      pebble = running.use(await startPebble({ host: lab.member(1), directory, validitySeconds: 90 * 86_400 }));
+      pebble = running.use(
+        await startPebble({ host: lab.member(1), directory, validitySeconds: 90 * 86_400 }),
+      );
     },
   });
   const n1 = () => cluster().lab.member(1);

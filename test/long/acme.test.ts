@@ -24,11 +24,13 @@ describe('a certificate from an ACME authority on three members', function () {
   const cluster = useTestCluster({
     ...{ name: 'renewal', subnet: 183, members: 3 },
     async prepare(started) {
-      pebble = running.use(await startPebble({
-        host: started.lab.member(1),
-        directory: started.directory,
-        validitySeconds: 60,
-      }));
+      pebble = running.use(
+        await startPebble({
+          host: started.lab.member(1),
+          directory: started.directory,
+          validitySeconds: 60,
+        }),
+      );
       await applyImage(started);
       await applyInstances(started, ['web']);
       await waitForRoles(started, { 'database-leader': 1, 'database-voter': 2 });
