@@ -77,7 +77,8 @@ describe('long: copies and moves between linked clusters', function () {
     await assert.rejects(runMuster(b, ['move', 'a:web', 'web', '--storage', 'local']), /cannot patch/);
     await Promise.all([untilStates(a, { web: 'Running' }), untilStates(b, {}), untilSnapshots(a, [/early/])]);
     await untilSnapshots(b, []);
-    assert.deepEqual(await findTraces(b, 'web'), []);
+    // A look from a cache that lags writes the record once more, and removes it.
+    await eventually('no trace', 20_000, async () => assert.deepEqual(await findTraces(b, 'web'), []));
   });
 
   it('counts against the quota there', async () => {
@@ -179,7 +180,7 @@ describe('long: copies and moves between linked clusters', function () {
     await runMuster(a, ['profile', 'set', 'common', 'user.later=yes']);
     await runMuster(a, ['replicator', 'run', 'safe']);
     assert.match(await runMuster(a, ['replicator', 'list']), /^safe +b .* Completed +\d+s$/m);
-    assert.equal((await b.get(profiles, 'common')).spec?.config?.['user.later'], 'yes');
+    assert.equal((await b.get(profiles, 'common')).spec.config?.['user.later'], 'yes');
     await runMuster(b, ['project', 'promote-replica', 'default', '--force']);
     await untilStates(b, { left: 'Running', right: 'Running' });
     assert.equal(await runInside(b, 'right', 'cat /srv/note'), 'shared\n');

@@ -27,7 +27,7 @@ function buildPassage(spec: TransferSpec, status: TransferStatus, source: Side, 
   const stored = { apiVersion: '', kind: 'Transfer', metadata: { name: 'away', uid: 'secret' }, spec };
   const disks = [{ ...spec.of, uid: 'original' }];
   const passage = { stored, spec, status: { disks, ...status }, run, source, target };
-  return { ...passage, nowMs: 0, warn: () => undefined } as Passage;
+  return { ...passage, nowMs: 0, warn: () => undefined };
 }
 
 describe('controllers: a Transfer', () => {
