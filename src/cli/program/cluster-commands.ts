@@ -7,7 +7,9 @@ import { addMemberSettingCommands } from './member-setting-commands.ts';
 
 /** `muster cluster …`: LXD's words where they fit. Each action loads only what it needs. */
 export function addClusterCommands(program: Command): void {
-  const cluster = program.command('cluster').description('the members');
+  const cluster = program
+    .command('cluster')
+    .description('the members, the settings of the cluster, and links to other clusters');
   cluster
     .command('list')
     .alias('ls')
