@@ -39,16 +39,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
         .name,
     memberOfSnapshot: (name) =>
       snapshots.get(formatKey({ namespace: metadata.namespace ?? 'default', name }))?.status?.member,
-    findAnyMember() {
-      const pool = informers.storagePools.get(spec.pool);
-      const groups = findAllowedGroups(informers, { metadata });
-      const names = informers.members
-        .list()
-        .filter((member) => isInGroups(member, groups))
-        .filter((member) => unavailability(member) === undefined && isCreatedOn(pool, member.metadata.name))
-        .map((member) => member.metadata.name);
-      return names.toSorted()[crc32(metadata.namespace ?? '') % names.length];
-    },
+    findAnyMember: () => findAnyMember(informers, { metadata, spec }),
     listInstances: () => references.instancesOf(resource, metadata),
     getInstance: (name) => instances.get(formatKey({ ...metadata, name })),
     nowMs: () => clock.now(),
@@ -101,6 +92,20 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     },
     tools,
   );
+}
+
+function findAnyMember(
+  informers: World['informers'],
+  { metadata, spec }: Pick<StorageVolume, 'metadata' | 'spec'>,
+): string | undefined {
+  const pool = informers.storagePools.get(spec.pool);
+  const groups = findAllowedGroups(informers, { metadata });
+  const names = informers.members
+    .list()
+    .filter((member) => isInGroups(member, groups))
+    .filter((member) => unavailability(member) === undefined && isCreatedOn(pool, member.metadata.name))
+    .map((member) => member.metadata.name);
+  return names.toSorted()[crc32(metadata.namespace ?? '') % names.length];
 }
 
 /** From another cluster, and without a member so far. */

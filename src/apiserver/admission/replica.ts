@@ -9,6 +9,7 @@ import {
   replicatedAtAnnotation,
   standbySinceAnnotation,
   transferUser,
+  type ReplicaMode,
 } from '../../api/replica.ts';
 import { formatMicroTime } from '../../api/timestamp.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
@@ -20,10 +21,21 @@ import type { JsonObject } from '../schema/json-object.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
 
 /** Stamps each demotion. By the stamp a replica is told from what has run since, whatever the clocks of two clusters say. */
-export const admitReplicaMode: AdmissionRule = ({ kind, place, object, stored, subresource }, { clock }) => {
+export const admitReplicaMode: AdmissionRule = (request, { clock }) => {
+  const { kind, object, stored, subresource } = request;
   if (kind.prefix !== namespacePrefix || object === undefined || subresource !== undefined) return undefined;
   const metadata = metadataOf(object);
-  const word = metadata.labels?.[replicaModeLabel];
+  const mode = requireMode(request, object);
+  const { [standbySinceAnnotation]: said, ...others } = metadata.annotations ?? {};
+  const before = readReplicaState(stored && asObject(stored)).since;
+  const since = mode === 'standby' ? (before ?? formatMicroTime(clock.now())) : undefined;
+  if (since === said) return undefined;
+  const annotations = since === undefined ? others : { ...others, [standbySinceAnnotation]: since };
+  return { object: withMetadata(object, { ...metadata, annotations }) };
+};
+
+function requireMode({ kind, place }: AdmissionRequest, object: JsonObject): ReplicaMode | undefined {
+  const word = metadataOf(object).labels?.[replicaModeLabel];
   const { mode } = readReplicaState(asObject(object));
   if (word !== mode) {
     const cause = fieldCause.invalid(
@@ -33,13 +45,9 @@ export const admitReplicaMode: AdmissionRule = ({ kind, place, object, stored, s
     );
     throw invalidObject(kind.served, place.name, [cause]);
   }
-  const { [standbySinceAnnotation]: said, ...others } = metadata.annotations ?? {};
-  const before = readReplicaState(stored && asObject(stored)).since;
-  const since = mode === 'standby' ? (before ?? formatMicroTime(clock.now())) : undefined;
-  if (since === said) return undefined;
-  const annotations = since === undefined ? others : { ...others, [standbySinceAnnotation]: since };
-  return { object: withMetadata(object, { ...metadata, annotations }) };
-};
+
+  return mode;
+}
 
 /** A standby takes new instances and volumes only from its link, and a replica is written only while its namespace is one. */
 export const admitReplica: AdmissionRule = (request, { store }) => {

@@ -38,19 +38,24 @@ export const admitRestriction: AdmissionRule = (request, deps) => {
   const admitted = { conditions: [{ key, revision: deps.store.get(key)?.revision ?? 0 }] };
   const judge = readJudge(deps, namespace);
   if (judge === undefined) return admitted;
+  const added = findAdded(request, object, judge);
+  const refused = added.filter((found) => !isExcused(found, request, deps));
+  if (refused.length === 0) return admitted;
+  throw forbiddenWrite(kind, place.name, sayRefusal(refused, judge.allowed, namespace, deps));
+};
+
+function findAdded(request: AdmissionRequest, object: JsonObject, judge: Judge): readonly Violation[] {
+  const { kind, stored } = request;
   const find = (one: JsonObject): readonly Violation[] =>
     findViolations({ ...one, kind: kind.served.kind } as unknown as KubernetesObject, judge); // validated before admission
   const known = Map.groupBy(
     stored === undefined || isNewTemplate(request) ? [] : find(stored),
     ({ asked }) => asked,
   );
-  const added = find(object).filter(
+  return find(object).filter(
     (found) => known.get(found.asked)?.some((other) => isDeepStrictEqual(other, found)) !== true,
   );
-  const refused = added.filter((found) => !isExcused(found, request, deps));
-  if (refused.length === 0) return admitted;
-  throw forbiddenWrite(kind, place.name, sayRefusal(refused, judge.allowed, namespace, deps));
-};
+}
 
 /** An export is a read, which admission does not see. */
 export function checkMayExport(deps: WriteDeps, { info, user, kind }: ResourceContext): void {

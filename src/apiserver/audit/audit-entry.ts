@@ -42,15 +42,21 @@ export function parseEntry(line: string, member: string): AuditEntry | undefined
 }
 
 export function passes(entry: AuditEntry, filter: AuditFilter): boolean {
-  const { namespace, sinceMs, user, kind, name, verbs, isDenied } = filter;
+  const { sinceMs, user, verbs, isDenied } = filter;
   return (
-    (namespace === undefined || entry.namespace === namespace) &&
+    isAbout(entry, filter) &&
     (user === undefined || entry.user === user || entry.as === user) &&
-    (kind === undefined || (entry.resource === kind.resource && entry.group === kind.group)) &&
-    (name === undefined || entry.name === name) &&
     (verbs.length === 0 || verbs.includes(entry.verb)) &&
     (!isDenied || entry.code === 401 || entry.code === 403) &&
     Date.parse(entry.at) >= sinceMs
+  );
+}
+
+function isAbout(entry: AuditEntry, { namespace, kind, name }: AuditFilter): boolean {
+  return (
+    (namespace === undefined || entry.namespace === namespace) &&
+    (kind === undefined || (entry.resource === kind.resource && entry.group === kind.group)) &&
+    (name === undefined || entry.name === name)
   );
 }
 

@@ -21,7 +21,7 @@ const maxObjectBytes = 256 * 1024; // one request must not fill the log
 export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): object {
   const { log, request, url, method, info, auditId } = exchange;
   const { level, code, receivedMs, nowMs } = answer;
-  const { address, decision } = log;
+  const { address } = log;
   return {
     kind: 'Event',
     apiVersion: 'audit.k8s.io/v1',
@@ -42,16 +42,18 @@ export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): obje
       : {}),
     requestReceivedTimestamp: formatMicroTime(receivedMs),
     stageTimestamp: formatMicroTime(nowMs),
-    ...(decision === undefined
-      ? {}
-      : {
-          annotations: {
-            'authorization.k8s.io/decision': decision.isAllowed ? 'allow' : 'forbid',
-            'authorization.k8s.io/reason': decision.reason,
-            ...(log.isDryRun === true ? { [dryRunAnnotation]: 'true' } : {}),
-          },
-        }),
+    ...describeDecision(exchange),
   };
+}
+
+function describeDecision({ log: { decision, isDryRun } }: Exchange): object {
+  if (decision === undefined) return {};
+  const annotations = {
+    'authorization.k8s.io/decision': decision.isAllowed ? 'allow' : 'forbid',
+    'authorization.k8s.io/reason': decision.reason,
+    ...(isDryRun === true ? { [dryRunAnnotation]: 'true' } : {}),
+  };
+  return { annotations };
 }
 
 function describeUser(user: User | undefined): object {

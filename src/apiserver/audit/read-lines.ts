@@ -32,14 +32,14 @@ export async function readLines(
 ): Promise<LinePage> {
   await using opened = new AsyncDisposableStack();
   const files = await openGenerations(options, opened);
-  const [, id, offset] = /^([\w-]+)\.(\d{1,15})$/.exec(cursor ?? '') ?? [];
+  const { id, offset } = parseCursor(cursor);
   const known = files.findIndex((one) => one.id === id);
   const isWanted = ({ changedMs }: Generation, at: number): boolean =>
     changedMs + slackMs >= sinceMs || at === files.length - 1;
   const index = known < 0 ? files.findIndex(isWanted) : known;
   const [current, next] = [files[index], files[index + 1]];
   if (current === undefined) return { lines: [], cursor, hasMore: false, tornCount: 0, hasGap: false };
-  const start = known < 0 ? 0 : Number(offset);
+  const start = known < 0 ? 0 : offset;
   const bytes = await readAt(current.file, start, windowBytes);
   const whole = bytes.lastIndexOf('\n') + 1;
   const isFull = bytes.length === windowBytes;
@@ -56,6 +56,11 @@ export async function readLines(
     tornCount: Number(isTorn),
     hasGap: cursor !== undefined && known < 0,
   };
+}
+
+function parseCursor(cursor = ''): { readonly id: string | undefined; readonly offset: number } {
+  const [, id, offset] = /^([\w-]+)\.(\d{1,15})$/.exec(cursor) ?? [];
+  return { id, offset: Number(offset) };
 }
 
 /** Oldest first. Opened from the newest on, which is the way that files move: a rotation meanwhile hides none. */

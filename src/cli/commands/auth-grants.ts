@@ -61,6 +61,12 @@ export async function grantRole(
     console.error(`No login has that name; a group would be written group:${subject.name}.`);
 }
 
+function revokeLogin(connection: ClusterConnection, who: string, flags: ScopeFlags): Promise<void> {
+  if ((flags.namespace ?? flags.instance ?? flags.clusterWide) === undefined)
+    return revokeIdentity(connection, who);
+  throw new UsageError(`say which role ${who} loses; without a role and a place, the login is made void`);
+}
+
 /** With a role, from every binding that gives it there, whoever made that. Without one, the login itself. */
 export async function revoke(
   connection: ClusterConnection,
@@ -69,9 +75,7 @@ export async function revoke(
   flags: ScopeFlags,
 ): Promise<void> {
   if (word === undefined) {
-    if ((flags.namespace ?? flags.instance ?? flags.clusterWide) === undefined)
-      return revokeIdentity(connection, who);
-    throw new UsageError(`say which role ${who} loses; without a role and a place, the login is made void`);
+    return revokeLogin(connection, who, flags);
   }
   const { clusterApi, signal } = connection;
   const scope = readScope(connection, flags);

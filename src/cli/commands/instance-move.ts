@@ -27,21 +27,10 @@ export async function moveInstance(
   flags: MoveFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const { target, storage, cancel, wait } = flags;
+  const { target, cancel, wait } = flags;
   if (namesLink(name, newName) && cancel !== true)
     return transferInstance(connection, 'Move', [name, newName ?? ''], flags);
-  if (flags.instanceOnly === true || flags.live === true)
-    throw new UsageError(
-      'within a cluster the snapshots go along, and migration.stateful says whether it moves live',
-    );
-  if (
-    [newName, target, cancel].filter((given) => given !== undefined).length !== 1 ||
-    (storage !== undefined && target === undefined)
-  ) {
-    throw new UsageError(
-      'say one of: --target MEMBER or @GROUP (with --storage POOL if you like), --cancel, or a new name',
-    );
-  }
+  checkFlags(newName, flags);
   if (newName !== undefined) return renameInstance(connection, name, newName, flags);
   const instance = await getInstance(connection, name);
   if (target === undefined) return cancelMove(connection, instance);
@@ -59,6 +48,22 @@ export async function moveInstance(
   const member = await waitForHandOver(connection, name, target);
   await waitForInstance(connection, instance, { judge: judgeProgress, done: 'has moved' });
   console.error(`${name} is on member ${member}`);
+}
+
+function checkFlags(newName: string | undefined, flags: MoveFlags): void {
+  const { target, storage, cancel } = flags;
+  if (flags.instanceOnly === true || flags.live === true)
+    throw new UsageError(
+      'within a cluster the snapshots go along, and migration.stateful says whether it moves live',
+    );
+  if (
+    [newName, target, cancel].filter((given) => given !== undefined).length !== 1 ||
+    (storage !== undefined && target === undefined)
+  ) {
+    throw new UsageError(
+      'say one of: --target MEMBER or @GROUP (with --storage POOL if you like), --cancel, or a new name',
+    );
+  }
 }
 
 /** In the words of `--target`. */

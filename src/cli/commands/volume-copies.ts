@@ -26,10 +26,7 @@ export async function copyVolume(
 ): Promise<void> {
   if (namesLink(source, target)) return transferVolume(connection, 'Copy', [source, target], flags);
   if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
-  const [fromPool = '', fromVolume = '', ...snapshot] = source.split('/');
-  const [pool = '', name = '', ...more] = target.split('/');
-  if (fromVolume === '' || name === '' || more.length > 0)
-    throw new UsageError('write POOL/VOLUME or POOL/VOLUME/SNAPSHOT, and then POOL/VOLUME');
+  const { fromPool, fromVolume, snapshot, pool, name } = parseWords(source, target);
   const volume = await getVolume(connection, fromPool, fromVolume, flags);
   const member = flags.destinationTarget ?? volume.status?.member;
   await requirePlace(connection, pool, member);
@@ -45,6 +42,15 @@ export async function copyVolume(
   await waitUntilReady(connection, storageVolumes, created);
   if (isPassing) await removeSnapshot(connection, taken);
   console.error(`${target} holds what ${source} does`);
+}
+
+function parseWords(source: string, target: string) {
+  const [fromPool = '', fromVolume = '', ...snapshot] = source.split('/');
+  const [pool = '', name = '', ...more] = target.split('/');
+  if (fromVolume === '' || name === '' || more.length > 0)
+    throw new UsageError('write POOL/VOLUME or POOL/VOLUME/SNAPSHOT, and then POOL/VOLUME');
+
+  return { fromPool, fromVolume, snapshot, pool, name };
 }
 
 export async function exportVolume(

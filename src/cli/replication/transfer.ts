@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { transfers } from '../../api/generated/resources.ts';
-import type { TransferSpec } from '../../api/generated/transfer.ts';
+import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getInstance } from '../instances/instance-access.ts';
@@ -99,6 +99,12 @@ async function carryOut(
   const created = await clusterApi.create(transfers, { apiVersion, kind, metadata, spec }, signal);
   console.error(`"kubectl delete transfer -n ${namespace} ${metadata.name}" calls it off`);
   if (flags.wait === false) return;
+  await seeThrough(connection, created);
+}
+
+async function seeThrough(connection: ClusterConnection, created: Transfer): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const { metadata, spec } = created;
   const { status } = await waitUntil(connection, transfers, created, (seen) =>
     ['Completed', 'Failed'].includes(seen.status?.phase ?? ''),
   );

@@ -157,6 +157,12 @@ async function fetchOne(
       metadata: { name, ...carryMarks(original.metadata) },
       spec: { of: pair.copy, description, expiresAt, from: pointAt(passage, original) },
     }));
+  return judgeFetched(passage, original, found);
+}
+
+function judgeFetched({ spec, target }: Passage, original: Snapshot, found: Snapshot): Waiting | undefined {
+  const isMove = spec.mode === 'Move';
+  const { name } = found.metadata;
   const isSame = found.spec.from?.uid === original.metadata.uid;
   if (!isSame && isMove && found.metadata.deletionTimestamp === undefined)
     throw new TransferRefused(`there is another snapshot ${name} ${target.where}`);

@@ -136,10 +136,15 @@ async function deleteSnapshots({ run }: Passage, side: Side): Promise<void> {
   for (const snapshot of await side.list(snapshots, { labelSelector: `${transferLabel}=${run}` })) {
     const { name, labels } = snapshot.metadata;
     const disk = snapshot.spec.from === undefined ? undefined : await side.getDisk(snapshot.spec.of);
-    // It would never start again. The snapshot expires by itself.
-    const isAwaited = disk?.spec.restore?.snapshot === name && disk.status?.restored?.snapshot !== name;
-    // Its member removes it with the disk, and would break off a deletion that is under way.
-    const goesAnyway = disk?.metadata.deletionTimestamp !== undefined;
-    if (!isAwaited && !goesAnyway && labels?.[transferLabel] === run) await side.delete(snapshots, snapshot);
+    if (!isLeftAlone(name, disk) && labels?.[transferLabel] === run) await side.delete(snapshots, snapshot);
   }
+}
+
+function isLeftAlone(name: string, disk: Disk | undefined): boolean {
+  // It would never start again. The snapshot expires by itself.
+  const isAwaited = disk?.spec.restore?.snapshot === name && disk.status?.restored?.snapshot !== name;
+  // Its member removes it with the disk, and would break off a deletion that is under way.
+  const goesAnyway = disk?.metadata.deletionTimestamp !== undefined;
+
+  return isAwaited || goesAnyway;
 }

@@ -40,14 +40,15 @@ export const prepare: Phase = async (passage) => {
   let isRunning = false;
   for (const pair of listPairs(passage)) {
     const original = await requireOriginal(passage, pair);
-    if (isInstance(original)) await carryAlong(passage, original);
-    const existing = await target.getDisk(pair.copy);
-    const copy = existing ?? (await create(passage, pair, original, member));
+    if (isInstance(original)) {
+      await carryAlong(passage, original);
+      isRunning = wantsRunning(original.spec);
+    }
+    const copy = await ensureCopy(passage, pair, original, member);
     if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));
     if (!isMade(copy)) waits.push(waitFor(`${sayDisk(copy)} to be made`, target, copy));
     // A volume that is new to it is made where it is.
     if (isInstance(copy) && copy.spec.hold === undefined) member = copy.status?.member;
-    isRunning ||= isInstance(original) && wantsRunning(original.spec);
   }
   const wait = chooseWait(waits);
   if (wait !== undefined) return wait;
@@ -86,13 +87,15 @@ async function carryProfiles(
   }
 }
 
-async function create(
+async function ensureCopy(
   passage: Passage,
   pair: Pair,
   original: Disk,
   member: string | undefined,
 ): Promise<Disk> {
   const { spec, status, run, stored, target } = passage;
+  const existing = await target.getDisk(pair.copy);
+  if (existing !== undefined) return existing;
   const { labels, annotations } = carryMarks(original.metadata);
   const since = status.targetSince;
   const marks = since === undefined ? {} : { [standbySinceAnnotation]: since };

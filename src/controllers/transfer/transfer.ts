@@ -87,6 +87,10 @@ async function reconcile(
   if (status.phase !== stored.status?.phase) return announce(tools, stored, status);
   if (wait !== undefined)
     return { recheckMs: wait.isTrouble ? troubleRecheckMs : findPauseMs(status, clock.now()) };
+  return restAfter(saying, status);
+}
+
+function restAfter(saying: Saying, status: TransferStatus): WorkResult | undefined {
   const recheckMs = recheckStalledMs(saying, status);
   return recheckMs === undefined ? undefined : { recheckMs };
 }

@@ -5,6 +5,7 @@ import { briefLine } from '../../base/plain-line.ts';
 import { describeRef } from '../object-ref.ts';
 import { describeProblem, type FileProblem } from '../plan-directory.ts';
 import { describeCommit } from './enforce-commit.ts';
+import type { Drift } from './find-drift.ts';
 import type { Fetched, RepositoryState } from './repository-state.ts';
 
 export interface Pass {
@@ -27,11 +28,7 @@ export function describeStatus(state: RepositoryState, pass: Pass): Report {
   const { kept, findings, refusal } = state;
   const { fetched, problems } = pass;
   const drift = (kept?.plan.objects ?? []).flatMap(({ key }) => findings.get(key)?.drift ?? []);
-  const count = drift.length === 1 ? `${drift[0]?.object ?? ''} differs` : `${drift.length} objects differ`;
-  const drifted: Saying =
-    drift.length > 0
-      ? { status: 'True', reason: 'ChangedByOthers', message: `${count} from the commit` }
-      : { status: 'False', reason: 'NoneFound', message: '' };
+  const drifted = sayDrifted(drift);
   const ofKept = kept?.isApplied === true && {
     applied: { ...kept.stored.content.commit, path: kept.stored.path },
     objectCount: kept.plan.objects.length,
@@ -46,6 +43,13 @@ export function describeStatus(state: RepositoryState, pass: Pass): Report {
     drifted,
     fields: { drift: firstOf(drift), ...ofKept, ...ofFetch },
   };
+}
+
+function sayDrifted(drift: readonly Drift[]): Saying {
+  const count = drift.length === 1 ? `${drift[0]?.object ?? ''} differs` : `${drift.length} objects differ`;
+  return drift.length > 0
+    ? { status: 'True', reason: 'ChangedByOthers', message: `${count} from the commit` }
+    : { status: 'False', reason: 'NoneFound', message: '' };
 }
 
 function describeReady(

@@ -22,7 +22,7 @@ export async function fetchRepository(
   signal: AbortSignal,
 ): Promise<Fetched> {
   const { spec, metadata } = repository;
-  const { url, branch, tag, commit, path, signedBy } = spec;
+  const { url, branch, tag, commit, path, signedBy, secretName } = spec;
   const asked = createHash('sha256')
     .update(JSON.stringify([url, branch, tag, commit, path, signedBy]))
     .digest('hex');
@@ -34,11 +34,11 @@ export async function fetchRepository(
   };
   const content = fetched?.asked === asked ? fetched.content : undefined;
   const known = (content ?? (kept?.stored.asked === asked ? kept.stored.content : undefined))?.commit.id;
-  const servers = (await clusterApi.get(clusters, { name: clusterName }, signal))?.spec?.gitServers ?? [];
+  const servers = await readServers(clusterApi, signal);
   const secret = await readSecret(clusterApi, repository, signal);
   try {
     if (secret === undefined)
-      throw new GitError('Misconfigured', `the Secret "${spec.secretName ?? ''}" does not exist`);
+      throw new GitError('Misconfigured', `the Secret "${secretName}" does not exist`);
     return {
       ...wish,
       content: (await git.fetch({ spec, secret, servers, known, isManifest }, signal)) ?? content,
@@ -51,6 +51,13 @@ export async function fetchRepository(
       error: error instanceof GitError ? error : new GitError('FetchFailed', describeError(error)),
     };
   }
+}
+
+async function readServers(
+  clusterApi: FetchDeps['clusterApi'],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  return (await clusterApi.get(clusters, { name: clusterName }, signal))?.spec?.gitServers ?? [];
 }
 
 async function readSecret(

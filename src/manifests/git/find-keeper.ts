@@ -22,8 +22,7 @@ export function createKeeperFinder(clusterApi: Pick<ClusterReader, 'get'>, own: 
   return async (live, signal) => {
     const source = sourceOf(live);
     if (live === undefined || source === undefined || source === own || source === seeds) return undefined;
-    const [, namespace, name] = /^git:([a-z0-9-]+):([a-z0-9][a-z0-9.-]*)$/.exec(source) ?? [];
-    const place = namespace === undefined || name === undefined ? undefined : { namespace, name };
+    const place = parseSource(source);
     if (!claims.has(source)) {
       const repository = place && (await clusterApi.get(gitRepositories, place, signal));
       claims.set(
@@ -36,6 +35,12 @@ export function createKeeperFinder(clusterApi: Pick<ClusterReader, 'get'>, own: 
       ? `the directory of manifests ${source}`
       : `GitRepository ${place.namespace}/${place.name}`;
   };
+}
+
+/** The repository that `nameSource` has named; undefined for a directory. */
+function parseSource(source: string): { readonly namespace: string; readonly name: string } | undefined {
+  const [, namespace, name] = /^git:([a-z0-9-]+):([a-z0-9][a-z0-9.-]*)$/.exec(source) ?? [];
+  return namespace === undefined || name === undefined ? undefined : { namespace, name };
 }
 
 async function readClaims(

@@ -67,16 +67,7 @@ async function work(
   if (isSuspended || (await clusterApi.get(serviceAccounts, { namespace, name }, signal)) === undefined) {
     watches.follow(keyOf(repository), []);
     state.refusal = undefined;
-    const ready = isSuspended
-      ? ({ status: 'True', reason: 'Suspended', message: 'nothing is fetched, applied or put back' } as const)
-      : ({
-          status: 'False',
-          reason: 'Misconfigured',
-          message: `the ServiceAccount "${name}" does not exist`,
-          isStalled: true,
-        } as const);
-    const fields = { syncRequest: metadata.annotations?.[syncRequestAnnotation] };
-    return { ready, fields, isTroubled: !isSuspended };
+    return describeRest(repository);
   }
   const accountApi = deps.connectAs(`system:serviceaccount:${namespace}:${name}`);
   try {
@@ -98,6 +89,20 @@ async function work(
   } finally {
     await accountApi.close();
   }
+}
+
+function describeRest({ metadata, spec }: GitRepository): Report & { readonly isTroubled: boolean } {
+  const { serviceAccountName: name, suspend: isSuspended = false } = spec;
+  const ready = isSuspended
+    ? ({ status: 'True', reason: 'Suspended', message: 'nothing is fetched, applied or put back' } as const)
+    : ({
+        status: 'False',
+        reason: 'Misconfigured',
+        message: `the ServiceAccount "${name}" does not exist`,
+        isStalled: true,
+      } as const);
+  const fields = { syncRequest: metadata.annotations?.[syncRequestAnnotation] };
+  return { ready, fields, isTroubled: !isSuspended };
 }
 
 /** Answers after how long what is not called `Stalled` yet has to be looked at again. */

@@ -30,8 +30,7 @@ export async function takeCommit(
   signal: AbortSignal,
 ): Promise<Refusal | undefined> {
   const { repository, kept, refusal } = state;
-  if (content === undefined) return undefined;
-  if (asked === kept?.stored.asked && content.commit.id === kept.stored.content.commit.id) return undefined;
+  if (content === undefined || isKept(kept, { asked, path, content })) return undefined;
   const about = JSON.stringify([content.commit.id, generation, syncRequest]);
   const before = refusal?.about === about ? refusal : undefined;
   if (before !== undefined && deps.clock.monotonicMs() < before.retryAtMs) return before;
@@ -47,6 +46,10 @@ export async function takeCommit(
   next.isApplied = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
   state.kept = next;
   return undefined;
+}
+
+function isKept(kept: Kept | undefined, { asked, content }: StoredCommit): boolean {
+  return asked === kept?.stored.asked && content.commit.id === kept.stored.content.commit.id;
 }
 
 export async function prepareCommit(

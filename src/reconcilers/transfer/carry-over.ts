@@ -37,8 +37,16 @@ export function carryInstance(
     standby: standby ?? (spec.standby && { ...spec.standby, member: undefined }),
   };
   const wanted = existing === undefined ? pool : findRoot(existing.spec, getProfile)?.[1].disk?.pool;
+  return wanted === undefined ? carried : withRootIn(wanted, carried, getProfile);
+}
+
+function withRootIn(
+  wanted: string,
+  carried: InstanceSpec,
+  getProfile: (name: string) => Profile | undefined,
+): InstanceSpec {
   const [name, root] = findRoot(carried, getProfile) ?? [];
-  if (wanted === undefined || name === undefined || root?.disk?.pool === wanted) return carried;
+  if (name === undefined || root?.disk?.pool === wanted) return carried;
   const moved: InstanceDevice = { type: 'disk', disk: { ...root?.disk, pool: wanted } };
   return { ...carried, devices: { ...carried.devices, [name]: moved } };
 }
