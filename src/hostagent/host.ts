@@ -107,7 +107,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
         clock,
       ),
       cephfs: guardStorageDriver(createCephfsDriver({ ...trees, directory: places.pools }), clock),
-      dir: guardStorageDriver(createDirDriver(trees), clock),
+      dir: guardStorageDriver(createDirDriver({ ...trees, directory: places.pools }), clock),
       lvm: guardStorageDriver(createLvmDriver({ ...trees, directory: places.pools }), clock),
       zfs: guardStorageDriver(createZfsDriver({ ...trees, directory: places.pools }), clock),
     },

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { systemClock as clock } from '../../../src/base/clock.ts';
@@ -26,6 +26,19 @@ const describeFiles = `find . -printf '%p %y %m %U:%G %n %T@\\n' | sort; grep -r
 
 describe('host: hostagent: the files of a volume on dir', function () {
   this.timeout(60_000);
+
+  it('leave no empty folder of a pool whose removal was cut off, unless a person has named it', async () => {
+    using stack = new DisposableStack();
+    const test = stack.adopt(await createTestHost('emptied'), (one) => one.dispose());
+    const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
+    const { places, storage } = await createHost({ commands, clock, dataDir: test.dataDir, parseYaml: load });
+    const sources = [storage.dir.defaultSource(places.pools, 'own'), join(test.dataDir, 'named')];
+    for (const source of sources) {
+      mkdirSync(source, { recursive: true });
+      await storage.dir.apply({ name: 'own', uid: 'p1', source }, { action: 'deletePool' }, signal);
+    }
+    assert.deepEqual(sources.map(existsSync), [false, true]);
+  });
 
   for (const isShared of [false, true]) {
     it(`stay in a restore only if they are as they were, and go without those of others (${isShared ? 'shared' : 'own'} ids)`, async () => {

@@ -68,7 +68,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
       checkSmart: createSmartCheck(broker, clock),
       events: { record: () => undefined },
       drivers: {
-        dir: createDirDriver(trees),
+        dir: createDirDriver({ ...trees, directory: at('pools') }),
         cephfs: createCephfsDriver({ ...trees, directory: at('pools') }),
         btrfs: createBtrfsDriver({ ...trees, directory: at('pools') }),
       },

@@ -9,17 +9,30 @@ import { createTreeDriver } from '../tree-driver.ts';
 import { workerOf } from '../tree-owners.ts';
 import type { TreeDriverDeps, Trees } from '../trees.ts';
 
+interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
+  /** The member's own folder for pools. */
+  readonly directory: string;
+}
+
 const removalMs = 10 * 60_000;
 const noQuotas =
   'the file system of this dir pool enforces no project quotas; mount it (ext4 or XFS) with prjquota, leave out the size, or take a pool on btrfs';
 const noProject =
   'it was made without a project quota of its own; take a snapshot and restore it to give it one. The pool itself must not lie in a project';
+
 /** Plain folders: each volume and each snapshot is a full copy, stored with the ids of its container. */
-export function createDirDriver(deps: Omit<TreeDriverDeps, 'trees'>): StorageDriver {
+export function createDirDriver(deps: DirDriverDeps): StorageDriver {
   const tools = { ...deps, trees: createFolders(deps) };
+  const driver = createTreeDriver(tools);
   return {
     ...{ name: 'dir', defaultSource: join },
-    ...createTreeDriver(tools),
+    ...driver,
+    async apply(pool, step, signal, tell) {
+      await driver.apply(pool, step, signal, tell);
+      // A removal that was cut off at its very end leaves an empty folder without a mark. Only here is that surely ours.
+      if (step.action === 'deletePool' && pool.source === join(deps.directory, pool.name))
+        await deps.files.run('sh', ['-c', 'rmdir -- "$1" 2>/dev/null || :', 'remove', pool.source], signal);
+    },
     send: (pool, sending, signal) => sendTree(tools, pool, sending, signal),
     receive: (pool, reception, signal, tell) => receiveTree(tools, pool, reception, signal, tell),
   };
