@@ -34,7 +34,7 @@ const keep = (rows: readonly Row[]): void => {
 const orderOf = (isEmulated: boolean): Order => ({
   drivers: drivers.filter((name) => wanted.includes(name) && emulatedDrivers.includes(name) === isEmulated),
   megabytes,
-  samples: quick || isEmulated ? 1 : 3,
+  samples: quick ? 1 : 3,
 });
 
 try {
