@@ -1,16 +1,23 @@
 import { useCephHosts } from '../support/ceph-hosts.ts';
 import { describeKilledSteps } from '../support/killed-steps-contract.ts';
 
-// The names of all images and their snapshots, and how many are kept for their clones.
+// The names of all images and their snapshots, and those in the trash that no clone needs. Each resizing adds one that is needed.
 const stockScript = `
 export CEPH_CONF=$0
 rados lspools | grep -e cut -e muster || exit 0
-rbd ls --long "$1" | cut -d ' ' -f 1; rbd trash ls --all "$1" | wc -l`;
+rbd ls --long "$1" | cut -d ' ' -f 1
+trash=$(rbd trash ls --all "$1" | cut -d ' ' -f 1)
+[ -n "$trash" ] || exit 0
+parents=$(
+  for name in $(rbd ls "$1"); do rbd info "$1/$name"; done
+  for id in $trash; do rbd info --pool "\${1%/*}" --namespace "\${1#*/}" --image-id "$id"; done
+)
+for id in $trash; do
+  echo "$parents" | grep -q "parent: .*(trash $id)" || echo "$id has no clone"
+done`;
 
 const callsCeph = /^(ceph|rados|rbd|truncate) |losetup/;
 const onlyLooks = / (ls|info|stat|status|image-meta get) /;
-// The others repeat these calls to Ceph, in an order that is cut on cheaper disks.
-const only = /^(making|taking|restoring|renaming|deleting (a snapshot|the))/;
 
 describe('long: the driver ceph, cut off', function () {
   this.timeout(20 * 60_000);
@@ -21,14 +28,12 @@ describe('long: the driver ceph, cut off', function () {
   before(async () => {
     await open().ceph.run('ceph', 'config', 'set', 'client', 'objecter_tick_interval', '1');
     await open().ceph.run('ceph', 'config', 'set', 'osd', 'osd_client_watch_timeout', '4');
+    // Ceph's bug 58120: a client that is killed as it begins to watch stays a watcher for as long as the OSD has the object in memory.
+    await open().ceph.run('ceph', 'config', 'set', 'osd', 'osd_pg_object_context_cache_count', '2');
   });
 
-  describeKilledSteps(
-    'ceph',
-    () => ({
-      ...world(),
-      isStep: (line) => callsCeph.test(line) && !onlyLooks.test(line),
-    }),
-    { hasSizes: false, only },
-  );
+  describeKilledSteps('ceph', () => ({
+    ...world(),
+    isStep: (line) => callsCeph.test(line) && !onlyLooks.test(line),
+  }));
 });
