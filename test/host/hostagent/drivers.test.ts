@@ -509,7 +509,15 @@ describe('host: hostagent drivers', function () {
         );
         assert.notEqual(ended?.startedAtMs, undefined);
       }
-      await host.instances.apply({ action: 'delete', name: spec.name }, signal);
+      // It may have ended before its monitor became known, which then is still leaving. The agent tries again, too.
+      const refusal = await eventually(
+        () =>
+          host.instances
+            .apply({ action: 'delete', name: spec.name }, signal)
+            .catch((error: unknown) => error),
+        (error) => !isHostError(error, 'Busy'),
+      );
+      assert.ifError(refusal);
     });
 
     it('lxc kills a container that has frozen a process of its own', async () => {
