@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { copyFile, mkdir } from 'node:fs/promises';
+import { execFileSync } from 'node:child_process';
 import path from 'node:path';
 
 import type { Instance } from '../../src/api/generated/instance.ts';
@@ -76,16 +77,22 @@ describe('cluster: two tenants', function () {
   it('sends an image of its own, and asks the doctor, without seeing the members', async () => {
     const { address, dataDirectory } = cluster().lab.member(1);
     const muster = musterAs(cluster().directory, `https://${address}`, owners.blue.tls);
-    const sent = await muster(
-      `image import ${dataDirectory}/import/default/busybox.tar.xz --alias own -n blue`,
-    );
+    // Packed anew, so that no other namespace has this content.
+    const file = path.join(cluster().directory, 'own.tar.gz');
+    execFileSync('sh', [
+      '-ec',
+      'xz -dc "$0" | gzip -1 >"$1"',
+      `${dataDirectory}/import/default/busybox.tar.xz`,
+      file,
+    ]);
+    const sent = await muster(`image import ${file} --alias own -n blue`);
     assert.match(sent.stderr, /"own" is here\n$/);
     assert.match((await muster('doctor')).stdout, /^\? +cluster +not looked at: .*forbidden/m);
   });
 
   it('the digest of an image is no key to it', async () => {
     const { blue, red } = owners;
-    const { digest } = (await blue.api.send('GET', blue.path('images/busybox'))).body.status as {
+    const { digest } = (await blue.api.send('GET', blue.path('images/own'))).body.status as {
       readonly digest: string;
     };
     const stolen = {
@@ -93,6 +100,10 @@ describe('cluster: two tenants', function () {
       spec: { digest, source: { file: 'nothing.tar.xz', member: 'n1' } },
     };
     await createOwn(red, images, stolen);
+    await eventually('verdict of its member', 30_000, async () => {
+      const { body } = await red.api.send('GET', red.path('images/stolen'));
+      assert.match(JSON.stringify(body.status), /nothing\.tar\.xz/);
+    });
     // A tenant with every right in its namespace may try to write the status as well.
     const claim = { status: { digest, members: [{ name: 'n1', state: 'Ready' }] } };
     const headers = { 'content-type': 'application/merge-patch+json' };
