@@ -84,7 +84,8 @@ async function tend(
     clock,
     signal,
   });
-  const { status, news, recheckMs } = describeLink(link, await examine(pass), clock.now());
+  const finding = pass === undefined ? missKey(link) : await examine(pass);
+  const { status, news, recheckMs } = describeLink(link, finding, clock.now());
   const draft = { ...link, status };
   await commit(
     clusterApi,
@@ -93,6 +94,12 @@ async function tend(
   );
   if (news !== undefined) events.record(link, news.type, news.reason, news.message);
   return { recheckMs };
+}
+
+function missKey({ metadata, status }: ClusterLink): Finding {
+  const { namespace, name } = linkRecordPlace(metadata.name);
+  const message = `its key in the Secret ${namespace}/${name} is gone; put that back, or delete the link on both sides and make it again`;
+  return { kind: 'pending', reason: 'KeyMissing', message, fingerprint: status?.fingerprint };
 }
 
 async function examine(pass: LinkPass): Promise<Finding> {

@@ -32,12 +32,16 @@ export interface LinkPass extends PassDeps {
   readonly save: (change: Partial<LinkRecord>) => Promise<void>;
 }
 
-/** The key is stored before anybody hears of it, so that a pass which is cut short is simply run again. */
-export async function openPass(link: ClusterLink, deps: PassDeps): Promise<LinkPass> {
+/**
+ * The key is stored before anybody hears of it, so that a pass which is cut short is simply run again. Undefined where one is
+ * lost that the other cluster knows: with a new one would come a token that nobody has asked for.
+ */
+export async function openPass(link: ClusterLink, deps: PassDeps): Promise<LinkPass | undefined> {
   const { clusterApi, clock, signal } = deps;
   const place = linkRecordPlace(link.metadata.name);
   let stored = await clusterApi.get(secrets, place, signal);
   const found = readLinkRecord(link, stored);
+  if (found === undefined && isKeyKnown(link)) return undefined;
   let record = found ?? (await createRecord(link, clock));
   if (stored === undefined || found === undefined) {
     // That of an earlier link of the name, which has not been collected yet.
@@ -60,6 +64,11 @@ export async function openPass(link: ClusterLink, deps: PassDeps): Promise<LinkP
       record = next;
     },
   };
+}
+
+/** But for a public link, which has no key, the status has a fingerprint only once the two have exchanged theirs. */
+function isKeyKnown(link: ClusterLink): boolean {
+  return link.status?.fingerprint !== undefined && linkTypeOf(link) !== 'public';
 }
 
 async function createRecord(link: ClusterLink, clock: Clock): Promise<LinkRecord> {

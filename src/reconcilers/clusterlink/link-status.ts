@@ -11,7 +11,7 @@ export interface Pending {
   readonly reason: keyof typeof pendingRecheckMs;
   readonly message: string;
   readonly tokenSecret?: string;
-  readonly fingerprint?: string;
+  readonly fingerprint?: string | undefined;
 }
 
 export interface Asked {
@@ -38,6 +38,7 @@ const pendingRecheckMs = {
   TokenIssued: usualMs,
   Unconfirmed: usualMs,
   FingerprintMismatch: usualMs,
+  KeyMissing: seldomMs,
   TokenMissing: seldomMs,
   TokenRefused: seldomMs,
   TokenExpired: seldomMs,

@@ -143,6 +143,26 @@ describe('daemon: links between two clusters of one member', function () {
     );
   });
 
+  it('makes no new key and no token when its key is lost, and works again when that is back', async () => {
+    const [api, place] = [hosts.api('a'), linkRecordPlace('b')];
+    const { metadata, ...lost } = (await api.get(secrets, place, signal)) ?? assert.fail('it has no key');
+    await api.delete(secrets, place, {}, signal);
+    await waitForLink(end('a', 'b'), 'KeyMissing');
+    // A change has it looked at again, now that it is no longer called active.
+    await api.mergePatch(clusterLinks, { name: 'b' }, { spec: { description: 'lost' } }, {}, signal);
+    await eventually('another look', 20_000, async () => {
+      const link = await waitForLink(end('a', 'b'), 'KeyMissing');
+      assert.equal(link.status?.conditions?.[0]?.observedGeneration, link.metadata.generation);
+    });
+    assert.deepEqual(await listLinkSecrets('a'), []);
+    await api.create(
+      secrets,
+      { ...lost, metadata: { ...place, ownerReferences: metadata.ownerReferences ?? [] } },
+      signal,
+    );
+    for (const one of [end('a', 'b'), end('b', 'a')]) await waitForLink(one, 'Active');
+  });
+
   it('keeps notes of people, and no other keys', async () => {
     await muster('a', 'cluster link set b user.site=berlin');
     assert.equal((await muster('a', 'cluster link get b user.site')).stdout, 'berlin\n');
