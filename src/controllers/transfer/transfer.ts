@@ -106,7 +106,7 @@ function mayGo({ clock, events }: TransferTools, stored: Transfer): boolean {
     stored,
     'Warning',
     'NotTidied',
-    'the other cluster does not answer: what it holds stays held',
+    'the other cluster does not answer: an instance or volume that still has spec.hold stays stopped until you take that away, on one side only',
   );
   return true;
 }

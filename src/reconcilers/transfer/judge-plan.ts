@@ -74,11 +74,19 @@ function judgeLeaving(original: Instance, { getProfile }: Origin): string | unde
 }
 
 /** Why what has the name of the copy cannot be overwritten. */
-export function judgeExisting({ mode }: TransferSpec, original: Disk, existing: Disk): string | undefined {
+export function judgeExisting(
+  { of, mode }: TransferSpec,
+  original: Disk,
+  existing: Disk,
+): string | undefined {
   const what = sayDisk(existing);
-  if (mode !== 'Refresh' && mode !== 'Replicate')
-    return `${what} exists there already; choose another name, or refresh it`;
-  if (existing.metadata.deletionTimestamp !== undefined) return `${what} is being deleted there`;
+  if (existing.metadata.deletionTimestamp !== undefined)
+    return `${what} is being deleted there; try again when it is gone`;
+  if (mode !== 'Refresh' && mode !== 'Replicate') {
+    return existing.kind === of.kind
+      ? `${what} exists there already; choose another name, or refresh it`
+      : `${what} exists there already, and keeps its name when it goes along; delete it there, or refresh the instance`;
+  }
   if (typeOf(existing) !== typeOf(original))
     return `${what} is of type ${typeOf(existing)} there, not ${typeOf(original)}`;
   if (existing.spec.hold !== undefined) return `${what} is held by another transfer there`;

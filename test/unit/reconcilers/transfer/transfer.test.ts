@@ -138,6 +138,8 @@ describe('reconcilers/transfer', () => {
   const existing: readonly (readonly [TransferSpec['mode'], Disk, RegExp])[] = [
     [undefined, web(), /exists there already/],
     ['Move', web(), /exists there already/],
+    [undefined, web({ deletionTimestamp: 'now' }), /being deleted there; try again/],
+    [undefined, buildVolume('own'), /keeps its name.*delete it there/],
     ['Refresh', web({ status: stopped }), /^$/],
     ['Refresh', web({ status: { member: 'a' } }), /runs there/],
     ['Refresh', buildVolume('web'), /of type filesystem there/],
