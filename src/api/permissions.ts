@@ -27,7 +27,7 @@ export interface Permission {
 export interface Subject {
   readonly kind: string;
   readonly name: string;
-  readonly namespace?: string;
+  readonly namespace?: string | undefined;
 }
 
 export interface Rule {

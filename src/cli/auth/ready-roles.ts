@@ -1,9 +1,10 @@
+import type { RoleBinding } from '../../api/builtin.ts';
+import type { PolicyRule } from '../../api/builtin.ts';
 import { musterGroup } from '../../api/meta.ts';
-import type { Rule } from '../../api/permissions.ts';
+import type { Permission, Rule } from '../../api/permissions.ts';
 import { UsageError } from '../usage-error.ts';
-import type { Binding } from './rbac.ts';
 
-type RoleReference = Binding['roleRef'];
+const apiGroup = 'rbac.authorization.k8s.io';
 
 /** Nothing for the whole cluster. */
 export interface Scope {
@@ -45,19 +46,19 @@ const ofInstance = new Map<string, Rights>([
   ['manager', [...operating, ['instances', 'update', 'patch', 'delete']]],
 ]);
 
-export function findRole(word: string, { namespace, instance }: Scope): RoleReference {
+export function findRole(word: string, { namespace, instance }: Scope): RoleBinding['roleRef'] {
   const clusterRoles = namespace === undefined ? ofCluster : ofNamespace;
   const name = clusterRoles.get(word);
-  if (instance === undefined && name !== undefined) return { kind: 'ClusterRole', name };
+  if (instance === undefined && name !== undefined) return { apiGroup, kind: 'ClusterRole', name };
   if (instance !== undefined && ofInstance.has(word))
-    return { kind: 'Role', name: `muster:${word}:${instance}` };
+    return { apiGroup, kind: 'Role', name: `muster:${word}:${instance}` };
   const words = [...(instance === undefined ? clusterRoles : ofInstance).keys()].join(', ');
   throw new UsageError(
     `there is no role "${word}" of ${sayScope({ namespace, instance })}; there are ${words}`,
   );
 }
 
-export function buildInstanceRules(word: string, instance: string): readonly Rule[] {
+export function buildInstanceRules(word: string, instance: string): (PolicyRule & Rule)[] {
   return (ofInstance.get(word) ?? []).map(([resource, ...verbs]) => ({
     ...{ apiGroups: [musterGroup], resources: [resource], resourceNames: [instance], verbs },
   }));
@@ -65,7 +66,7 @@ export function buildInstanceRules(word: string, instance: string): readonly Rul
 
 /** What `findRole` has made of a word, and any other role by its own name. */
 export function nameRole(
-  { kind, name }: RoleReference,
+  { kind, name }: Permission['role'],
   namespace: string | undefined,
 ): Scope & { readonly word: string } {
   const [, word = '', instance] = /^muster:(\w+):(.+)$/.exec(name) ?? [];

@@ -1,15 +1,9 @@
 import { createHash } from 'node:crypto';
+import { clusterRoleBindings, roleBindings, roles, type RoleBinding } from '../../api/builtin.ts';
 import { identities, instances } from '../../api/generated/resources.ts';
 import type { Subject } from '../../api/permissions.ts';
-import {
-  clusterRoleBindings,
-  formatSubject,
-  parseSubject,
-  roleBindings,
-  roles,
-  type Binding,
-} from '../auth/rbac.ts';
 import { buildInstanceRules, findRole, sayScope, type Scope } from '../auth/ready-roles.ts';
+import { formatSubject, parseSubject } from '../auth/subjects.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getInstance } from '../instances/instance-access.ts';
 import { listIfAllowed } from '../instances/require-existing.ts';
@@ -123,7 +117,7 @@ async function referTo(connection: ClusterConnection, name: string) {
 }
 
 /** The same for the same grant. Names of users may have any character, and those of objects may not. */
-function nameBinding(role: Binding['roleRef'], subject: Subject): string {
+function nameBinding(role: RoleBinding['roleRef'], subject: Subject): string {
   const text = formatSubject(subject);
   const hash = createHash('sha256').update(`${role.kind}/${role.name}/${text}`).digest('hex');
   return `${role.name}:${text.replace(/[^\w@.:-]/g, '-').slice(0, 64)}-${hash.slice(0, 10)}`;

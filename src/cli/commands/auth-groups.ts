@@ -1,8 +1,8 @@
+import { clusterRoleBindings, roleBindings } from '../../api/builtin.ts';
 import { clusters, identities } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { plainLine } from '../../base/plain-line.ts';
-import { clusterRoleBindings, roleBindings } from '../auth/rbac.ts';
 import { nameRole, sayScope } from '../auth/ready-roles.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';

@@ -3,7 +3,7 @@ import { isApiError } from '../../api/api-error.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { requestOnce, resourcePath } from '../../runtime/request.ts';
-import { formatSubject, parseSubject } from '../auth/rbac.ts';
+import { formatSubject, parseSubject } from '../auth/subjects.ts';
 import { nameRole, sayScope } from '../auth/ready-roles.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { formatWhole } from '../output.ts';
