@@ -47,7 +47,7 @@ metadata:
     muster.dev/aggregate-to: viewer
 rules:
   - apiGroups: [muster.dev]
-    resources: [fencedevices, maintenancereviews]
+    resources: [fencedevices, maintenancereviews, sessions]
     verbs: [get, list, watch]
   - apiGroups: [muster.dev]
     resources: [members/state, networks/state]

@@ -34,6 +34,7 @@ import { createPermissionsQuery } from './queries/permissions.ts';
 import { createQuotas } from './quota/quotas.ts';
 import { createKindRegistry } from './registry/create-kind-registry.ts';
 import { createFirstSight } from './registry/fresh-state.ts';
+import type { KindRegistry } from './registry/kind-registry.ts';
 import { containFaults } from './http/contain-faults.ts';
 import type { AnyRequest, AnyResponse } from './http/exchange.ts';
 import { createInnerDoor } from './http/inner-door.ts';
@@ -53,6 +54,9 @@ import type { ControllerDeps } from './builtin-controllers/controller-context.ts
 import type { ReadUsage } from './verbs/measure-objects.ts';
 import { startControllers } from './builtin-controllers/start-controllers.ts';
 import type { StreamedSubresource } from './subresources/streamed-subresource.ts';
+import { createSeals } from './web/seals.ts';
+import { Sessions } from './web/sessions.ts';
+import { createWebRoute } from './web/web-route.ts';
 
 export interface ApiServerDeps {
   readonly store: WritableStore;
@@ -67,6 +71,8 @@ export interface ApiServerDeps {
   readonly logger: Logger;
   /** Version of this program. */
   readonly version: string;
+  /** Where the built web page is. */
+  readonly webFolder?: string;
   readonly extraRoutes?: readonly ExtraRoute[];
   readonly subresources?: readonly StreamedSubresource[];
   /** Asks the members what their instances take; without it, nobody knows. */
@@ -255,13 +261,12 @@ function buildShared(
   links: Links,
   stopping: AbortSignal,
 ): ControllerDeps & ListenerDeps {
-  const { store, clock, logger, authorities, isMemberKey, subresources = [] } = deps;
+  const { store, clock, logger, authorities, subresources = [] } = deps;
   const registry = createKindRegistry(store, logger);
   const policies = createPolicyCache(store);
   const authorizer = createAuthorizer(policies);
   const asking = { ...deps, authorizer, registry, log: deps.audit, others: deps.otherMembers };
-  const tokens = createServiceAccountTokens(deps.tokenKeys, { store, clock });
-  const oidc = createOidcIssuer({ settings: createOidcSettings(store), clock, logger });
+  const logins = buildLogins(deps, links, registry);
   const flow = createFlowControl();
   const metrics = createApiMetrics({ store, registry, flow, version: deps.version });
   const dropped = (lines: number): void => metrics.countDroppedAudit(lines);
@@ -272,7 +277,7 @@ function buildShared(
     logger,
     registry,
     policies,
-    tokens,
+    ...logins,
     flow,
     metrics,
     authorities,
@@ -288,19 +293,9 @@ function buildShared(
     ]),
     signCertificate: deps.signCertificate,
     audit: deps.audit === undefined ? noAuditLog : createAuditLog(deps.audit, { clock, logger, dropped }),
-    authenticate: admitLinks(
-      links,
-      createCertificateAuthenticator({
-        authorities,
-        clock,
-        identities: createIdentities(store),
-        ...(isMemberKey === undefined ? {} : { isMemberKey }),
-      }),
-    ),
-    authenticateToken: createTokenAuthenticator(tokens, [oidc]),
     firstSight: createFirstSight(store),
     findBlock: deps.findBlock ?? (() => undefined),
-    extraRoutes: deps.extraRoutes ?? [],
+    extraRoutes: [...(deps.extraRoutes ?? []), createWebRoute({ ...deps, ...logins })],
     pathHandlers: [
       (exchange) => discovery.answer(exchange),
       createHealthHandler({ store, registry, clock, stopping }, deps.healthChecks),
@@ -310,6 +305,21 @@ function buildShared(
       createIndexHandler(registry),
     ],
   };
+}
+
+/** The ways in which somebody proves who they are. */
+function buildLogins(deps: ApiServerDeps, links: Links, registry: KindRegistry) {
+  const { store, clock, logger, tokenKeys } = deps;
+  const identities = createIdentities(store);
+  const tokens = createServiceAccountTokens(tokenKeys, { store, clock });
+  const oidcSettings = createOidcSettings(store);
+  const oidc = createOidcIssuer({ settings: oidcSettings, clock, logger });
+  const logins = {
+    ...{ identities, tokens, oidcSettings, oidc, seals: createSeals(tokenKeys, clock) },
+    authenticate: admitLinks(links, createCertificateAuthenticator({ ...deps, identities })),
+    authenticateToken: createTokenAuthenticator(tokens, [oidc]),
+  };
+  return { ...logins, sessions: new Sessions({ ...deps, ...logins, registry }) };
 }
 
 /**

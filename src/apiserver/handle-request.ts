@@ -1,10 +1,9 @@
 import { apiError } from '../api/api-error.ts';
 import { musterGroup, musterVersion } from '../api/meta.ts';
+import { webPaths } from '../api/web-session.ts';
 import { asOperation } from './admission/operation.ts';
 import type { AuditLog } from './audit/audit-log.ts';
 import { isMoreThanMetadata } from './audit/audit-policy.ts';
-import { bearerTokenOf } from './authn/bearer-token.ts';
-import type { Authenticator } from './authn/client-certificate.ts';
 import { impersonate } from './authn/impersonation.ts';
 import { type User, anonymousUser } from './authn/user.ts';
 import { checkRight, forbidden } from './authz/authorizer.ts';
@@ -13,7 +12,7 @@ import { attributesOf } from './authz/request-attributes.ts';
 import { type FlowControl, levelOf } from './flow/flow-control.ts';
 import { chooseShape } from './http/accept.ts';
 import { type Answer, jsonAnswer, unknownPath } from './http/answer.ts';
-import { type Exchange, connectionOf, headerOf } from './http/exchange.ts';
+import { type Exchange, headerOf } from './http/exchange.ts';
 import type { RequestInfo, ResourceRequest } from './http/request-info.ts';
 import { checkTimeout } from './http/request-timeout.ts';
 import type { ExtraRoute } from './paths/extra-route.ts';
@@ -25,9 +24,11 @@ import { isReview } from './reviews/answer-review.ts';
 import { type DispatchDeps, dispatch } from './verbs/dispatch.ts';
 import type { ResourceContext } from './verbs/resource-context.ts';
 import { showAnswer } from './verbs/show-answer.ts';
+import { isFrontDoor, refuseCrossSite } from './web/cross-site.ts';
+import { identify, type IdentifyDeps } from './web/identify.ts';
+import { redirectTo } from './web/serve-page.ts';
 
-export interface RequestDeps extends DispatchDeps {
-  readonly authenticate: Authenticator;
+export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authenticate' | 'sessions'> {
   readonly flow: FlowControl;
   readonly audit: AuditLog;
   readonly firstSight: FirstSight;
@@ -45,6 +46,8 @@ export interface RequestDeps extends DispatchDeps {
 export async function handleRequest(exchange: Exchange, deps: RequestDeps): Promise<Answer | undefined> {
   const { info, log, body } = exchange;
   if (info === undefined) return unknownPath;
+  refuseCrossSite(exchange);
+  if (isFrontDoor(exchange)) return redirectTo(webPaths.page);
   const route = deps.extraRoutes.find(
     ({ prefix }) => info.path === prefix || info.path.startsWith(`${prefix}/`),
   );
@@ -77,16 +80,12 @@ function isAboutState({ path }: RequestInfo): boolean {
   return /^\/(api|apis|openapi)(\/|$)/.test(path);
 }
 
-/** The certificate first, then the token: who has proven one identity needs no other. */
-async function authenticateRequest(
-  { request, log }: Exchange,
-  { authenticate, authenticateToken, authorizer }: RequestDeps,
-): Promise<User> {
-  const certified = authenticate(connectionOf(request));
-  const token = certified === anonymousUser ? bearerTokenOf(request) : undefined;
-  const user = token === undefined ? certified : await authenticateToken(token);
+async function authenticateRequest(exchange: Exchange, deps: RequestDeps): Promise<User> {
+  const { request, log } = exchange;
+  const { user, session } = await identify(exchange, deps);
   log.sender = user;
-  const other = impersonate(user, request, authorizer);
+  if (session !== undefined) log.session = session.metadata.name;
+  const other = impersonate(user, request, deps.authorizer);
   if (other !== user) log.actsAs = other;
   return other;
 }

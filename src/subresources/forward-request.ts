@@ -31,8 +31,9 @@ export interface ForwardDeps extends Surroundings {
 const answerDeadlineMs = 15_000;
 /** Names who has passed a request on: it is not passed on twice. */
 const forwardedHeader = 'muster-forwarded-by';
-/** Those of one connection alone, and those that say who asks. */
-const ownHeaders = /^(?:authorization|connection|host|keep-alive|transfer-encoding|upgrade|impersonate-.*)$/;
+/** Those of one connection alone, and those that say who asks, and from which page. */
+const ownHeaders =
+  /^(?:authorization|connection|cookie|host|keep-alive|origin|transfer-encoding|upgrade|impersonate-.*|sec-fetch-.*)$/;
 /** How long a body is, and what comes with it, is said anew on the way to the other member. */
 const framingHeaders = new Set(['content-length', 'expect', 'te', 'trailer']);
 

@@ -26,6 +26,8 @@ export interface TestApiServer {
   readonly server: ApiServer;
   /** Another member over the same store; answers its address. It is closed with the first one. */
   startAnother(): Promise<string>;
+  /** Whose signatures count from now on, in PEM. */
+  trust(authorities: readonly string[]): void;
   /** Credentials of another person. */
   tlsFor(user: string, groups?: readonly string[]): Promise<TestTls>;
   close(): Promise<void>;
@@ -37,7 +39,7 @@ export async function startTestApiServer(overrides: Partial<ApiServerDeps> = {})
   const member = await pki.issueMember('member-1');
   const admin = await pki.issueClient('admin', ['system:masters']);
   const store = createInMemoryStore();
-  const authorities = [pki.caPem];
+  let authorities: readonly string[] = [pki.caPem];
   const tokenKeys = [randomBytes(32)] as const;
   const build = () =>
     createApiServer({
@@ -67,6 +69,9 @@ export async function startTestApiServer(overrides: Partial<ApiServerDeps> = {})
   return {
     ...{ url, adminTls, pki, store, server },
     tlsFor: async (user, groups = []) => toTls(await pki.issueClient(user, groups)),
+    trust(pems) {
+      authorities = pems;
+    },
     async startAnother() {
       const other = build();
       others.push(other);

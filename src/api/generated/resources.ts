@@ -23,6 +23,7 @@ import type { PlacementGroup } from './placement-group.ts';
 import type { Profile } from './profile.ts';
 import type { Replicator } from './replicator.ts';
 import type { Restriction } from './restriction.ts';
+import type { Session } from './session.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { StoragePool } from './storage-pool.ts';
 import type { StorageVolume } from './storage-volume.ts';
@@ -187,6 +188,13 @@ export const restrictions: Resource<Restriction> = {
   kind: 'Restriction',
   plural: 'restrictions',
   namespaced: true,
+};
+
+export const sessions: Resource<Session> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'Session',
+  plural: 'sessions',
+  namespaced: false,
 };
 
 export const snapshots: Resource<Snapshot> = {

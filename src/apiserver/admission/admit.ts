@@ -10,7 +10,7 @@ import { admitGitRepository } from './git-repository.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
 import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
-import { admitIdentity, admitLink, admitTokenSecret } from './logins.ts';
+import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
 import { admitOperation } from './operation.ts';
@@ -52,6 +52,7 @@ const rules: readonly AdmissionRule[] = [
   admitPolicy,
   admitIdentity,
   admitLink,
+  admitSession,
   admitTokenSecret,
   admitGitRepository,
   admitOwnership,

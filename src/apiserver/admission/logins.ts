@@ -4,6 +4,7 @@ import { systemNamespace } from '../../api/names.ts';
 import { groupsOf } from '../authn/identities.ts';
 import { checkMayActAs } from '../authn/impersonation.ts';
 import { checkRight } from '../authz/authorizer.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
 import { accountNameOf } from '../schema/builtin/secret.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
@@ -42,6 +43,13 @@ export const admitLink: AdmissionRule = ({ kind, place, user, object, stored }, 
     });
   }
   return undefined;
+};
+
+/** Whoever could write one could bring back a session that was ended. */
+export const admitSession: AdmissionRule = ({ kind, place, operation }) => {
+  const { group, plural } = kind.served;
+  if (group !== 'muster.dev' || plural !== 'sessions' || operation === 'delete') return undefined;
+  throw forbiddenWrite(kind, place.name, 'a Session is made by signing in, and can only be deleted');
 };
 
 /** A Secret that asks for a token gets one: so it takes the right that `kubectl create token` takes. */

@@ -1,10 +1,10 @@
-import { Agent, fetch as undiciFetch } from 'undici';
-import { createRemoteJWKSet, customFetch, jwtVerify, type JWTPayload } from 'jose';
+import { jwtVerify, type JWTPayload } from 'jose';
 import type { ClusterOidc } from '../../api/generated/cluster.ts';
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { TokenIssuer } from './bearer-token.ts';
+import { discoverProvider, type Provider } from './oidc-provider.ts';
 import { type User, authenticatedGroup, unauthorized } from './user.ts';
 
 /** What an administrator says about the identity provider: `Cluster.spec.oidc`. */
@@ -17,9 +17,10 @@ export interface OidcDeps {
   readonly logger: Logger;
 }
 
-type Keys = ReturnType<typeof createRemoteJWKSet>;
+export interface OidcIssuer extends TokenIssuer {
+  discover(settings: OidcSettings): Promise<Provider>;
+}
 
-const answerMs = 5_000;
 // Only signatures with a public key: a secret shared with the provider would be no proof of who signed.
 const algorithms = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'EdDSA'];
 const reserved = 'system:';
@@ -28,29 +29,30 @@ const reserved = 'system:';
  * OpenID Connect ID tokens, as Kubernetes takes them. The provider's keys are fetched when a token asks for one that
  * is not known yet, and kept; while the provider is away, what is known goes on working.
  */
-export function createOidcIssuer({ settings, clock, logger }: OidcDeps): TokenIssuer {
-  const held: { for?: string; keys?: Promise<Keys> } = {};
+export function createOidcIssuer({ settings, clock, logger }: OidcDeps): OidcIssuer {
+  const held: { for?: string; provider?: Promise<Provider> } = {};
 
-  const keysOf = (current: OidcSettings): Promise<Keys> => {
+  const discover = (current: OidcSettings): Promise<Provider> => {
     const identity = JSON.stringify([current.issuerURL, current.caBundle]);
-    if (held.for !== identity || held.keys === undefined) {
+    if (held.for !== identity || held.provider === undefined) {
       held.for = identity;
-      held.keys = discoverKeys(current).catch((error: unknown) => {
+      held.provider = discoverProvider(current).catch((error: unknown) => {
         // The next token tries again; one answer that was lost must not lock everybody out.
-        delete held.keys;
+        delete held.provider;
         throw error;
       });
     }
-    return held.keys;
+    return held.provider;
   };
 
   return {
+    discover,
     issuer: () => settings()?.issuerURL,
     async verify(token) {
       const current = settings();
       if (current === undefined) throw unauthorized();
       try {
-        const { payload } = await jwtVerify(token, await keysOf(current), {
+        const { payload } = await jwtVerify(token, (await discover(current)).keys, {
           algorithms,
           issuer: current.issuerURL,
           audience: current.clientID,
@@ -64,26 +66,6 @@ export function createOidcIssuer({ settings, clock, logger }: OidcDeps): TokenIs
       }
     },
   };
-}
-
-async function discoverKeys({ issuerURL, caBundle }: OidcSettings): Promise<Keys> {
-  const dispatcher = new Agent({
-    allowH2: false,
-    connect: { ...(caBundle === undefined ? {} : { ca: caBundle }), timeout: answerMs },
-  });
-  const get = (url: string) => undiciFetch(url, { dispatcher, signal: AbortSignal.timeout(answerMs) });
-  const url = `${issuerURL.replace(/\/$/, '')}/.well-known/openid-configuration`;
-  const response = await get(url);
-  if (!response.ok) throw new Error(`${url} answered ${response.status}`);
-  const { issuer, jwks_uri: keysUrl } = (await response.json()) as { issuer?: string; jwks_uri?: string };
-  if (issuer !== issuerURL || keysUrl === undefined) {
-    throw new Error(`${url} is not the configuration of the issuer ${issuerURL}`);
-  }
-  return createRemoteJWKSet(new URL(keysUrl), {
-    timeoutDuration: answerMs,
-    // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- undici's own Response has the same shape
-    [customFetch]: (keys: string) => get(keys),
-  });
 }
 
 /** Kubernetes' rules: a prefix unless none is wanted, an address only when the provider has verified it. */

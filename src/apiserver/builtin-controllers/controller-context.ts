@@ -3,11 +3,13 @@ import type { Logger } from '../../base/logger.ts';
 import type { WriteDeps } from '../admission/admission-rule.ts';
 import type { ServiceAccountTokens } from '../authn/service-account-tokens.ts';
 import type { User } from '../authn/user.ts';
+import type { Sessions } from '../web/sessions.ts';
 import type { OwnershipIndex } from './ownership-index.ts';
 
 export interface ControllerDeps extends WriteDeps {
   readonly logger: Logger;
   readonly tokens: ServiceAccountTokens;
+  readonly sessions: Sessions;
   /** PEM of those by whom clients know this cluster. The same array until that changes. */
   readonly authorities: () => readonly string[];
 }

@@ -10,6 +10,7 @@ import { emptyNamespaces } from './namespace.ts';
 import { createOwnershipIndex } from './ownership-index.ts';
 import { countQuotas } from './resource-quota.ts';
 import { makeDefaultServiceAccounts } from './service-account.ts';
+import { createSessionSweep } from './session.ts';
 import { createTokenSecrets } from './token-secret.ts';
 
 const settleMs = 100; // lets a burst of changes become one pass
@@ -54,6 +55,7 @@ async function runControllers(deps: ControllerDeps, term: number, signal: AbortS
     countQuotas,
     open(createEventExpiry(store)).expireEvents,
     open(createTokenSecrets(store)).keepTokenSecrets,
+    createSessionSweep(),
   ];
   while (!signal.aborted) {
     const woken = waker.next(signal);

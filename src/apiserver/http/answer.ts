@@ -16,6 +16,8 @@ export interface Answer {
   readonly contentType: string;
   readonly body: Uint8Array | string;
   readonly headers?: Record<string, string>;
+  /** The bytes go as they are: they may be packed already. */
+  readonly isFinal?: boolean;
 }
 
 export function jsonAnswer(code: number, value: unknown, headers?: Record<string, string>): Answer {
@@ -48,7 +50,7 @@ export async function send(exchange: Exchange, answer: Answer): Promise<void> {
   const isEarly = method !== 'HEAD' && isStillSending(request);
   const isIndented = answer.contentType === 'application/json' && wantsIndented(exchange);
   const plain = bytesOf(isIndented ? indentJson(bytesOf(answer.body).toString()) : answer.body);
-  const isCompressed = plain.length > gzipThresholdBytes && acceptsGzip(exchange);
+  const isCompressed = answer.isFinal !== true && plain.length > gzipThresholdBytes && acceptsGzip(exchange);
   const body = isCompressed ? await compress(plain, { level: 1 }) : plain;
   sendHead(response, answer.code, {
     'content-type': answer.contentType,

@@ -17,6 +17,8 @@ export interface RequestLog {
   /** Who has logged in, and for whom they act with `--as`. */
   sender?: User;
   actsAs?: User;
+  /** The name of the Session by which they have. */
+  session?: string;
   decision?: { readonly isAllowed: boolean; readonly reason: string };
   /** That of a new object stands in the body, not in the path. */
   createdName?: string;

@@ -3,6 +3,7 @@ import { apiError } from '../../api/api-error.ts';
 import type { WriteDeps } from '../admission/admission-rule.ts';
 import { checkMayExport } from '../admission/restriction.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
+import { sendHead } from '../http/exchange.ts';
 import type { ResourceVerb } from '../http/request-info.ts';
 import { notFound, resourceDetails } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
@@ -54,6 +55,15 @@ const formHandlers: ReadonlyMap<string, VerbHandler> = new Map<string, VerbHandl
   ['certificate', issueCertificate],
   ['peer', patchPeer],
 ]);
+
+/** What comes out of a guest has the origin of the web page, and as a page it would act for whoever looks at it. */
+const neverAPage = {
+  'cache-control': 'no-store',
+  'content-disposition': 'attachment',
+  'content-security-policy': 'sandbox',
+  'cross-origin-resource-policy': 'same-origin',
+  'x-content-type-options': 'nosniff',
+};
 
 export async function dispatch(deps: DispatchDeps, context: ResourceContext): Promise<VerbAnswer> {
   const { info, kind } = context;
@@ -120,6 +130,7 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
   if (!found.verbs.includes(info.verb)) throw notSupported(context);
   const object = found.find?.(info.name ?? '') ?? (await getObject(deps, behind)).object;
   checkMayExport(deps, context);
+  sendHead(exchange.response, 200, neverAPage);
   const forbidden = new AbortController();
   const stopLooking = endWhenForbidden(deps.clock, context, () => {
     forbidden.abort(apiError('Forbidden', 'the right to this was taken away'));

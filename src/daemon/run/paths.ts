@@ -6,6 +6,8 @@ export interface ReleasePaths {
   /** The compiled `muster-dqlite`. */
   readonly helper: string;
   readonly crds: string;
+  /** The built web page. */
+  readonly web: string;
   readonly defaultManifests: string;
 }
 
@@ -13,6 +15,7 @@ export function findReleasePaths(): ReleasePaths {
   const root = findReleaseRoot(import.meta.url);
   return {
     helper: path.join(root, 'build/muster-dqlite'),
+    web: path.join(root, 'build/web'),
     crds: path.join(root, 'crds'),
     defaultManifests: path.join(root, 'manifests/default'),
   };

@@ -26,6 +26,7 @@ import { createWebhookRoute } from '../git/webhook-route.ts';
 import { describeAudit } from './audit-options.ts';
 import type { MemberContext } from './member-context.ts';
 import type { HostAgentPart } from './open-host-agent.ts';
+import { findReleasePaths } from './paths.ts';
 
 export interface ServeApiDeps {
   readonly context: MemberContext;
@@ -62,6 +63,7 @@ export async function serveApi(
     authorities: () => authority.trusted,
     tokenKeys: () => authority.tokenKeys,
     signCertificate: (request) => signClientCertificate(authority, { ...request, groups: [] }, clock.now()),
+    webFolder: findReleasePaths().web,
     subresources: [...hostAgent.subresources, linkProxy],
     readUsage: hostAgent.usage.read,
     formatMetrics: async () =>

@@ -34,6 +34,7 @@ describe('crds', () => {
       'Profile',
       'Replicator',
       'Restriction',
+      'Session',
       'Snapshot',
       'StoragePool',
       'StorageVolume',

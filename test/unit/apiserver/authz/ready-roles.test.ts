@@ -45,6 +45,7 @@ const kinds: Readonly<Record<string, Least>> = {
   profiles: workload,
   replicators: workload,
   restrictions: limit,
+  sessions: ofAll('admin'),
   snapshots: workload,
   storagepools: ofAll('manager'),
   storagevolumes: workload,

@@ -1,0 +1,35 @@
+export const webPaths = {
+  page: '/ui/',
+  login: '/ui/login',
+  session: '/ui/session',
+  sessions: '/ui/sessions',
+  codes: '/ui/codes',
+  signOn: '/ui/oidc/start',
+  callback: '/ui/oidc/callback',
+} as const;
+
+/** The answer of `/ui/session`. */
+export interface SessionState {
+  readonly member: string;
+  readonly version: string;
+  readonly hasOidc: boolean;
+  /** Whether this member can write now. */
+  readonly hasQuorum: boolean;
+  readonly user?: { readonly name: string; readonly groups: readonly string[] } | undefined;
+  /** The name of the Session, where the credential is a cookie. */
+  readonly session?: string | undefined;
+  readonly expiresAt?: string | undefined;
+  /** The browser talks to `muster ui`. */
+  readonly isForwarded?: boolean;
+}
+
+/** The answer of `/ui/codes`. */
+export interface SignInCode {
+  readonly code: string;
+  readonly expiresAt: string;
+}
+
+/** The page and its files: they are the same for everybody, so that any other page may lead there. */
+export function isPagePath(path: string): boolean {
+  return /^\/ui(?:$|\/(?!(?:sessions?|codes|oidc)(?:\/|$)))/.test(path);
+}

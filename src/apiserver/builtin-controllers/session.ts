@@ -1,0 +1,21 @@
+import { listSessions } from '../web/session-store.ts';
+import type { ControllerContext } from './controller-context.ts';
+import { deleteEntries } from './edit-stored.ts';
+
+const everyMs = 30_000;
+const mostAtOnce = 100;
+
+/** Only tidies up: a session that has expired, or whose credential is void, is refused before it is deleted. */
+export function createSessionSweep(): (context: ControllerContext) => Promise<void> {
+  let sweptMs = -Infinity;
+  return async function sweepSessions(context) {
+    const { clock, store, sessions } = context;
+    if (Math.abs(clock.now() - sweptMs) < everyMs) return;
+    const over = [];
+    for (const { entry, session } of listSessions(store)) {
+      if (over.length < mostAtOnce && (await sessions.isOver(session))) over.push(entry);
+    }
+    await deleteEntries(context, over);
+    if (over.length < mostAtOnce) sweptMs = clock.now();
+  };
+}

@@ -1,0 +1,24 @@
+import type { Exchange } from '../http/exchange.ts';
+
+export interface Cookie {
+  /** With the prefix, browsers take it from this very host alone, and only over HTTPS. */
+  readonly name: `__Host-${string}`;
+  readonly sameSite: 'Lax' | 'Strict';
+  readonly lifeMs: number;
+}
+
+/** The longest that a session lasts, however much it is used. */
+export const sessionCookie: Cookie = { name: '__Host-muster', sameSite: 'Strict', lifeMs: 7 * 86_400_000 };
+/** It has to come back with the browser from the provider's site. */
+export const signOnCookie: Cookie = { name: '__Host-muster-sign-on', sameSite: 'Lax', lifeMs: 600_000 };
+
+/** Goes with whatever is answered, a refusal too. An empty value deletes it. */
+export function setCookie({ response }: Exchange, { name, sameSite, lifeMs }: Cookie, value: string): void {
+  if (response.headersSent) return; // a watch whose login is looked at again
+  const maxAge = value === '' ? 0 : lifeMs / 1_000;
+  const others = [response.getHeader('set-cookie') ?? []].flat().map(String);
+  response.setHeader('set-cookie', [
+    ...others.filter((other) => !other.startsWith(`${name}=`)),
+    `${name}=${value}; Max-Age=${maxAge}; Path=/; Secure; HttpOnly; SameSite=${sameSite}`,
+  ]);
+}

@@ -1,0 +1,96 @@
+import { X509Certificate } from 'node:crypto';
+import { decodeJwt, type JWTPayload } from 'jose';
+import { apiError, isApiError } from '../../api/api-error.ts';
+import { controllersGroup, membersGroup } from '../../api/names.ts';
+import type { TokenAuthenticator } from '../authn/bearer-token.ts';
+import { keyFingerprint } from '../authn/client-certificate.ts';
+import type { Identities } from '../authn/identities.ts';
+import { type OidcSettings, userOf } from '../authn/oidc.ts';
+import type { User } from '../authn/user.ts';
+
+/** What a session has come from. It is asked again at each request, so that a session never has more than that has now. */
+export type Credential =
+  | { readonly by: 'Certificate'; readonly user: User; readonly authorityKey: string }
+  | { readonly by: 'SingleSignOn'; readonly claims: JWTPayload; readonly clientID: string }
+  | { readonly by: 'Token'; readonly token: string };
+
+export interface Proof {
+  readonly credential: Credential;
+  readonly user: User;
+  /** When the credential ends. */
+  readonly untilMs: number;
+}
+
+export interface CredentialDeps {
+  readonly authorities: () => readonly string[];
+  readonly identities: Identities;
+  readonly authenticateToken: TokenAuthenticator;
+  readonly oidcSettings: () => OidcSettings | undefined;
+}
+
+/** Who it stands for now; undefined when it is void. */
+export async function checkCredential(
+  credential: Credential,
+  deps: CredentialDeps,
+): Promise<User | undefined> {
+  switch (credential.by) {
+    case 'Certificate': {
+      const { user, authorityKey } = credential;
+      if (!listKeys(deps.authorities()).includes(authorityKey)) return undefined;
+      return user.uid === undefined ? user : deps.identities.find(user.name, user.uid);
+    }
+    case 'Token':
+      return deps.authenticateToken(credential.token).catch((error: unknown) => {
+        if (isApiError(error, 'Unauthorized')) return undefined;
+        throw error;
+      });
+    case 'SingleSignOn':
+      return checkClaims(credential, deps.oidcSettings());
+  }
+}
+
+/** Of a token that has been verified. */
+export function proveByToken(token: string, user: User): Proof {
+  return { credential: { by: 'Token', token }, user, untilMs: (decodeJwt(token).exp ?? Infinity) * 1_000 };
+}
+
+/** Members and links are known by keys that are taken back in ways of their own, which a session would outlive. */
+export function proveByCertificate(
+  certificate: X509Certificate,
+  user: User,
+  { authorities }: Pick<CredentialDeps, 'authorities'>,
+): Proof {
+  const authority = authorities()
+    .map((pem) => new X509Certificate(pem))
+    .find((one) => certificate.checkIssued(one) && certificate.verify(one.publicKey));
+  if (authority === undefined || user.groups.some((name) => [membersGroup, controllersGroup].includes(name)))
+    throw apiError(
+      'Forbidden',
+      `${user.name} is a program of a cluster; "muster auth add" makes a login for a person`,
+    );
+  const credential = { by: 'Certificate', user, authorityKey: keyFingerprint(authority) } as const;
+  return { credential, user, untilMs: certificate.validToDate.getTime() };
+}
+
+function checkClaims(
+  { claims, clientID }: Credential & { readonly by: 'SingleSignOn' },
+  settings: OidcSettings | undefined,
+): User | undefined {
+  if (settings === undefined || settings.issuerURL !== claims.iss || settings.clientID !== clientID)
+    return undefined;
+  try {
+    return userOf(claims, settings);
+  } catch {
+    return undefined; // The settings have changed, and ask for a claim that it lacks.
+  }
+}
+
+// Reading certificates costs more than most requests do.
+const knownKeys = new WeakMap<readonly string[], readonly string[]>();
+
+function listKeys(authorities: readonly string[]): readonly string[] {
+  const keys =
+    knownKeys.get(authorities) ?? authorities.map((pem) => keyFingerprint(new X509Certificate(pem)));
+  knownKeys.set(authorities, keys);
+  return keys;
+}

@@ -1,0 +1,26 @@
+import { apiError } from '../../api/api-error.ts';
+import { isPagePath, webPaths } from '../../api/web-session.ts';
+import { isCrossSite } from '../../base/is-cross-site.ts';
+import { type AnyRequest, type Exchange, headerOf } from '../http/exchange.ts';
+
+/** Before anybody is asked who they are: it holds for every credential. Other pages may lead to ours, and no more. */
+export function refuseCrossSite(exchange: Exchange): void {
+  const { request, method, url } = exchange;
+  const { origin, 'sec-fetch-site': site } = request.headers;
+  if ((origin ?? site) === undefined || !isCrossSite(request.headers, originOf(request))) return;
+  const isEntrance = isPagePath(url.pathname) || url.pathname === webPaths.callback || isFrontDoor(exchange);
+  if (method === 'GET' && isEntrance) return;
+  throw apiError('Forbidden', 'a page of another site has sent this request: only the page at /ui/ may');
+}
+
+/** Somebody has typed the bare address into a browser. */
+export function isFrontDoor({ request, method, url }: Exchange): boolean {
+  return (
+    url.pathname === '/' && method === 'GET' && headerOf(request, 'accept')?.includes('text/html') === true
+  );
+}
+
+/** This member, as the client calls it. */
+export function originOf(request: AnyRequest): string | undefined {
+  return URL.parse(`https://${headerOf(request, ':authority') ?? headerOf(request, 'host') ?? ''}`)?.origin;
+}

@@ -1,0 +1,65 @@
+import type { Session } from '../../api/generated/session.ts';
+import type { Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import { readCookie } from '../../base/read-cookie.ts';
+import type { Store } from '../../consensus/store/store.ts';
+import { bearerTokenOf, type TokenAuthenticator } from '../authn/bearer-token.ts';
+import type { Authenticator } from '../authn/client-certificate.ts';
+import { anonymousUser, unauthorized, type User } from '../authn/user.ts';
+import { connectionOf, type Exchange } from '../http/exchange.ts';
+import { sessionCookie, setCookie } from './cookies.ts';
+import type { Sessions } from './sessions.ts';
+
+export interface IdentifyDeps {
+  readonly authenticate: Authenticator;
+  readonly authenticateToken: TokenAuthenticator;
+  readonly sessions: Sessions;
+  readonly store: Store;
+  readonly clock: Clock;
+}
+
+/** With what has proven it, unless that is a certificate. */
+export interface Sender {
+  readonly user: User;
+  readonly token?: string;
+  readonly session?: Session;
+}
+
+const barrierMs = 1_000;
+
+/** The certificate first, then the token, then the cookie: who has proven one identity needs no other. */
+export async function identify(exchange: Exchange, deps: IdentifyDeps): Promise<Sender> {
+  const { request } = exchange;
+  const certified = deps.authenticate(connectionOf(request));
+  if (certified !== anonymousUser) return { user: certified };
+  const token = bearerTokenOf(request);
+  if (token !== undefined) return { user: await deps.authenticateToken(token), token };
+  const secret = readCookie(request.headers, sessionCookie.name);
+  return secret === undefined ? { user: anonymousUser } : identifyByCookie(exchange, secret, deps);
+}
+
+async function identifyByCookie(exchange: Exchange, secret: string, deps: IdentifyDeps): Promise<Sender> {
+  const { sessions } = deps;
+  let found = await sessions.find('cookie', secret);
+  // Another member may have made it a moment ago. One that cannot know takes nobody's cookie away.
+  if (found === undefined && (await catchUp(deps, exchange.signal))) {
+    found = await sessions.find('cookie', secret);
+    if (found === undefined) setCookie(exchange, sessionCookie, '');
+  }
+  if (found === undefined) throw unauthorized();
+  sessions.renew(found);
+  return { user: found.user, session: found.session };
+}
+
+/** True once this member has all that was written before; false, and soon, without a quorum. */
+export async function catchUp(
+  { store, clock }: Pick<IdentifyDeps, 'clock' | 'store'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (store.leadership.leader === undefined) return false;
+  using deadline = createDeadline(clock, barrierMs, 'reading from the store', signal);
+  return await store.readBarrier(deadline.signal).then(
+    () => true,
+    () => false,
+  );
+}

@@ -1,0 +1,40 @@
+import { hkdfSync } from 'node:crypto';
+import { EncryptJWT, jwtDecrypt } from 'jose';
+import type { Clock } from '../../base/clock.ts';
+import type { TokenKeys } from '../authn/service-account-tokens.ts';
+
+/** Texts that only members can read or make. Each is good for one `purpose`, and until a time. */
+export interface Seals {
+  close(purpose: string, content: object, untilMs: number): Promise<string>;
+  /** Undefined where it is not ours, for another purpose, or over. The type is that of what was closed for the purpose. */
+  open<T>(
+    purpose: string,
+    seal: string,
+  ): Promise<{ readonly content: T; readonly untilMs: number } | undefined>;
+}
+
+export function createSeals(keys: TokenKeys, clock: Clock): Seals {
+  const derive = (key: Uint8Array) => new Uint8Array(hkdfSync('sha256', key, '', 'muster web seals', 32));
+  return {
+    close: (purpose, content, untilMs) =>
+      new EncryptJWT({ content })
+        .setProtectedHeader({ alg: 'dir', enc: 'A256GCM' })
+        .setAudience(purpose)
+        .setExpirationTime(Math.floor(untilMs / 1_000))
+        .encrypt(derive(keys()[0])),
+    async open(purpose, seal) {
+      for (const key of keys()) {
+        try {
+          const { payload } = await jwtDecrypt(seal, derive(key), {
+            ...{ keyManagementAlgorithms: ['dir'], contentEncryptionAlgorithms: ['A256GCM'] },
+            ...{ audience: purpose, currentDate: new Date(clock.now()) },
+          });
+          return { content: payload['content'] as never, untilMs: (payload.exp ?? 0) * 1_000 }; // we have closed it
+        } catch {
+          // Another key may have closed it.
+        }
+      }
+      return undefined;
+    },
+  };
+}

@@ -1,0 +1,94 @@
+import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { extname, join } from 'node:path';
+import { webPaths } from '../../api/web-session.ts';
+import { parseAccept } from '../http/accept.ts';
+import { type Answer, textAnswer, unknownPath } from '../http/answer.ts';
+import { type Exchange, headerOf } from '../http/exchange.ts';
+
+const assetsPath = '/ui/assets/';
+const assetName = /^\w[\w.-]{0,200}$/;
+const contentTypes: ReadonlyMap<string, string> = new Map([
+  ['.css', 'text/css; charset=utf-8'],
+  ['.ico', 'image/x-icon'],
+  ['.js', 'text/javascript; charset=utf-8'],
+  ['.json', 'application/json; charset=utf-8'],
+  ['.map', 'application/json; charset=utf-8'],
+  ['.png', 'image/png'],
+  ['.svg', 'image/svg+xml'],
+  ['.txt', 'text/plain; charset=utf-8'],
+  ['.webmanifest', 'application/manifest+json'],
+  ['.woff2', 'font/woff2'],
+]);
+/** The better one first. */
+const packings = [
+  { encoding: 'br', suffix: '.br' },
+  { encoding: 'gzip', suffix: '.gz' },
+];
+
+/** Read anew for each request: browsers keep the assets, and a new build needs no restart. */
+export async function servePage(exchange: Exchange, folder: string | undefined): Promise<Answer> {
+  const { pathname, search } = exchange.url;
+  if (!pathname.startsWith(webPaths.page)) return redirectTo(webPaths.page + search);
+  if (pathname.startsWith(assetsPath)) return serveAsset(exchange, folder, pathname.slice(assetsPath.length));
+  const html = await readIfThere(folder, 'index.html');
+  if (html === undefined)
+    return textAnswer(404, 'This release was built without the web page: build/web/index.html is missing.\n');
+  const nonce = randomBytes(18).toString('base64');
+  return {
+    ...{ code: 200, contentType: 'text/html; charset=utf-8' },
+    body: html.toString().replaceAll('__NONCE__', nonce),
+    headers: { ...describeSafety(`'self' 'nonce-${nonce}'`), 'cache-control': 'no-store' },
+  };
+}
+
+export function redirectTo(location: string): Answer {
+  const headers = { location, 'cache-control': 'no-store', 'referrer-policy': 'no-referrer' };
+  return { ...textAnswer(302, ''), headers };
+}
+
+async function serveAsset({ request }: Exchange, folder: string | undefined, name: string): Promise<Answer> {
+  if (!assetName.test(name)) return unknownPath;
+  const accepted = parseAccept(headerOf(request, 'accept-encoding'))
+    .filter(({ parameters }) => Number(parameters.get('q') ?? 1) > 0)
+    .map(({ type }) => type);
+  const forms = [...packings.filter(({ encoding }) => accepted.includes(encoding)), undefined];
+  for (const form of forms) {
+    const body = await readIfThere(folder, join('assets', name + (form?.suffix ?? '')));
+    if (body === undefined) continue;
+    const headers = {
+      ...describeSafety("'self'"),
+      ...{ 'cache-control': 'public, max-age=31536000, immutable', vary: 'Accept-Encoding' },
+      ...(form === undefined ? {} : { 'content-encoding': form.encoding }),
+    };
+    const contentType = contentTypes.get(extname(name)) ?? 'application/octet-stream';
+    return { code: 200, contentType, body, headers, isFinal: true };
+  }
+  return unknownPath;
+}
+
+function describeSafety(styles: string): Record<string, string> {
+  const policy = [
+    ...["default-src 'none'", "script-src 'self'", `style-src ${styles}`, "img-src 'self' data:"],
+    ...["font-src 'self'", "connect-src 'self'", "worker-src 'self'", "manifest-src 'self'"],
+    ...["base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"],
+    ...["require-trusted-types-for 'script'", 'trusted-types muster'],
+  ];
+  return {
+    'content-security-policy': policy.join('; '),
+    'cross-origin-opener-policy': 'same-origin',
+    'cross-origin-resource-policy': 'same-origin',
+    'referrer-policy': 'no-referrer',
+    'x-content-type-options': 'nosniff',
+  };
+}
+
+async function readIfThere(folder: string | undefined, file: string): Promise<Buffer | undefined> {
+  try {
+    return folder === undefined ? undefined : await readFile(join(folder, file));
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException; // what the file system throws
+    if (['ENOENT', 'EISDIR', 'ENOTDIR'].includes(code)) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,171 @@
+import { apiError, isApiError } from '../../api/api-error.ts';
+import { sessions as resource } from '../../api/generated/resources.ts';
+import type { SessionState, SignInCode } from '../../api/web-session.ts';
+import { isRecord } from '../../base/is-record.ts';
+import { readCookie } from '../../base/read-cookie.ts';
+import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
+import type { WritableStore } from '../../consensus/store/writable-store.ts';
+import { anonymousUser, unauthorized } from '../authn/user.ts';
+import { parseMediaType } from '../http/accept.ts';
+import { connectionOf, type Exchange, headerOf } from '../http/exchange.ts';
+import { readBody } from '../http/request-body.ts';
+import { sessionCookie, setCookie } from './cookies.ts';
+import { type CredentialDeps, type Proof, proveByCertificate, proveByToken } from './credentials.ts';
+import { catchUp, identify, type IdentifyDeps, type Sender } from './identify.ts';
+import { deleteSession, findSession, listSessions } from './session-store.ts';
+import { nameOf } from './sessions.ts';
+
+export interface SessionRouteDeps extends CredentialDeps, IdentifyDeps {
+  readonly store: WritableStore;
+  readonly memberName: string;
+  readonly version: string;
+}
+
+const mostSecretLength = 16_384;
+
+export async function showSession(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
+  const [sender, hasQuorum] = await Promise.all([
+    identify(exchange, deps).catch(ignoreUnauthorized),
+    catchUp(deps, exchange.signal),
+  ]);
+  return describe(sender, hasQuorum, deps);
+}
+
+export async function signIn(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
+  const { code, token } = await readSecrets(exchange);
+  await requireQuorum(exchange, deps);
+  const proof =
+    code === undefined ? await checkToken(token ?? '', deps) : await deps.sessions.find('code', code);
+  return describe(await beginSession(exchange, proof, deps), true, deps);
+}
+
+/** Sets the cookie. The session that the browser has had before ends. */
+export async function beginSession(
+  exchange: Exchange,
+  proof: Proof | undefined,
+  deps: SessionRouteDeps,
+): Promise<Sender> {
+  const begun = proof && (await deps.sessions.begin(exchange, 'cookie', proof));
+  if (proof === undefined || begun === undefined)
+    throw apiError(
+      'Unauthorized',
+      'this link is used up or older than five minutes: "muster ui --link" makes a new one',
+    );
+  note(exchange, proof);
+  await endOwn(exchange, deps);
+  setCookie(exchange, sessionCookie, begun.secret);
+  return { user: proof.user, session: begun.session };
+}
+
+/** The browser forgets its cookie in any case: without a quorum that is all that can be done. */
+export async function signOut(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
+  const sender = await identify(exchange, deps).catch(ignoreUnauthorized);
+  if (sender !== undefined) note(exchange, sender);
+  setCookie(exchange, sessionCookie, '');
+  const hasQuorum = await catchUp(deps, exchange.signal);
+  if (hasQuorum) await endOwn(exchange, deps);
+  return describe(sender?.session === undefined ? sender : undefined, hasQuorum, deps);
+}
+
+/** Not for a cookie, nor with `--as`: the code would outlive the session, or the right to act for somebody. */
+export async function issueCode(exchange: Exchange, deps: SessionRouteDeps): Promise<SignInCode> {
+  await requireQuorum(exchange, deps);
+  const { user, token, session } = await requireSender(exchange, deps);
+  const { request } = exchange;
+  const connection = connectionOf(request);
+  const certificate = connection === undefined ? undefined : readPeerCertificate(connection);
+  const byToken = token === undefined ? undefined : proveByToken(token, user);
+  const isOwn = session === undefined && headerOf(request, 'impersonate-user') === undefined;
+  const proof = byToken ?? (certificate && proveByCertificate(certificate, user, deps));
+  const begun = isOwn && proof !== undefined ? await deps.sessions.begin(exchange, 'code', proof) : undefined;
+  if (begun === undefined)
+    throw apiError(
+      'Forbidden',
+      "a link is made with one's own certificate or token: not with a cookie, nor for somebody else",
+    );
+  return { code: begun.secret, expiresAt: begun.session.spec.expiresAt };
+}
+
+export async function listOwn(exchange: Exchange, deps: SessionRouteDeps): Promise<object> {
+  const { user } = await requireSender(exchange, deps);
+  const own = listSessions(deps.store).filter(({ session }) => session.spec.user === user.name);
+  return { apiVersion: resource.apiVersion, kind: 'SessionList', items: own.map(({ session }) => session) };
+}
+
+export async function deleteOwn(exchange: Exchange, deps: SessionRouteDeps, name: string): Promise<object> {
+  const { user } = await requireSender(exchange, deps);
+  await requireQuorum(exchange, deps);
+  if (findSession(deps.store, name)?.session.spec.user !== user.name)
+    throw apiError('NotFound', `${user.name} has no such session`);
+  await deleteSession(deps.store, name, exchange.signal);
+  return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' };
+}
+
+export async function requireQuorum({ signal }: Exchange, { store }: SessionRouteDeps): Promise<void> {
+  if (store.leadership.leader === undefined) {
+    const message =
+      'this member has no quorum, so no session can begin or end; "muster ui" works without one';
+    throw apiError('ServiceUnavailable', message);
+  }
+  await store.readBarrier(signal);
+}
+
+async function endOwn({ request, signal }: Exchange, { store }: SessionRouteDeps): Promise<void> {
+  const name = nameOf('cookie', readCookie(request.headers, sessionCookie.name) ?? '');
+  if (findSession(store, name) !== undefined) await deleteSession(store, name, signal);
+}
+
+async function requireSender(exchange: Exchange, deps: SessionRouteDeps): Promise<Sender> {
+  const sender = await identify(exchange, deps);
+  if (sender.user === anonymousUser) throw unauthorized();
+  note(exchange, sender);
+  return sender;
+}
+
+async function checkToken(token: string, { authenticateToken }: SessionRouteDeps): Promise<Proof> {
+  const user = await authenticateToken(token).catch(ignoreUnauthorized);
+  if (user !== undefined) return proveByToken(token, user);
+  const advice = '"kubectl create token ACCOUNT" makes one';
+  throw apiError('Unauthorized', `this is no token of this cluster, or it has ended: ${advice}`);
+}
+
+/** JSON alone: the form of another page could send anything else, also in a browser that tells no origin. */
+async function readSecrets(exchange: Exchange): Promise<{ readonly code?: string; readonly token?: string }> {
+  const isJson = parseMediaType(headerOf(exchange.request, 'content-type') ?? '').type === 'application/json';
+  const body = isJson ? parseJson((await readBody(exchange)).toString()) : undefined;
+  const given = isRecord(body) ? ['code', 'token'].filter((key) => body[key] !== undefined) : [];
+  const [key = ''] = given;
+  const value = isRecord(body) ? body[key] : undefined;
+  if (given.length === 1 && typeof value === 'string' && value.length <= mostSecretLength)
+    return { [key]: value.trim() };
+  throw apiError('BadRequest', 'to sign in, send {"code": "..."} or {"token": "..."} as application/json');
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined; // The parser's message would quote the secret.
+  }
+}
+
+function ignoreUnauthorized(error: unknown): undefined {
+  if (isApiError(error, 'Unauthorized')) return undefined;
+  throw error;
+}
+
+/** For the audit log. */
+function note({ log }: Exchange, { user }: Pick<Sender, 'user'>): void {
+  log.sender = user;
+  log.user = user.name;
+}
+
+function describe(sender: Sender | undefined, hasQuorum: boolean, deps: SessionRouteDeps): SessionState {
+  const { user = anonymousUser, session } = sender ?? {};
+  return {
+    ...{ member: deps.memberName, version: deps.version },
+    ...{ hasOidc: deps.oidcSettings() !== undefined, hasQuorum },
+    ...(user === anonymousUser ? {} : { user: { name: user.name, groups: user.groups } }),
+    ...(session === undefined ? {} : { session: session.metadata.name, expiresAt: session.spec.expiresAt }),
+  };
+}

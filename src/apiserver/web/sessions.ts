@@ -1,0 +1,117 @@
+import { createHash, randomBytes, randomUUID } from 'node:crypto';
+import { sessions } from '../../api/generated/resources.ts';
+import type { Session } from '../../api/generated/session.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import type { Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import type { StoredEntry } from '../../consensus/store/store.ts';
+import { type Exchange, headerOf } from '../http/exchange.ts';
+import { sessionCookie } from './cookies.ts';
+import { checkCredential, type Credential, type CredentialDeps, type Proof } from './credentials.ts';
+import type { Seals } from './seals.ts';
+import { findSession, putSession, type SessionStoreDeps, type StoredSession } from './session-store.ts';
+
+export interface SessionDeps extends CredentialDeps, SessionStoreDeps {
+  readonly seals: Seals;
+  readonly clock: Clock;
+}
+
+/** What the secret of a Session is given out as. One is never taken for the other. */
+export type Use = 'code' | 'cookie';
+
+export interface GoodSession extends Proof, StoredSession {}
+
+const lifeMs: Readonly<Record<Use, number>> = { code: 300_000, cookie: 12 * 3_600_000 };
+const renewEveryMs = 3_600_000;
+const renewalMs = 10_000;
+
+/** Sessions of browsers. The store has a hash of each secret, and any member checks one from its own copy. */
+export class Sessions {
+  readonly #deps: SessionDeps;
+  readonly #renewing = new Set<string>();
+
+  constructor(deps: SessionDeps) {
+    this.#deps = deps;
+  }
+
+  /** Undefined where the code that it is made of was spent meanwhile. */
+  async begin(
+    { request, log, signal }: Exchange,
+    use: Use,
+    { credential, user, untilMs, entry }: Proof & { readonly entry?: StoredEntry },
+  ): Promise<{ readonly secret: string; readonly session: Session } | undefined> {
+    const nowMs = this.#deps.clock.now();
+    const secret = randomBytes(32).toString('base64url');
+    const name = nameOf(use, secret);
+    const endMs = Math.min(untilMs, nowMs + sessionCookie.lifeMs);
+    const since = formatTimestamp(nowMs);
+    const ready = { type: 'Ready', status: 'True', reason: 'Issued', message: '' } as const;
+    const session: Session = {
+      ...{ apiVersion: sessions.apiVersion, kind: sessions.kind },
+      metadata: { name, uid: randomUUID(), creationTimestamp: since, generation: 1 },
+      spec: {
+        ...{ user: user.name, by: credential.by, address: log.address ?? '' },
+        userAgent: (headerOf(request, 'user-agent') ?? '').slice(0, 256),
+        expiresAt: formatTimestamp(Math.min(endMs, nowMs + lifeMs[use])),
+        ...(use === 'code' ? { isCode: true } : {}),
+        seal: await this.#deps.seals.close(name, credential, endMs),
+      },
+      status: { observedGeneration: 1, conditions: [{ ...ready, lastTransitionTime: since }] },
+    };
+    return (await putSession(this.#deps, { session, former: entry }, signal))
+      ? { secret, session }
+      : undefined;
+  }
+
+  /** By this member's copy. */
+  async find(use: Use, secret: string): Promise<GoodSession | undefined> {
+    const stored = findSession(this.#deps.store, nameOf(use, secret));
+    const opened = stored === undefined ? undefined : await this.#open(stored.session);
+    if (stored === undefined || opened === undefined) return undefined;
+    const user = await checkCredential(opened.content, this.#deps);
+    return user && { ...stored, user, credential: opened.content, untilMs: opened.untilMs };
+  }
+
+  /** Whether it can never be used again. No identity provider is asked: one that is away ends nothing. */
+  async isOver(session: Session): Promise<boolean> {
+    const opened = await this.#open(session);
+    if (opened === undefined) return true;
+    const isProviders = opened.content.by === 'Token' && !session.spec.user.startsWith('system:');
+    return !isProviders && (await checkCredential(opened.content, this.#deps)) === undefined;
+  }
+
+  /** Nobody waits for it, and without a quorum it is left for later. */
+  renew({ session, entry, untilMs }: GoodSession): void {
+    const { clock, store } = this.#deps;
+    const { metadata, spec, status } = session;
+    const endMs = Math.min(untilMs, clock.now() + lifeMs.cookie);
+    if (endMs - Date.parse(spec.expiresAt) < renewEveryMs) return;
+    if (store.leadership.leader === undefined || this.#renewing.has(metadata.name)) return;
+    const generation = (metadata.generation ?? 0) + 1;
+    const renewed: Session = {
+      ...session,
+      metadata: { ...metadata, generation },
+      spec: { ...spec, expiresAt: formatTimestamp(endMs) },
+      status: { ...status, observedGeneration: generation },
+    };
+    const write = async (): Promise<void> => {
+      using deadline = createDeadline(clock, renewalMs, 'renewing a session');
+      await putSession(this.#deps, { session: renewed, former: entry }, deadline.signal);
+    };
+    this.#renewing.add(metadata.name);
+    void write()
+      .catch(() => undefined) // the next request tries again
+      .finally(() => this.#renewing.delete(metadata.name));
+  }
+
+  async #open({ metadata, spec }: Session) {
+    const { clock, seals } = this.#deps;
+    return Date.parse(spec.expiresAt) > clock.now()
+      ? seals.open<Credential>(metadata.name, spec.seal)
+      : undefined;
+  }
+}
+
+export function nameOf(use: Use, secret: string): string {
+  return createHash('sha256').update(`${use} ${secret}`).digest('hex').slice(0, 40);
+}

@@ -1,0 +1,138 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { decodeJwt } from 'jose';
+import { apiError, isApiError } from '../../api/api-error.ts';
+import { webPaths } from '../../api/web-session.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { isSameSecret } from '../../base/is-same-secret.ts';
+import type { Logger } from '../../base/logger.ts';
+import { readCookie } from '../../base/read-cookie.ts';
+import type { OidcIssuer, OidcSettings } from '../authn/oidc.ts';
+import type { Answer } from '../http/answer.ts';
+import type { Exchange } from '../http/exchange.ts';
+import { setCookie, signOnCookie } from './cookies.ts';
+import { originOf } from './cross-site.ts';
+import type { Seals } from './seals.ts';
+import { redirectTo } from './serve-page.ts';
+import { beginSession, requireQuorum, type SessionRouteDeps } from './session-routes.ts';
+
+export interface SignOnDeps extends SessionRouteDeps {
+  readonly oidc: OidcIssuer;
+  readonly seals: Seals;
+  readonly logger: Logger;
+}
+
+/** Travels sealed in a cookie, so that any member can finish what another has begun. */
+interface Attempt {
+  readonly issuer: string;
+  readonly state: string;
+  readonly nonce: string;
+  readonly verifier: string;
+  readonly callback: string;
+  readonly next: string;
+}
+
+const purpose = 'sign-on';
+// The provider is not asked again, so that this is how long somebody stays whom it has dropped.
+const lifeMs = 12 * 3_600_000;
+const mostNextLength = 1_500; // a cookie holds 4 kB
+
+/** The code flow of OpenID Connect with PKCE, as a public client. */
+export function startSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answer> {
+  return orBackToLogin(deps, async () => {
+    const settings = requireSettings(deps);
+    const { authorizationUrl, scopes } = await deps.oidc.discover(settings);
+    const url = URL.parse(authorizationUrl ?? '');
+    if (url?.protocol !== 'https:')
+      throw new Error('the provider names no authorization_endpoint with https');
+    const draw = (): string => randomBytes(32).toString('base64url');
+    const attempt: Attempt = {
+      ...{ issuer: settings.issuerURL, state: draw(), nonce: draw(), verifier: draw() },
+      callback: `${originOf(exchange.request) ?? ''}${webPaths.callback}`,
+      next: readNext(exchange.url.searchParams.get('next')),
+    };
+    const wanted = ['email', 'profile', ...(settings.groupsClaim === undefined ? [] : ['groups'])];
+    const query = {
+      ...{ response_type: 'code', client_id: settings.clientID, redirect_uri: attempt.callback },
+      ...{ state: attempt.state, nonce: attempt.nonce, code_challenge_method: 'S256' },
+      code_challenge: createHash('sha256').update(attempt.verifier).digest('base64url'),
+      scope: ['openid', ...wanted.filter((scope) => scopes?.includes(scope) ?? scope !== 'groups')].join(' '),
+    };
+    for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
+    const untilMs = deps.clock.now() + signOnCookie.lifeMs;
+    setCookie(exchange, signOnCookie, await deps.seals.close(purpose, attempt, untilMs));
+    return url.href;
+  });
+}
+
+export function finishSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answer> {
+  return orBackToLogin(deps, async () => {
+    const settings = requireSettings(deps);
+    const attempt = await readAttempt(exchange, settings, deps);
+    setCookie(exchange, signOnCookie, '');
+    const query = exchange.url.searchParams;
+    const code = query.get('code');
+    if (code === null) {
+      const why = (query.get('error_description') ?? query.get('error') ?? 'no reason given').slice(0, 300);
+      throw apiError('Forbidden', `the identity provider has refused: ${why}`);
+    }
+    await requireQuorum(exchange, deps);
+    const provider = await deps.oidc.discover(settings);
+    const token = await provider.redeem({
+      ...{ grant_type: 'authorization_code', code, client_id: settings.clientID },
+      ...{ redirect_uri: attempt.callback, code_verifier: attempt.verifier },
+    });
+    const user = await deps.oidc.verify(token);
+    const claims = decodeJwt(token);
+    if (claims['nonce'] !== attempt.nonce) throw new Error('the ID token is of another attempt');
+    const credential = { by: 'SingleSignOn', claims, clientID: settings.clientID } as const;
+    await beginSession(exchange, { credential, user, untilMs: deps.clock.now() + lifeMs }, deps);
+    return attempt.next;
+  });
+}
+
+/** Without it, anybody could lead a browser here with a code of their own, and have it work in their name. */
+async function readAttempt(
+  { request, url }: Exchange,
+  { issuerURL }: OidcSettings,
+  { seals }: SignOnDeps,
+): Promise<Attempt> {
+  const opened = await seals.open<Attempt>(purpose, readCookie(request.headers, signOnCookie.name) ?? '');
+  const attempt = opened?.content;
+  if (attempt?.issuer === issuerURL && isSameSecret(attempt.state, url.searchParams.get('state') ?? ''))
+    return attempt;
+  throw apiError(
+    'BadRequest',
+    'this sign-on was not begun in this browser, or more than ten minutes ago: try again',
+  );
+}
+
+function requireSettings({ oidcSettings }: SignOnDeps): OidcSettings {
+  const settings = oidcSettings();
+  if (settings !== undefined) return settings;
+  throw apiError('BadRequest', 'this cluster has no single sign-on: spec.oidc of the Cluster is not set');
+}
+
+/** A page of ours, or the first one. */
+function readNext(text: string | null): string {
+  const own = 'https://localhost';
+  const url = URL.parse(text ?? '', own);
+  const next = url?.origin === own ? url.pathname + url.search + url.hash : '';
+  return next.startsWith(webPaths.page) && next.length <= mostNextLength ? next : webPaths.page;
+}
+
+/** Strangers ask, so what has gone wrong between member and provider is for the log. */
+async function orBackToLogin(
+  { logger, memberName }: SignOnDeps,
+  run: () => Promise<string>,
+): Promise<Answer> {
+  try {
+    return redirectTo(await run());
+  } catch (error) {
+    const isTold = isApiError(error, 'BadRequest', 'Forbidden', 'ServiceUnavailable');
+    if (!isTold) logger.info({ reason: describeError(error) }, 'a single sign-on failed');
+    const text = isTold
+      ? error.message
+      : `single sign-on has failed: the log of member ${memberName} says why`;
+    return redirectTo(`${webPaths.login}#error=${encodeURIComponent(text.toWellFormed())}`);
+  }
+}

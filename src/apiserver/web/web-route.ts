@@ -1,0 +1,49 @@
+import { apiError } from '../../api/api-error.ts';
+import { isPagePath, webPaths } from '../../api/web-session.ts';
+import { type Answer, jsonAnswer } from '../http/answer.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { ExtraRoute } from '../paths/extra-route.ts';
+import { servePage } from './serve-page.ts';
+import { deleteOwn, issueCode, listOwn, showSession, signIn, signOut } from './session-routes.ts';
+import { finishSignOn, startSignOn, type SignOnDeps } from './sign-on.ts';
+
+export interface WebDeps extends SignOnDeps {
+  /** Where the built page is. */
+  readonly webFolder?: string | undefined;
+}
+
+type Handler = (exchange: Exchange, deps: WebDeps) => Promise<Answer>;
+
+const asJson =
+  (handle: (exchange: Exchange, deps: WebDeps) => Promise<object>): Handler =>
+  async (exchange, deps) =>
+    jsonAnswer(200, await handle(exchange, deps), { 'cache-control': 'no-store' });
+
+const handlers: ReadonlyMap<string, Handler> = new Map([
+  [`GET ${webPaths.session}`, asJson(showSession)],
+  [`POST ${webPaths.session}`, asJson(signIn)],
+  [`DELETE ${webPaths.session}`, asJson(signOut)],
+  [`POST ${webPaths.codes}`, asJson(issueCode)],
+  [`GET ${webPaths.sessions}`, asJson(listOwn)],
+  [`GET ${webPaths.signOn}`, startSignOn],
+  [`GET ${webPaths.callback}`, finishSignOn],
+]);
+
+/** Everything below `/ui`: the web page, and signing in to it. */
+export function createWebRoute(deps: WebDeps): ExtraRoute {
+  return {
+    prefix: '/ui',
+    isPublic: true,
+    async handle(exchange) {
+      const { method } = exchange;
+      const { pathname } = exchange.url;
+      if (isPagePath(pathname) && (method === 'GET' || method === 'HEAD'))
+        return servePage(exchange, deps.webFolder);
+      if (method === 'DELETE' && pathname.startsWith(`${webPaths.sessions}/`))
+        return jsonAnswer(200, await deleteOwn(exchange, deps, pathname.slice(webPaths.sessions.length + 1)));
+      const handle = handlers.get(`${method} ${pathname}`);
+      if (handle === undefined) throw apiError('MethodNotAllowed', `${method} is not served at this path`);
+      return handle(exchange, deps);
+    },
+  };
+}
