@@ -16,14 +16,18 @@ export async function flushFiles(files: PoolFiles, folder: string, signal: Abort
   await files.run('sync', ['-f', '--', folder], signal, copyMs);
 }
 
-// Files come and go while an instance runs: those that went meanwhile are no part of the copy.
+// Files come and go while an instance runs: those that went meanwhile are no part of the copy. That excuses neither a cp
+// that was killed, nor a tree that went as a whole, which loses its name before its first file.
 const copyScript = `
 problems=$(cp -a -u --reflink=auto --one-file-system -T -- "$1" "$2" 2>&1) || {
+  code=$?
+  [ $code = 1 ] || { echo "cp ended with $code" >&2; exit 1; }
   others=$(printf '%s\\n' "$problems" |
     grep -v -e ': No such file or directory$' -e ': Too many levels of symbolic links$' \\
       -e ', as it was replaced while being copied$') &&
     printf '%s\\n' "$others" >&2 && exit 1
 }
+[ -d "$1" ] || { echo "$1 was deleted while it was copied" >&2; exit 1; }
 [ -d "$2/rootfs" ] || { echo "$1 has no root file system" >&2; exit 1; }
 `;
 

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { silentLogger } from '../../../src/base/logger.ts';
+import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
+import { copyFiles } from '../../../src/hostagent/storage/copy-files.ts';
+import { neverAborted } from '../../support/build-objects.ts';
+import { createTestHost, eventually } from '../../support/host/test-host.ts';
+
+const ids = { base: 1_000_000, count: 65_536 };
+
+// cp goes by inodes, which a tmpfs gives out in order. It waits at the first thing that it makes on the frozen disk.
+const furnish = `
+cd "$0"; mkdir source target; mount -t tmpfs source source; mkfs.ext4 -q target.img 8M; mount -o loop target.img target
+mkdir source/tree source/tree/rootfs target/tree; echo a >source/tree/small; head -c 99999 /dev/urandom >source/tree/large
+chown -R ${ids.base}:${ids.base} source/tree target/tree; fsfreeze --freeze target
+`;
+
+describe('host: hostagent/storage/copy-files', function () {
+  this.timeout(60_000);
+
+  /** The script runs while the copy is under way, with the process id of cp as `$1`. */
+  async function copyWhile(script: string): Promise<void> {
+    using stack = new DisposableStack();
+    const test = stack.adopt(await createTestHost('copy'), (one) => one.dispose());
+    const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
+    const treeIn = (place: string) => ({ folder: join(test.dataDir, place, 'tree'), root: ids.base });
+    const [from, to] = [treeIn('source'), treeIn('target')];
+    test.run('sh', '-ec', furnish, test.dataDir);
+    const copying = copyFiles(commands, { from, to, ids }, neverAborted);
+    try {
+      const pid = await eventually(
+        () => Promise.resolve(spawnSync('pgrep', ['-r', 'D', '-f', `^cp .*${to.folder}`]).stdout.toString()),
+        (found) => found !== '',
+      );
+      test.run('sh', '-ec', `cd "$0/source"; ${script}`, test.dataDir, pid.trim());
+    } finally {
+      test.run('fsfreeze', '--unfreeze', join(test.dataDir, 'target'));
+    }
+    await copying;
+  }
+
+  it('does without a file that goes meanwhile', () => copyWhile('rm tree/small'));
+
+  it('takes no part for the whole when the tree is deleted meanwhile', () =>
+    assert.rejects(copyWhile('mv tree old; rm -r old/*'), /was deleted while it was copied/));
+
+  it('takes no part for the whole when cp is killed after a file went', () =>
+    assert.rejects(copyWhile('rm tree/small; prlimit --pid "$1" --fsize=4096 --core=0'), /cp ended with/));
+});
