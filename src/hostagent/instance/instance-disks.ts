@@ -63,6 +63,8 @@ export interface InstanceDisks {
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
   /** Takes, restores or deletes one, or rebuilds or renames the volume, which takes its time; answers how far it is. */
   changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;
+  /** How far a restore or a rebuild is, which goes on to its end also when it is not wished any more; undefined without one. */
+  findReplacement(volume: string): string | undefined;
   /** Ends what is being done to the volume. */
   giveUp(volume: string): Promise<void>;
   /** Whether that is being done to the volume at this moment. */
@@ -135,6 +137,9 @@ export function createInstanceDisks({
   onTrouble,
   endUsers,
 }: InstanceDisksDeps): InstanceDisks {
+  /** What the job that replaces a volume is called. */
+  const replacements = new Map<string, string>();
+
   async function placeOf(name: string): Promise<LocatedPool | undefined> {
     const record = await records.get(name);
     return record && locatePool(drivers, name, record);
@@ -272,12 +277,23 @@ export function createInstanceDisks({
       return snapshots.some((known) => known.volume === volume && known.snapshot === snapshot);
     },
 
-    changeSnapshot: (pool, step, { after, around = (work) => work(), ...request }) =>
-      jobs.ensure({ on: step.volume, ...request }, async (tell, signal) => {
+    changeSnapshot(pool, step, { after, around = (work) => work(), ...request }) {
+      const isReplacement = step.action === 'restoreSnapshot' || step.action === 'rebuildVolume';
+      if (isReplacement && !jobs.isBusy(step.volume)) replacements.set(step.volume, request.doing);
+      return jobs.ensure({ on: step.volume, ...request }, async (tell, signal) => {
         const place = await requirePlace(pool);
         await around(() => place.driver.apply(place.pool, step, signal, tell));
         await after?.();
-      }),
+      });
+    },
+
+    findReplacement(volume) {
+      const doing = replacements.get(volume);
+      const progress =
+        doing !== undefined && jobs.isBusy(volume) ? jobs.find({ on: volume, doing }) : undefined;
+      if (progress === undefined) replacements.delete(volume);
+      return progress;
+    },
 
     giveUp: (volume) => jobs.cancel(volume),
 
@@ -296,6 +312,7 @@ export function createInstanceDisks({
       // Its name may be gone already, and not what it holds.
       if (jobs.find(removal) !== undefined) return 'UnderWay';
       await jobs.cancel(volume);
+      replacements.delete(volume);
       const names = poolName === undefined ? await records.list() : [poolName];
       const { reached, isComplete } = await lookAround(names, signal);
       const shared = reached.filter(({ driver }) => isSharedDriver(driver.name));

@@ -49,14 +49,13 @@ export async function prepareDisk(
   const { disks, records } = deps;
   const { pool, imageDigest, isPrivileged, rootBytes } = parts;
   const volume = volumeName(hostName, uidOf(stored));
+  // The wish for it may have been taken back. What started now would lose its files when the job ends.
+  const replacement = disks.findReplacement(volume);
+  if (replacement !== undefined) return { kind: 'preparing', progress: replacement };
   const record = await records.get(volume);
   const toldDigest = stored.status?.imageDigest;
   const known = diskOf(record);
-  // It stays where it was made, whatever pool a profile names by now.
-  const poolName =
-    known !== undefined && (known.isMade || stored.spec.renamedFrom !== undefined)
-      ? known.pool
-      : pool.metadata.name;
+  const poolName = await choosePool(disks, { stored, volume, known, named: pool.metadata.name }, signal);
   const remember = (disk: DiskRecord): Promise<void> =>
     records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
 
@@ -111,6 +110,26 @@ export async function prepareDisk(
     ...(isPrivileged ? { isShared: true } : {}),
   });
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
+}
+
+interface PoolChoice {
+  readonly stored: Instance;
+  readonly volume: string;
+  readonly known: DiskRecord | undefined;
+  readonly named: string;
+}
+
+/** A disk stays where it was made or is being made, whatever pool a profile names by now: nobody would look for it there again. */
+async function choosePool(
+  disks: InstanceDisks,
+  { stored, volume, known, named }: PoolChoice,
+  signal: AbortSignal,
+): Promise<string> {
+  if (known === undefined || known.pool === named) return named;
+  if (known.isMade || stored.spec.renamedFrom !== undefined || disks.isBusy(volume)) return known.pool;
+  // That the first pool is broken may be just why another one is named.
+  const found = await disks.find(known.pool, volume, signal).catch(() => undefined);
+  return found === undefined ? named : known.pool;
 }
 
 /** A disk that cannot be resized now must not keep its instance from being stopped. */

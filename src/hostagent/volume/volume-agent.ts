@@ -32,6 +32,7 @@ export interface VolumeAgentDeps extends AgentTools, RestoreVolumeDeps, Snapshot
     | 'detach'
     | 'find'
     | 'findImage'
+    | 'findReplacement'
     | 'grow'
     | 'isBusy'
     | 'isShared'
@@ -96,7 +97,8 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     await tell(deps, stored, await restoreVolume(deps, order, signal), signal);
     return { recheckMs: restoreRecheckMs };
   }
-  if (isStillRestored(deps, stored)) return { recheckMs: workRecheckMs };
+  // A restore that was taken back goes on to its end. Called ready before that, the volume would be used or handed over.
+  if (disks.findReplacement(id) !== undefined) return { recheckMs: workRecheckMs };
   if (path !== undefined) {
     const { restored } = await keepRecord(deps, stored, record, signal);
     await tell(deps, stored, { status: 'True', reason: 'Made', message: describeDeletion(stored) }, signal, {
@@ -120,13 +122,6 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const message = disks.create(pool, id, from, { isShared: true, sizeBytes: volumeSizeOf(stored.spec) });
   await tell(deps, stored, { status: 'False', reason: 'Making', message }, signal);
   return { recheckMs: workRecheckMs };
-}
-
-/** A restore that was taken back goes on to its end. Called ready before that, the volume would be used or handed over. */
-function isStillRestored({ disks }: VolumeAgentDeps, stored: StorageVolume): boolean {
-  return (
-    findCondition(stored.status, readyCondition)?.reason === 'Restoring' && disks.isBusy(volumeIdOf(stored))
-  );
 }
 
 /** It serves those that use it until the last is gone, and its row says who they are. */

@@ -46,6 +46,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       find: (_pool, volume) => Promise.resolve(list().find((one) => one === volume)),
       giveUp: () => Promise.resolve(),
       isAtWork: () => false,
+      findReplacement: () => undefined,
       findImage: () => Promise.resolve(undefined),
       create: () => assert.fail('nothing is made here'),
       receive: () => assert.fail('nothing moves here'),

@@ -19,6 +19,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
       find: () => Promise.resolve('/pool/data'),
       isShared: () => true,
       isBusy: () => host.isBusy,
+      findReplacement: () => (host.isBusy ? 'going back' : undefined),
       limit: () => (host.resizes += 1),
     },
     clusterApi: {
@@ -37,13 +38,16 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
 describe('hostagent/volume/volume-agent', () => {
   const made = { pool: 'local', isMade: true };
 
-  it('does not call a volume ready while a restore that was taken back goes on', async () => {
-    const { host, pass } = buildMember('Restoring', {}, made);
-    host.isBusy = true;
-    assert.equal(await pass(), 'Restoring');
-    host.isBusy = false;
-    assert.equal(await pass(), 'Made');
-  });
+  // The second: another snapshot was named in between, which does not exist.
+  for (const reason of ['Restoring', 'SnapshotNotFound']) {
+    it(`does not call a volume ready while a restore that was taken back goes on, after ${reason}`, async () => {
+      const { host, pass } = buildMember(reason, {}, made);
+      host.isBusy = true;
+      assert.equal(await pass(), reason);
+      host.isBusy = false;
+      assert.equal(await pass(), 'Made');
+    });
+  }
 
   for (const [when, record] of [
     ['as it takes it up', undefined],

@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
+import { systemClock } from '../../../src/base/clock.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/instance-disks.ts';
+import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
+import { volumeName } from '../../../src/hostagent/instance/names.ts';
+import { prepareDisk, type PrepareDiskDeps } from '../../../src/hostagent/instance/prepare-disk.ts';
+import type { InstanceParts } from '../../../src/hostagent/instance/resolve-instance.ts';
+import { createJobs } from '../../../src/hostagent/jobs.ts';
+import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
+import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
+import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
+import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
+
+const ignore = () => undefined;
+const volume = volumeName('default_web', 'u1');
+const of = { kind: 'Instance', name: 'web' };
+const snapshot = {
+  metadata: { name: 'web.a', uid: 's1', ownerReferences: [{ ...of, uid: 'u1' }] },
+  spec: { of },
+  status: { takenAt: '2026-01-01T00:00:00Z' },
+};
+
+describe('hostagent/instance/prepare-disk: a wish that changes while its job is under way', () => {
+  let folder = '';
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'muster-prepare-'));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  async function openMember() {
+    const driver = createSimStorageDriver('dir', openSimStore(join(folder, 'sim.json')), systemClock);
+    const pools = createRecordStore<PoolRecord>(join(folder, 'pools'));
+    for (const name of ['one', 'two']) {
+      const pool = { name, uid: name, source: join(folder, name) };
+      await pools.put(name, { ...pool, driver: 'dir' });
+      await driver.apply(pool, { action: 'createPool' }, signal);
+    }
+    const jobs = createJobs({ mostAtOnce: 1, signal });
+    const image = { digest: 'sha256:1', architecture: '', sizeBytes: 1, properties: {} };
+    const store = {
+      find: () =>
+        Promise.resolve({ ...image, file: { path: import.meta.filename, compression: 'none' as const } }),
+    };
+    const disks = createInstanceDisks({
+      drivers: { dir: driver, btrfs: driver },
+      records: pools,
+      store,
+      jobs,
+    });
+    const deps = {
+      ...{ disks, wake: ignore, events: { record: ignore }, driver: { observe: ignore } },
+      records: createInstanceRecords(folder, { warn: ignore }),
+      informers: { snapshots: { get: () => snapshot } },
+    } as unknown as PrepareDiskDeps; // all that these passes use
+    return {
+      disks,
+      jobs,
+      async pass(spec: Partial<InstanceSpec>, name = 'one'): Promise<string> {
+        const built = buildInstance('web', { uid: 'u1' });
+        const parts = { pool: { metadata: { name } }, imageDigest: image.digest } as InstanceParts; // likewise
+        const stored = { ...built, spec: { ...built.spec, ...spec } };
+        return (await prepareDisk(deps, stored, 'default_web', parts, signal)).kind;
+      },
+      /** No job gets its turn until the answer is called. */
+      holdJobs(): () => Promise<void> {
+        const { promise, resolve } = Promise.withResolvers<undefined>();
+        jobs.ensure({ on: 'other', doing: 'waiting', wake: ignore }, () => promise);
+        return () => {
+          resolve(undefined);
+          return jobs.ended();
+        };
+      },
+    };
+  }
+
+  for (const wish of [{ restore: { snapshot: 'web.a' } }, { rebuild: 'now' }]) {
+    it(`lets nothing start on a disk that is about to be replaced: ${JSON.stringify(wish)}`, async () => {
+      const member = await openMember();
+      await member.pass({});
+      await member.jobs.ended();
+      assert.equal(await member.pass({}), 'ready');
+      const letGo = member.holdJobs();
+      assert.equal(await member.pass(wish), 'preparing');
+      assert.equal(await member.pass({}), 'preparing');
+      await letGo();
+      assert.equal(await member.pass({}), 'ready');
+    });
+  }
+
+  it('leaves no disk behind in the pool that was named first', async () => {
+    const member = await openMember();
+    const letGo = member.holdJobs();
+    await member.pass({}, 'one');
+    await member.pass({}, 'two');
+    await letGo();
+    while ((await member.pass({}, 'two')) !== 'ready') await member.jobs.ended();
+    assert.deepEqual(await member.disks.listOf('default_web', signal), [volume]);
+  });
+});
