@@ -1,11 +1,12 @@
 import { isApiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
+import { resourcePath } from '../api/resource.ts';
 import { systemClock } from '../base/clock.ts';
 import { isRecord } from '../base/is-record.ts';
 import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
 import type { ClusterApi, ListOptions } from './cluster-api.ts';
-import { createRequester, resourcePath } from './request.ts';
+import { createRequester } from './request.ts';
 import { watchResource } from './watch-resource.ts';
 
 export interface ClusterApiOptions extends ApiEndpoint {

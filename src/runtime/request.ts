@@ -3,8 +3,6 @@ import { systemClock, type Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { openApiConnection, type ApiConnection, type ApiEndpoint } from './api-connection.ts';
 import { refusalFrom, unreachable } from './to-api-error.ts';
-import type { KubernetesObject } from '../api/meta.ts';
-import type { Resource } from '../api/resource.ts';
 
 export interface ApiRequest {
   readonly method: 'DELETE' | 'GET' | 'PATCH' | 'POST' | 'PUT';
@@ -110,15 +108,4 @@ function defaultContentType(method: ApiRequest['method']): string {
 export function withQuery(path: string, query: Readonly<Record<string, string>>): string {
   const encoded = new URLSearchParams(query).toString();
   return encoded === '' ? path : `${path}?${encoded}`;
-}
-
-/** The path of an object, or of the collection when there is no name; all namespaces when there is none. */
-export function resourcePath<T extends KubernetesObject>(
-  { apiVersion, plural, namespaced }: Resource<T>,
-  { name, namespace }: { readonly name?: string; readonly namespace?: string },
-): string {
-  const root = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
-  const scope = namespaced && namespace !== undefined ? `/namespaces/${encodeURIComponent(namespace)}` : '';
-  const last = name === undefined ? '' : `/${encodeURIComponent(name)}`;
-  return `${root}${scope}/${plural}${last}`;
 }

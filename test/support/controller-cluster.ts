@@ -8,6 +8,7 @@ import {
 } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import type { ObjectName, Resource } from '../../src/api/resource.ts';
+import { resourcePath } from '../../src/api/resource.ts';
 import { compilePlacementExpression } from '../../src/apiserver/cel/placement-expression.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
@@ -18,7 +19,6 @@ import type { DatabaseControl, DatabaseNode } from '../../src/controllers/views/
 import { ovnSigner } from '../../src/membership/pki/ovn-signer.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../src/runtime/create-cluster-api.ts';
 import type { Informer } from '../../src/runtime/informer.ts';
-import { resourcePath } from '../../src/runtime/request.ts';
 import { createTestClient } from './api-client.ts';
 import { startTestApiServer } from './api-server.ts';
 import {

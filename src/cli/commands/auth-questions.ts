@@ -1,8 +1,9 @@
 import { permissions, type Permission, type Rule } from '../../api/permissions.ts';
 import { isApiError } from '../../api/api-error.ts';
+import { resourcePath } from '../../api/resource.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { plainLine } from '../../base/plain-line.ts';
-import { requestOnce, resourcePath } from '../../runtime/request.ts';
+import { requestOnce } from '../../runtime/request.ts';
 import { formatSubject, parseSubject } from '../auth/subjects.ts';
 import { nameRole, sayScope } from '../auth/ready-roles.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';

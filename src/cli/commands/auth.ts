@@ -5,6 +5,7 @@ import { addDuration, DurationError } from '../../api/duration.ts';
 import type { Identity } from '../../api/generated/identity.ts';
 import { clusters, identities, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
+import { resourcePath } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
 import { fetchTrusted } from '../../membership/client/fetch-authorities.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
@@ -12,7 +13,7 @@ import { formatObjects, type Column } from '../output.ts';
 import type { GlobalFlags, OutputFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 import { formatYaml } from '../yaml.ts';
-import { requestOnce, resourcePath } from '../../runtime/request.ts';
+import { requestOnce } from '../../runtime/request.ts';
 
 export interface AddFlags extends GlobalFlags {
   readonly group?: readonly string[];

@@ -1,6 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { resourcePath } from '../../runtime/request.ts';
+import { resourcePath } from '../../api/resource.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { getInstance } from '../instances/instance-access.ts';
 import { runAttached, type AttachOptions } from '../instances/run-attached.ts';

@@ -5,8 +5,9 @@ import path from 'node:path';
 import { Readable } from 'node:stream';
 import type { Image } from '../../api/generated/image.ts';
 import { images } from '../../api/generated/resources.ts';
+import { typeFor } from '../../api/remote-word.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { typeFor, waitForImage } from '../images/fetch-image.ts';
+import { waitForImage } from '../images/fetch-image.ts';
 import { sendImage } from '../images/send-image.ts';
 import { UsageError } from '../usage-error.ts';
 

@@ -4,10 +4,11 @@ import type { IncomingMessage } from 'node:http';
 import { isTrue } from '../../api/conditions.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { resourcePath } from '../../api/resource.ts';
 import { metadataBytesHeader } from '../../api/snapshot-content.ts';
+import { shortNameOf } from '../../api/snapshot-names.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import { systemClock } from '../../base/clock.ts';
-import { resourcePath } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { writeArchive, type ArchiveWriter } from '../export/archive.ts';
@@ -20,7 +21,7 @@ import {
   type ExportIndex,
 } from '../export/export-index.ts';
 import { getInstance } from '../instances/instance-access.ts';
-import { listSnapshots, shortNameOf } from '../instances/snapshot-access.ts';
+import { listSnapshots } from '../instances/snapshot-access.ts';
 import { removeSnapshot, takeOne } from './instance-snapshots.ts';
 
 interface ExportFlags {

@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import { images, instances, snapshots } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import { exportedAnnotation } from '../../api/snapshot-content.ts';
+import { nameSnapshot } from '../../api/snapshot-names.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { openArchive, type ArchiveReader } from '../export/archive.ts';
 import {
@@ -18,8 +19,8 @@ import {
 } from '../export/export-index.ts';
 import { sendImage, type SentImage } from '../images/send-image.ts';
 import { choosePlace, type PlaceFlags } from '../instances/choose-place.ts';
-import { judgeProgress } from '../instances/progress.ts';
-import { nameSnapshot, waitForSnapshot } from '../instances/snapshot-access.ts';
+import { judgeProgress } from '../../api/instance-progress.ts';
+import { waitForSnapshot } from '../instances/snapshot-access.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { UsageError } from '../usage-error.ts';
 

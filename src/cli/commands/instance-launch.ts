@@ -11,6 +11,7 @@ import {
   profiles,
   storagePools,
 } from '../../api/generated/resources.ts';
+import { parseRemoteWord } from '../../api/remote-word.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { buildLaunchSpec, namedProfiles, type LaunchWishes } from '../instances/launch-spec.ts';
 import {
@@ -20,8 +21,8 @@ import {
   type Named,
 } from '../instances/require-existing.ts';
 import { requireRootPool } from '../instances/require-root-pool.ts';
-import { parseRemoteWord, requireRemoteImage } from '../images/fetch-image.ts';
-import { judgeProgress } from '../instances/progress.ts';
+import { requireRemoteImage } from '../images/fetch-image.ts';
+import { judgeProgress } from '../../api/instance-progress.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';

@@ -6,7 +6,7 @@ import { describeMove, isHandedOver } from '../../api/move.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { choosePlace, type PlaceFlags } from '../instances/choose-place.ts';
 import { getInstance } from '../instances/instance-access.ts';
-import { judgeProgress } from '../instances/progress.ts';
+import { judgeProgress } from '../../api/instance-progress.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { openProgressLine } from '../progress-line.ts';
 import { namesLink, transferInstance, type TransferFlags } from '../replication/transfer.ts';

@@ -5,20 +5,13 @@ import { wantsRunning } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { chooseName, nameSnapshot, parseSnapshotWord, shortNameOf } from '../../api/snapshot-names.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { waitForImage } from '../images/fetch-image.ts';
 import { getInstance } from '../instances/instance-access.ts';
-import { judgeProgress } from '../instances/progress.ts';
-import {
-  chooseName,
-  getSnapshot,
-  listSnapshots,
-  nameSnapshot,
-  parseSnapshotWord,
-  shortNameOf,
-  explainSnapshot,
-} from '../instances/snapshot-access.ts';
+import { judgeProgress } from '../../api/instance-progress.ts';
+import { getSnapshot, listSnapshots, explainSnapshot } from '../instances/snapshot-access.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,11 +1,11 @@
 import { wantsRunning } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
+import { parseSnapshotWord } from '../../api/snapshot-names.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getInstance } from '../instances/instance-access.ts';
-import { judgeProgress } from '../instances/progress.ts';
+import { judgeProgress } from '../../api/instance-progress.ts';
 import { freeze, restartEach, setRunning, type StateFlags } from '../instances/set-running.ts';
-import { parseSnapshotWord } from '../instances/snapshot-access.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { deleteSnapshot } from './instance-snapshots.ts';
 import { warnOfGit } from '../instances/warn-of-git.ts';

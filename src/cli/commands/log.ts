@@ -3,7 +3,7 @@ import { Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { isApiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { resourcePath } from '../../runtime/request.ts';
+import { resourcePath } from '../../api/resource.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getInstance } from '../instances/instance-access.ts';

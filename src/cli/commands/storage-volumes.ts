@@ -4,13 +4,14 @@ import { instances, profiles, storageVolumes } from '../../api/generated/resourc
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameInPool } from '../../api/name-in-pool.ts';
+import { chooseName } from '../../api/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { expandSpec } from '../instances/expand-spec.ts';
 import { tellHindrance } from '../instances/find-hindrance.ts';
 import { getInstance } from '../instances/instance-access.ts';
-import { chooseName, getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
+import { getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
 import { readKeyValues } from '../key-values.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';

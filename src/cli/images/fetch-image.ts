@@ -5,6 +5,7 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { imageRemotes, images } from '../../api/generated/resources.ts';
 import { nameSource } from '../../api/image-source.ts';
+import { nameRemoteImage, typeFor, type RemoteWord } from '../../api/remote-word.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { openProgressLine } from '../progress-line.ts';
@@ -15,30 +16,6 @@ import { getImage } from './image-access.ts';
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>;
 
 const lookEveryMs = 500;
-
-export interface RemoteWord {
-  readonly remote: string;
-  readonly alias: string;
-  /** The one for virtual machines. */
-  readonly vm?: boolean | undefined;
-}
-
-/** `images:debian/13`, as LXD writes it. Undefined: the name of an Image. */
-export function parseRemoteWord(word: string): RemoteWord | undefined {
-  const colon = word.indexOf(':');
-  return colon < 0 ? undefined : { remote: word.slice(0, colon), alias: word.slice(colon + 1) };
-}
-
-/** What `--vm` says of an image. */
-export function typeFor({ vm }: Pick<RemoteWord, 'vm'>): Pick<Image['spec'], 'type'> {
-  return vm === true ? { type: 'virtual-machine' } : {};
-}
-
-/** The Image that `muster launch images:debian/13` makes, and finds again the next time. */
-export function nameRemoteImage({ remote, alias, vm }: RemoteWord): string {
-  const text = `${remote}-${alias}${vm === true ? '-vm' : ''}`.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-');
-  return text.replaceAll(/^-|-$/g, '');
-}
 
 /** Has the cluster fetch an image of a remote unless it has done so before; answers the name of its Image. */
 export async function requireRemoteImage(

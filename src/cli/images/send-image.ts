@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { images } from '../../api/generated/resources.ts';
 import { importerOf } from '../../api/image-source.ts';
-import { resourcePath } from '../../runtime/request.ts';
+import { resourcePath } from '../../api/resource.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { waitUntil } from '../wait-until-ready.ts';

@@ -2,7 +2,7 @@ import { findCondition } from '../../api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import { describeHealed } from '../../api/describe-healed.ts';
 import type { Instance, InstanceResources } from '../../api/generated/instance.ts';
-import { judgeProgress } from './progress.ts';
+import { judgeProgress } from '../../api/instance-progress.ts';
 
 /** The same as `lxc info` in its order, and what is missing when something is. The resources are those with the profiles'. */
 export function describeInstance(instance: Instance, resources: InstanceResources = {}): string {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { instances } from '../../api/generated/resources.ts';
-import { resourcePath } from '../../runtime/request.ts';
+import { resourcePath } from '../../api/resource.ts';
 import { runRemote } from '../../runtime/run-remote.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,9 +1,9 @@
-import { forceStopAnnotations } from '../../api/force-stop.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
+import { buildRunPatch } from '../../api/run-patch.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
-import { judgeFrozen, judgeRunning, judgeStopBegun } from './progress.ts';
+import { judgeFrozen, judgeRunning, judgeStopBegun } from '../../api/instance-progress.ts';
 import { waitForInstance } from './wait-for-instance.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
@@ -77,19 +77,17 @@ async function wantAgain(connection: Connection, instance: Instance): Promise<vo
 
 async function writeRunning(
   { clusterApi, signal }: Connection,
-  { metadata: { name, namespace = '' }, spec: { frozen, statefulStop = false }, status }: Instance,
+  instance: Instance,
   running: boolean,
-  { force: isForced = false, stateful = false }: StateFlags = {},
+  flags: StateFlags = {},
 ): Promise<void> {
-  // As LXD's start, which also lets go on what is paused.
-  const spec = {
-    running,
-    ...(running && frozen === true ? { frozen: null } : {}),
-    ...((running && !isForced) || stateful === statefulStop ? {} : { statefulStop: stateful || null }),
-  };
-  const patch =
-    isForced && !running ? { metadata: { annotations: forceStopAnnotations(status) }, spec } : { spec };
-  await clusterApi.mergePatch(instances, { namespace, name }, patch, {}, signal);
+  await clusterApi.mergePatch(
+    instances,
+    instance.metadata,
+    buildRunPatch(instance, running, flags),
+    {},
+    signal,
+  );
 }
 
 async function waitUntilRunning(connection: Connection, instance: Instance, running: boolean): Promise<void> {

@@ -4,7 +4,8 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { nameSource, nameVolumeSnapshot } from '../../api/snapshot-source.ts';
+import { shortNameOf } from '../../api/snapshot-names.ts';
+import { nameSource } from '../../api/snapshot-source.ts';
 import { standbyLabel } from '../../api/standby.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { formatTable } from '../../base/format-table.ts';
@@ -14,33 +15,7 @@ import { UsageError } from '../usage-error.ts';
 
 const lookEveryMs = 300;
 
-/** What people write as `web/before`. */
-export interface SnapshotWord {
-  readonly instance: string;
-  readonly snapshot: string;
-}
-
-/** Undefined where the word names an instance alone. */
-export function parseSnapshotWord(word: string): SnapshotWord | undefined {
-  const [instance = '', ...rest] = word.split('/');
-  return rest.length === 0 ? undefined : { instance, snapshot: rest.join('/') };
-}
-
-/** The object's name: two instances may have snapshots of the same name, and no instance has a dot in its own. */
-export function nameSnapshot({ instance, snapshot }: SnapshotWord): string {
-  return `${instance}.${snapshot}`;
-}
-
 type Source = Pick<Instance | StorageVolume, 'kind' | 'metadata'>;
-
-/** What it is called among those of its instance or volume. */
-export function shortNameOf({ metadata, spec: { of } }: Snapshot): string {
-  const prefix =
-    of.kind === 'Instance'
-      ? nameSnapshot({ instance: of.name, snapshot: '' })
-      : nameVolumeSnapshot(of.name, '');
-  return metadata.name.startsWith(prefix) ? metadata.name.slice(prefix.length) : metadata.name;
-}
 
 /** Oldest first, and without the one that is there just for a standby copy. */
 export async function listSnapshots(
@@ -108,10 +83,4 @@ function describeTaken(snapshot: Snapshot): string {
   const takenAt = snapshot.status?.takenAt;
   if (takenAt === undefined) return `not yet: ${explainSnapshot(snapshot)}`;
   return snapshot.spec.stateful === true ? `${takenAt} with memory` : takenAt;
-}
-
-/** As LXD: `snap0`, `snap1`, and so on. */
-export function chooseName(known: readonly Snapshot[]): string {
-  const numbers = known.map((one) => Number(/^snap(\d{1,9})$/.exec(shortNameOf(one))?.[1] ?? -1));
-  return `snap${Math.max(-1, ...numbers) + 1}`;
 }

@@ -2,10 +2,10 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ObjectName, Resource } from '../../api/resource.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { resourcePath } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
-import { resourcePath } from '../../runtime/request.ts';
 import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
 
 export interface Content {

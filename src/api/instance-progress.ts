@@ -1,9 +1,9 @@
-import { findCondition, isTrue } from '../../api/conditions.ts';
-import { evacuatedReason } from '../../api/evacuation.ts';
-import type { Instance } from '../../api/generated/instance.ts';
-import type { Condition } from '../../api/meta.ts';
-import { heldReason } from '../../api/replica.ts';
-import { readyCondition } from '../../api/report-condition.ts';
+import { findCondition, isTrue } from './conditions.ts';
+import { evacuatedReason } from './evacuation.ts';
+import type { Instance } from './generated/instance.ts';
+import type { Condition } from './meta.ts';
+import { heldReason } from './replica.ts';
+import { readyCondition } from './report-condition.ts';
 
 export interface Waiting {
   readonly kind: 'waiting';

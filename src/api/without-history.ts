@@ -1,4 +1,4 @@
-import type { InstanceSpec } from '../../api/generated/instance.ts';
+import type { InstanceSpec } from './generated/instance.ts';
 
 /** The spec without what was done once to one disk, and means nothing for another instance. */
 export function withoutHistory(spec: InstanceSpec): InstanceSpec {
