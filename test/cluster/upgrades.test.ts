@@ -10,16 +10,13 @@ import { listMembers } from '../support/member-roles.ts';
 
 describe('cluster: upgrades', function () {
   this.timeout(clusterTimeoutMs);
-  /** What each member's release can do; a member that is not named runs this one. */
+  /** What each member's release can do; '1' is the release before this one. */
   const levels = new Map<string, string>();
   const open = useTestCluster({
     name: 'upgrade',
     subnet: 20,
     members: 3,
-    runtime: ({ name }) => {
-      const level = levels.get(name);
-      return level === undefined ? undefined : { environment: { MUSTER_ARTIFICIAL_FEATURE_LEVEL: level } };
-    },
+    runtime: ({ name }) => ({ environment: { MUSTER_ARTIFICIAL_FEATURE_LEVEL: levels.get(name) ?? '1' } }),
     async prepare(cluster) {
       await applyImage(cluster);
       await applyInstances(cluster, ['a', 'b', 'c']);
@@ -42,6 +39,17 @@ describe('cluster: upgrades', function () {
     });
   }
 
+  const tryHold = () =>
+    open().kubectl([
+      'patch',
+      'instance',
+      'during',
+      '--dry-run=server',
+      '--type=merge',
+      '-p',
+      '{"spec":{"hold":"x"}}',
+    ]);
+
   it('runs mixed releases, one upgraded after the other', async () => {
     await waitFor(['Online', 'Online', 'Online'], 1);
     await restart(open().lab.member(1), '2');
@@ -49,11 +57,13 @@ describe('cluster: upgrades', function () {
     await restart(open().lab.member(2), '2');
     await waitFor(['Online', 'Online', 'Online'], 1);
     await applyInstances(open(), ['during']);
+    await assert.rejects(tryHold(), /spec.hold needs feature level 2/);
   });
 
   it('rises when the last member has been upgraded', async () => {
     await restart(open().lab.member(3), '2');
     await waitFor(['Online', 'Online', 'Online'], 2);
+    await tryHold();
   });
 
   it('blocks a member that comes back too old, and keeps its instances running', async () => {

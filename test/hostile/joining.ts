@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { ownFeatureLevels } from '../../src/api/feature-level.ts';
 import { decodeJoinToken } from '../../src/api/join-token.ts';
 import { publicKeyPemOf } from '../../src/membership/pki/keys.ts';
 import type { Attack } from './attack.ts';
@@ -17,7 +18,7 @@ interface Asking {
 const asking = {
   version: '0.1.0',
   address: '127.0.0.1:1',
-  featureLevels: { newest: 1, oldest: 1 },
+  featureLevels: ownFeatureLevels,
   memberConfig: [{ entity: 'storage-pool', name: 'local', key: 'source', value: '/srv/x' }],
 };
 const forms = {

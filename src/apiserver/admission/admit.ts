@@ -6,6 +6,7 @@ import type { JsonObject } from '../schema/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { admitDefinition } from './definition.ts';
 import { admitEvacuation } from './evacuation.ts';
+import { admitFeatureLevel } from './feature-level.ts';
 import { admitGitRepository } from './git-repository.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
@@ -40,6 +41,7 @@ const rules: readonly AdmissionRule[] = [
   admitReports,
   admitOperation,
   admitSettings,
+  admitFeatureLevel,
   admitPlacementProgram,
   admitNamespaceLifecycle,
   admitReplicaMode,

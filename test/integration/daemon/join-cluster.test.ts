@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { ownFeatureLevels } from '../../../src/api/feature-level.ts';
 import { formatTimestamp } from '../../../src/api/timestamp.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { joinCluster } from '../../../src/membership/joining/join-cluster.ts';
@@ -40,7 +41,7 @@ describe('daemon: asking to join', () => {
       expiresAt: formatTimestamp(expiresMs),
     };
     const host = { address: '127.0.0.1:1', keyPem: createPrivateKeyPem(), version: '1' };
-    const featureLevels = { newest: 1, oldest: 1 };
+    const featureLevels = ownFeatureLevels;
     const options = { token, ...host, featureLevels, clock: hastyClock, tell: () => undefined };
     try {
       return (await joinCluster(options, signal)).id;

@@ -3,6 +3,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { load } from 'js-yaml';
+import { ownFeatureLevels } from '../../../src/api/feature-level.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { ObjectName, Resource } from '../../../src/api/resource.ts';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -81,7 +82,7 @@ const running = runHostAgent(
     clusterApi,
     host: { ...host, storage: { ...host.storage, lvm: await createLoopDriver(host) } },
     version: '0.0.0-test',
-    featureLevels: { newest: 1, oldest: 1 },
+    featureLevels: ownFeatureLevels,
     clock,
     random,
     logger,

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import { isApiError } from '../../../../src/api/api-error.ts';
 import { secrets } from '../../../../src/api/builtin.ts';
+import { ownFeatureLevels } from '../../../../src/api/feature-level.ts';
 import { members } from '../../../../src/api/generated/resources.ts';
 import { silentLogger } from '../../../../src/base/logger.ts';
 import type { Peer } from '../../../../src/consensus/membership/membership.ts';
@@ -60,7 +61,7 @@ async function buildWorld() {
     address: '192.0.2.2:8443',
     publicKey,
     version: '0.2.0',
-    featureLevels: { newest: 2, oldest: 1 },
+    featureLevels: ownFeatureLevels,
   };
   return { deps, clusterApi, clock, peers, request, removedKeys };
 }
@@ -142,7 +143,10 @@ describe('daemon/join/accept-join', () => {
     { name: 'an address that is none', change: { address: 'here' }, want: /^400 address: / },
     {
       name: 'a release that is too new',
-      change: { version: '0.9.0', featureLevels: { newest: 3, oldest: 2 } },
+      change: {
+        version: '0.9.0',
+        featureLevels: { newest: ownFeatureLevels.newest + 2, oldest: ownFeatureLevels.newest + 1 },
+      },
       want: /^409 the cluster runs Muster 0\.1\.0; the joining host's 0\.9\.0 is newer than .*upgrade the others/,
     },
     { name: 'a key that is none', change: { version: '' }, want: /^400 .*version is missing/ },

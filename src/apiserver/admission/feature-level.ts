@@ -1,0 +1,59 @@
+import { isDeepStrictEqual } from 'node:util';
+import { namespaces } from '../../api/builtin.ts';
+import {
+  clusters,
+  instances,
+  replicators,
+  restrictions,
+  snapshots,
+  storageVolumes,
+  transfers,
+} from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { clusterName } from '../../api/names.ts';
+import { replicaModeLabel } from '../../api/replica.ts';
+import type { Resource } from '../../api/resource.ts';
+import { isRecord } from '../../base/is-record.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
+import type { AdmissionRule } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
+
+/** Without a path: the kind as a whole. */
+type Novelty = readonly [level: number, Resource<KubernetesObject>, ...path: string[]];
+
+/** What a member of an earlier release would store and then ignore, at the cost of data or of a limit. */
+const novelties: readonly Novelty[] = [
+  [2, instances, 'spec', 'hold'],
+  [2, storageVolumes, 'spec', 'hold'],
+  [2, snapshots, 'spec', 'from'],
+  [2, namespaces, 'metadata', 'labels', replicaModeLabel],
+  [2, transfers],
+  [2, replicators],
+  [2, restrictions],
+];
+
+/** Refuses what not all members understand yet. What is there already may stay, and be taken away. */
+export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
+  const { plural } = kind.served;
+  const apiVersion = object?.['apiVersion'];
+  for (const [level, resource, ...path] of novelties) {
+    if (resource.plural !== plural || resource.apiVersion !== apiVersion) continue;
+    const [before, after] = [stored, object].map((one) => readAt(one, path));
+    if (after === undefined || (path.length === 0 ? before !== undefined : isDeepStrictEqual(before, after)))
+      continue;
+    // It never falls, so a stale one errs on the safe side. A cluster that has just been founded has none yet.
+    const present = viewStore(store).get(clusters, { name: clusterName })?.status?.featureLevel ?? level;
+    if (present >= level) continue;
+    const what = path.length === 0 ? `a ${resource.kind}` : path.join('.');
+    throw forbiddenWrite(
+      kind,
+      place.name,
+      `${what} needs feature level ${level}, and the cluster's is ${present}: a member of an earlier release would ignore it; upgrade all members first`,
+    );
+  }
+  return undefined;
+};
+
+function readAt(object: unknown, path: readonly string[]): unknown {
+  return path.reduce((value, key) => (isRecord(value) ? value[key] : undefined), object);
+}

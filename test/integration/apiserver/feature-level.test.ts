@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { ownFeatureLevels } from '../../../src/api/feature-level.ts';
+import { replicaModeLabel } from '../../../src/api/replica.ts';
+import { createTestClient, type TestClient } from '../../support/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
+
+const apiVersion = 'muster.dev/v1alpha1';
+const root = `/apis/${apiVersion}`;
+const of = { kind: 'Instance', name: 'web' };
+
+describe('apiserver: what members of an earlier release would ignore', () => {
+  let server: TestApiServer;
+  let admin: TestClient;
+
+  async function send(method: 'PATCH' | 'POST', path: string, body: object): Promise<string> {
+    const headers = method === 'PATCH' ? { 'content-type': 'application/merge-patch+json' } : {};
+    const { code, text } = await admin.send(method, path, body, headers);
+    return `${code} ${text}`;
+  }
+  const create = (kind: string, name: string, spec: object) =>
+    send('POST', `${root}/namespaces/default/${kind.toLowerCase()}s`, {
+      ...{ apiVersion, kind, spec },
+      metadata: { name },
+    });
+  const changeWeb = (spec: object) => send('PATCH', `${root}/namespaces/default/instances/web`, { spec });
+  async function setLevel(featureLevel: number): Promise<void> {
+    assert.match(
+      await send('PATCH', `${root}/clusters/cluster/status`, { status: { featureLevel } }),
+      /^200/,
+    );
+  }
+
+  before(async () => {
+    server = await startTestApiServer();
+    admin = createTestClient(server.url, server.adminTls);
+    const metadata = { name: 'cluster' };
+    await send('POST', `${root}/clusters`, { apiVersion, kind: 'Cluster', metadata, spec: {} });
+    await setLevel(1);
+    assert.match(await create('Instance', 'web', { image: 'busybox' }), /^201/);
+  });
+  after(async () => {
+    await admin.close();
+    await server.close();
+  });
+
+  const labels = { [replicaModeLabel]: 'standby' };
+  const cases: Readonly<Record<string, () => Promise<string>>> = {
+    'the hold of an instance': () => changeWeb({ hold: 'x' }),
+    'the hold of a volume': () => create('StorageVolume', 'data', { pool: 'local', hold: 'x' }),
+    'a snapshot of another cluster': () =>
+      create('Snapshot', 'web.far', { of, from: { cluster: 'rome', name: 'x', uid: 'u' } }),
+    'a standby': () => send('POST', '/api/v1/namespaces', { metadata: { name: 'shop', labels } }),
+    'a Transfer': () => create('Transfer', 'web', { of, to: 'rome' }),
+    'a Replicator': () => create('Replicator', 'safe', { cluster: 'rome' }),
+    'a Restriction': () => create('Restriction', 'default', {}),
+  };
+  for (const [what, write] of Object.entries(cases)) {
+    it(`refuses ${what} until all are upgraded`, async () => {
+      await setLevel(1);
+      assert.match(
+        await write(),
+        /^403 .*needs feature level 2, and the cluster's is 1.*upgrade all members/,
+      );
+      await setLevel(ownFeatureLevels.newest);
+      assert.match(await write(), /^20[01]/);
+    });
+  }
+
+  it('lets what is there already stay, and go', async () => {
+    await setLevel(1);
+    assert.match(await changeWeb({ description: 'held' }), /^200/);
+    assert.match(await changeWeb({ hold: null }), /^200/);
+  });
+});
