@@ -102,6 +102,8 @@ spec:
                   message: fingerprint is for the type public; the others have it from the token
                 - rule: "!has(self.tokenExpiry) || !has(self.tokenSecret) && !(has(self.type) && self.type == 'public')"
                   message: tokenExpiry is for the side that issues the token
+                - rule: "!has(self.failover) || !has(self.type) || self.type == 'bidirectional'"
+                  message: failover is for the type bidirectional, since each side has to ask the other
               properties:
                 type:
                   description: >-
@@ -162,6 +164,23 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 253
+                failover:
+                  description: >-
+                    Lets this cluster switch off every member of the other one when that has fallen silent, by FenceDevices
+                    with spec.remote, and then promote the standby namespaces whose leader there names it as the heir.
+                  type: object
+                  required: [afterSeconds]
+                  properties:
+                    afterSeconds:
+                      description: For how long no member of the other cluster has to answer.
+                      type: integer
+                      format: int32
+                      minimum: 30
+                    maxAgeSeconds:
+                      description: Nothing is switched off while a replica that would start is older. Default 86400, a day.
+                      type: integer
+                      format: int32
+                      minimum: 60
                 config:
                   description: Free-form keys for your own use; each starts with "user.".
                   type: object
@@ -202,6 +221,25 @@ spec:
                 fingerprint:
                   description: The SHA-256 in hex of the other cluster's key for this link; for the type public, of its authority.
                   type: string
+                estate:
+                  description: What the other cluster has last said that this one may take over. Absent when that is nothing.
+                  type: object
+                  required: [namespaces, members]
+                  properties:
+                    namespaces:
+                      description: Those that are the leader there, and name this cluster as their heir.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a namespace.
+                        type: string
+                    members:
+                      description: All its members, each of which has to be switched off for that.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: Its name in the other cluster.
+                        type: string
                 members:
                   description: What each member of the other cluster answered when last asked.
                   type: array
@@ -229,8 +267,8 @@ spec:
                         type: string
                 conditions:
                   description: >-
-                    Ready is True while at least one remote member is Active. Each condition has one owner and says in
-                    its message what is missing and what would help.
+                    Ready is True while at least one remote member is Active, and FailoverArmed while spec.failover has all
+                    that it needs. Each condition has one owner and says in its message what is missing and what would help.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -23,6 +23,16 @@ spec:
           type: string
           description: The member whose host it switches off.
           jsonPath: .spec.member
+        - name: Cluster
+          type: string
+          description: The linked cluster, for the host of one of its members.
+          jsonPath: .spec.remote.cluster
+          priority: 1
+        - name: Remote
+          type: string
+          description: The member of that cluster.
+          jsonPath: .spec.remote.member
+          priority: 1
         - name: Agent
           type: string
           description: The program that speaks to it.
@@ -59,13 +69,31 @@ spec:
             spec:
               description: The device, and how to speak to it.
               type: object
-              required: [member, agent]
+              required: [agent]
+              x-kubernetes-validations:
+                - rule: has(self.member) != has(self.remote)
+                  message: name either a member of this cluster in member, or one of a linked cluster in remote
               properties:
                 member:
                   description: The name of the Member whose host it switches off.
                   type: string
                   minLength: 1
                   maxLength: 253
+                remote:
+                  description: Instead of member, one of a linked cluster. Only spec.failover of that ClusterLink uses such a device.
+                  type: object
+                  required: [cluster, member]
+                  properties:
+                    cluster:
+                      description: The name of the ClusterLink.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    member:
+                      description: The name of the Member in that cluster.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
                 agent:
                   description: >-
                     A program of the package fence-agents, such as fence_ipmilan, or one of your own that behaves alike. It

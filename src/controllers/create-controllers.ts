@@ -14,6 +14,7 @@ import { createClusterGroupController } from './cluster-group.ts';
 import type { ControllerTools } from './controller.ts';
 import { createRoleController } from './database-roles.ts';
 import { createDisruptionBudgetController } from './disruption-budget.ts';
+import { createFailoverController } from './healing/failover.ts';
 import { createFenceAgents, type RunHook } from './healing/fence-agents.ts';
 import { createFenceDeviceController } from './healing/fence-device.ts';
 import { createHealingController } from './healing/healing.ts';
@@ -119,6 +120,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createHealingController(world, fenceAgents, { ...tools, clusterApi }),
     createStandbyController(world, { ...tools, clusterApi }),
     createFenceDeviceController(world, fenceAgents, tools),
+    createFailoverController(world, { ...tools, ...fenceAgents, clusterApi }),
     createImageController(world, tools),
     createProfileController(world, tools),
     createSnapshotController(world, tools),

@@ -1,6 +1,7 @@
 import { namespaces, type Namespace } from '../api/builtin.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
 import type { ClusterGroup } from '../api/generated/cluster-group.ts';
+import type { ClusterLink } from '../api/generated/cluster-link.ts';
 import type { DisruptionBudget } from '../api/generated/disruption-budget.ts';
 import type { FenceDevice } from '../api/generated/fence-device.ts';
 import type { Image } from '../api/generated/image.ts';
@@ -19,6 +20,7 @@ import type { Profile } from '../api/generated/profile.ts';
 import type { Restriction } from '../api/generated/restriction.ts';
 import {
   clusterGroups,
+  clusterLinks,
   clusters,
   fenceDevices,
   images,
@@ -55,6 +57,7 @@ export interface ControllerInformers {
   readonly clusters: Informer<Cluster>;
   readonly members: Informer<Member>;
   readonly fenceDevices: Informer<FenceDevice>;
+  readonly links: Informer<ClusterLink>;
   readonly clusterGroups: Informer<ClusterGroup>;
   readonly placementGroups: Informer<PlacementGroup>;
   readonly instances: Informer<Instance>;
@@ -83,6 +86,7 @@ export function createControllerInformers(options: InformerOptions): ControllerI
     clusters: createInformer(clusters, options),
     members: createInformer(members, options),
     fenceDevices: createInformer(fenceDevices, options),
+    links: createInformer(clusterLinks, options),
     clusterGroups: createInformer(clusterGroups, options),
     placementGroups: createInformer(placementGroups, options),
     instances: createInformer(instances, options),

@@ -4,6 +4,7 @@ import type { Host } from './host.ts';
 import type { FetchContent } from './image/image-agent.ts';
 import type { Uploads } from './image/uploads.ts';
 import type { AgentInformers, InformerFactory } from './informers.ts';
+import type { AskLinked } from './instance/heirs.ts';
 import type { DatabaseDisk } from './member/database-disk.ts';
 import type { OpenLinkedSource, OpenRemoteSource } from './transfer/remote-source.ts';
 
@@ -16,6 +17,7 @@ export interface HostAgentDeps extends AgentTools {
   readonly fetchContent: FetchContent;
   readonly openRemoteSource: OpenRemoteSource;
   readonly openLinkedSource: OpenLinkedSource;
+  readonly askLinked: AskLinked;
   readonly uploads: Uploads;
   /** Whether the API of this member answers `/readyz` with 200. */
   readonly isReady: (signal: AbortSignal) => Promise<boolean>;

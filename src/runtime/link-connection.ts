@@ -1,5 +1,7 @@
 import { linkProxyPath } from '../api/link.ts';
-import type { ApiEndpoint } from './api-connection.ts';
+import type { Clock } from '../base/clock.ts';
+import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
+import { createRequester } from './request.ts';
 
 /**
  * The other cluster of a ClusterLink, as the link's identity, for whatever takes an endpoint (`createClusterApi`,
@@ -12,4 +14,21 @@ import type { ApiEndpoint } from './api-connection.ts';
  */
 export function linkEndpoint(own: ApiEndpoint, linkName: string): ApiEndpoint {
   return { ...own, server: own.server.replace(/\/$/, '') + linkProxyPath(linkName) };
+}
+
+/** One small GET in the other cluster, which holds nobody up for long. */
+export async function askLinked(
+  own: ApiEndpoint,
+  link: string,
+  path: string,
+  clock: Clock,
+): Promise<unknown> {
+  const connection = openApiConnection(linkEndpoint(own, link));
+  const limits = { deadlineMs: 4_000, mostBytes: 65_536 };
+  try {
+    const ask = createRequester({ connection, server: `cluster ${link}`, clock, ...limits });
+    return await ask({ method: 'GET', path }, new AbortController().signal);
+  } finally {
+    connection.close();
+  }
 }

@@ -48,6 +48,7 @@ export interface ClusterLinkSpec {
    * @maxItems 64
    */
   groups?: string[] | undefined;
+  failover?: ClusterLinkFailover | undefined;
   /**
    * Free-form keys for your own use; each starts with "user.".
    */
@@ -56,6 +57,19 @@ export interface ClusterLinkSpec {
         [k: string]: string;
       }
     | undefined;
+}
+/**
+ * Lets this cluster switch off every member of the other one when that has fallen silent, by FenceDevices with spec.remote, and then promote the standby namespaces whose leader there names it as the heir.
+ */
+export interface ClusterLinkFailover {
+  /**
+   * For how long no member of the other cluster has to answer.
+   */
+  afterSeconds: number;
+  /**
+   * Nothing is switched off while a replica that would start is older. Default 86400, a day.
+   */
+  maxAgeSeconds?: number | undefined;
 }
 /**
  * What the controllers report.
@@ -85,14 +99,28 @@ export interface ClusterLinkStatus {
    * The SHA-256 in hex of the other cluster's key for this link; for the type public, of its authority.
    */
   fingerprint?: string | undefined;
+  estate?: ClusterLinkStatusEstate | undefined;
   /**
    * What each member of the other cluster answered when last asked.
    */
   members?: ClusterLinkStatusMember[] | undefined;
   /**
-   * Ready is True while at least one remote member is Active. Each condition has one owner and says in its message what is missing and what would help.
+   * Ready is True while at least one remote member is Active, and FailoverArmed while spec.failover has all that it needs. Each condition has one owner and says in its message what is missing and what would help.
    */
   conditions?: Condition[] | undefined;
+}
+/**
+ * What the other cluster has last said that this one may take over. Absent when that is nothing.
+ */
+export interface ClusterLinkStatusEstate {
+  /**
+   * Those that are the leader there, and name this cluster as their heir.
+   */
+  namespaces: string[];
+  /**
+   * All its members, each of which has to be switched off for that.
+   */
+  members: string[];
 }
 /**
  * One remote member.

@@ -18,7 +18,8 @@ export interface FenceDeviceSpec {
   /**
    * The name of the Member whose host it switches off.
    */
-  member: string;
+  member?: string | undefined;
+  remote?: FenceDeviceRemote | undefined;
   /**
    * A program of the package fence-agents, such as fence_ipmilan, or one of your own that behaves alike. It has to be installed on every member that can lead.
    */
@@ -39,6 +40,19 @@ export interface FenceDeviceSpec {
    * A note for people.
    */
   description?: string | undefined;
+}
+/**
+ * Instead of member, one of a linked cluster. Only spec.failover of that ClusterLink uses such a device.
+ */
+export interface FenceDeviceRemote {
+  /**
+   * The name of the ClusterLink.
+   */
+  cluster: string;
+  /**
+   * The name of the Member in that cluster.
+   */
+  member: string;
 }
 /**
  * Ready says that the device has called its host on while the member was online. Only then is it used.

@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
+import { heirAnnotation } from '../../api/failover.ts';
 import {
+  clusterLinks,
   clusters,
   instances,
   replicators,
@@ -27,6 +29,8 @@ const novelties: readonly Novelty[] = [
   [2, storageVolumes, 'spec', 'hold'],
   [2, snapshots, 'spec', 'from'],
   [2, namespaces, 'metadata', 'labels', replicaModeLabel],
+  [2, namespaces, 'metadata', 'annotations', heirAnnotation],
+  [2, clusterLinks, 'spec', 'failover'],
   [2, transfers],
   [2, replicators],
   [2, restrictions],

@@ -61,6 +61,8 @@ export function addReplicaModeCommands(program: Command): void {
     .command('promote-replica <namespace>')
     .description('make it the leader: its instances start')
     .option('--force', 'without asking the other cluster')
+    .option('--heir <link>', 'the cluster that may switch this one off and take over; also for a leader')
+    .option('--no-heir', 'a leader has none from now on')
     .action(doesInCluster(async () => (await load()).promoteReplica));
   project
     .command('demote-replica <namespace>')

@@ -1,7 +1,8 @@
 import { isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { wantsRunning } from '../../api/defaults.ts';
-import { instances, replicators, snapshots, storageVolumes } from '../../api/generated/resources.ts';
+import { heirAnnotation } from '../../api/failover.ts';
+import { instances, replicators, storageVolumes } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import {
   judgePromotion,
@@ -14,6 +15,7 @@ import {
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
+import { dropUnfinishedFetches } from '../../runtime/drop-unfinished-fetches.ts';
 import { linkEndpoint } from '../../runtime/link-connection.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
@@ -42,10 +44,14 @@ async function setMode(
 export async function promoteReplica(
   connection: ClusterConnection,
   name: string,
-  { force }: ModeFlags,
+  { force, heir }: ModeFlags & { readonly heir?: string | false },
 ): Promise<void> {
   const { clusterApi, signal } = connection;
   const { mode, cluster } = await readState(connection, name);
+  if (typeof heir === 'string') await requireLink(connection, heir);
+  // One that it had before may be the very cluster that is lost.
+  const annotations = { [heirAnnotation]: typeof heir === 'string' ? heir : null };
+  if (mode === 'leader' && heir !== undefined) return setMode(connection, name, mode, annotations);
   if (mode === 'leader') throw new UsageError(`namespace "${name}" is in leader mode already`);
   const targets = (await clusterApi.list(replicators, { namespace: name }, signal)).items.map(
     ({ spec }) => spec.cluster,
@@ -53,17 +59,13 @@ export async function promoteReplica(
   const links = new Set([...(cluster === undefined ? [] : [cluster]), ...targets]);
   for (const link of force === true ? [] : links)
     await checkOther(connection, name, { link, isTarget: targets.includes(link) });
-  await setMode(connection, name, 'leader');
+  await setMode(connection, name, 'leader', annotations);
   console.error(`Namespace ${name} is the leader.`);
   if (mode === 'standby') await takeStock(connection, name);
 }
 
 async function takeStock({ clusterApi, signal }: ClusterConnection, namespace: string): Promise<void> {
-  // What was on its way can never take a disk's place now, and would keep that busy.
-  for (const { metadata, spec, status } of (await clusterApi.list(snapshots, { namespace }, signal)).items) {
-    if (spec.from !== undefined && status?.takenAt === undefined)
-      await clusterApi.delete(snapshots, metadata, {}, signal);
-  }
+  await dropUnfinishedFetches(clusterApi, namespace, signal);
   for (const { metadata, spec } of (await clusterApi.list(instances, { namespace }, signal)).items) {
     const at = metadata.annotations?.[replicatedAtAnnotation];
     if (spec.hold !== undefined) console.error(`${metadata.name} has not arrived, and does not start`);

@@ -1,25 +1,29 @@
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { fenceDevices as resource } from '../../api/generated/resources.ts';
 import { keyOf } from '../../api/resource.ts';
-import { confirmed, type ConfirmedDeps } from '../../reconcilers/healing/fence-device.ts';
+import { confirmed, listAnswering, type ConfirmedDeps } from '../../reconcilers/healing/fence-device.ts';
 import { periodicKeys } from '../../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from '../controller.ts';
 import { silentMs } from '../views/database-view.ts';
-import { onAvailability } from '../views/wakers.ts';
+import { onAvailability, onChange } from '../views/wakers.ts';
 import type { World } from '../views/world.ts';
 import type { FenceAgents } from './fence-agents.ts';
 
 const tryEveryMs = 10 * 60_000;
+// A link's members are asked every 10 s, and have 8 s to answer.
+const probesMs = 25_000;
 
 export function createFenceDeviceController(
   { informers, database }: World,
   { readPower }: FenceAgents,
   tools: ControllerTools,
 ): Controller {
-  const { fenceDevices, members } = informers;
+  const { fenceDevices, links, members } = informers;
   const deps: ConfirmedDeps = {
     readPower,
     getMember: (name) => members.get(name),
+    getLink: (name) => links.get(name),
+    awaitProbes: (signal) => tools.clock.sleep(probesMs, signal),
     isAlive(member) {
       const { isHeard, ms } = database.silenceOf(member);
       return isHeard && ms <= silentMs;
@@ -35,6 +39,10 @@ export function createFenceDeviceController(
       depsFor: () => deps,
       alsoOn: [
         onAvailability(informers, fenceDevices, tools.clock, ({ spec }, { key }) => spec.member === key),
+        onChange(links, fenceDevices, tools.clock, {
+          when: ({ before, after }) => listAnswering(before).join() !== listAnswering(after).join(),
+          concerns: ({ spec }, { key }) => spec.remote?.cluster === key,
+        }),
         periodicKeys(() => fenceDevices.list().map(keyOf), tryEveryMs, tools.clock),
       ],
     },

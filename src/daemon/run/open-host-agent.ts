@@ -26,7 +26,7 @@ import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { fetchContent } from '../../hostagent/image/fetch-content.ts';
-import { linkEndpoint } from '../../runtime/link-connection.ts';
+import { askLinked, linkEndpoint } from '../../runtime/link-connection.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
 import { createAskMember } from '../../subresources/ask-member.ts';
@@ -297,6 +297,7 @@ async function runAgent(
       openRemoteSource(findEndpoint({ endpoint, peers }, member), resource, object),
     openLinkedSource: (link, metadata) =>
       openRemoteSource(linkEndpoint(endpoint, link), snapshots, { metadata }),
+    askLinked: (link, path) => askLinked(endpoint, link, path, clock),
     isReady: (until) => readiness.isReady(until),
     databaseDisk: {
       level: () => disk.report.level,

@@ -18,6 +18,7 @@ import type { Guard } from '../lease/guard.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
 import type { BootOrder } from './boot-order.ts';
 import type { InstanceDriver } from './driver.ts';
+import type { FindHeirObstacle } from './heirs.ts';
 import type { InstanceDisks } from './instance-disks.ts';
 import type { InstanceRecords } from './instance-records.ts';
 import type { OwnReports } from './own-reports.ts';
@@ -59,6 +60,7 @@ export interface InstanceAgentDeps extends AgentTools {
   readonly arrivals: Arrivals;
   readonly volumeCopies: Pick<VolumeCopies, 'receive'>;
   readonly openRemoteSource: OpenRemoteSource;
+  readonly findHeirObstacle: FindHeirObstacle;
   readonly strays: StrayList;
   readonly restarts: RestartPolicy;
   readonly devices: DeviceDrivers;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
-import { namespaces } from '../../api/builtin.ts';
+import { namespaces, type Namespace } from '../../api/builtin.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import { isHeldStill } from '../../api/move.ts';
@@ -21,9 +21,10 @@ export async function findStartObstacle(
   {
     clock,
     clusterApi,
+    findHeirObstacle,
     guard,
     memberName,
-  }: Pick<InstanceAgentDeps, 'clock' | 'clusterApi' | 'guard' | 'memberName'>,
+  }: Pick<InstanceAgentDeps, 'clock' | 'clusterApi' | 'findHeirObstacle' | 'guard' | 'memberName'>,
   stored: Instance,
   { isRestart }: { readonly isRestart: boolean },
   signal: AbortSignal,
@@ -31,32 +32,36 @@ export async function findStartObstacle(
   const { name, namespace = 'default' } = stored.metadata;
   const answerMs = isRestart ? restartAnswerMs : startAnswerMs;
   using deadline = createDeadline(clock, answerMs, 'asking for its placement', signal);
-  const [current, isStandby] = await Promise.all([
+  const [current, home] = await Promise.all([
     clusterApi.get(resource, { name, namespace }, deadline.signal),
-    askIsStandby(clusterApi, namespace, deadline.signal),
+    askNamespace(clusterApi, namespace, deadline.signal),
   ]).catch((error: unknown) => {
-    if (isRestart && !signal.aborted) return [stored, false] as const;
+    if (isRestart && !signal.aborted) return [stored, undefined] as const;
     throw error;
   });
   if (current === undefined || !isSamePlacement(stored, current, memberName) || isHeldStill(current)) {
     return { reason: 'PlacementChanged', message: 'its placement has changed in the meantime' };
   }
   if (current.spec.hold !== undefined) return { reason: heldReason, message: 'a transfer keeps it stopped' };
-  if (isStandby) return { reason: heldReason, message: 'its namespace is a standby' };
+  if (readReplicaState(home).mode === 'standby')
+    return { reason: heldReason, message: 'its namespace is a standby' };
+  // What has crashed ran in this boot of the host, so no heir has switched that off.
+  const message = isRestart ? undefined : await findHeirObstacle(home);
+  if (message !== undefined) return { reason: 'HeirMayRun', message };
   if (mayRun(guard, current)) return undefined;
   return { reason: 'NoRunLease', message: 'it starts when this member has renewed its run lease' };
 }
 
 /** A member that has just started does not wait for its list of namespaces, and a replica must not run even for a moment. */
-async function askIsStandby(
+async function askNamespace(
   clusterApi: InstanceAgentDeps['clusterApi'],
   name: string,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<Namespace | undefined> {
   try {
-    return readReplicaState(await clusterApi.get(namespaces, { name }, signal)).mode === 'standby';
+    return await clusterApi.get(namespaces, { name }, signal);
   } catch (error) {
-    if (isApiError(error, 'Forbidden')) return false; // By the roles of an earlier release, which has no standbys.
+    if (isApiError(error, 'Forbidden')) return undefined; // By the roles of an earlier release, which has no standbys.
     throw error;
   }
 }

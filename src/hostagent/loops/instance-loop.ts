@@ -9,6 +9,7 @@ import { createNodeDriver } from '../device/node.ts';
 import { createProxyDriver } from '../device/proxy.ts';
 import type { AgentInformers } from '../informers.ts';
 import { createBootOrder, listBootEntries } from '../instance/boot-order.ts';
+import { createHeirCheck } from '../instance/heirs.ts';
 import { createInstanceAgent } from '../instance/instance-agent.ts';
 import type { InstanceDisks } from '../instance/instance-disks.ts';
 import { createInstanceRecords } from '../instance/instance-records.ts';
@@ -39,6 +40,7 @@ export function createInstanceLoop(
     ...{ ...deps, informers, disks, records, ownReports, strays, volumeCopies },
     driver: host.instances,
     guard: host.guard,
+    findHeirObstacle: createHeirCheck(deps.askLinked, memberName, clock),
     restarts: createRestartPolicy(),
     devices: {
       disk: createDiskDriver(),

@@ -1,3 +1,4 @@
+import { namespaces } from '../../api/builtin.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { LiveSource } from '../instance/driver.ts';
@@ -24,6 +25,14 @@ export async function receiveLive(
 ): Promise<void> {
   const { driver } = deps;
   if (driver.memory === undefined) throw new HostError('NotSupported', 'it runs no virtual machines');
+  // It will run here without a start.
+  const home = await deps.clusterApi.get(
+    namespaces,
+    { name: arriving.stored.metadata.namespace ?? '' },
+    signal,
+  );
+  const obstacle = await deps.findHeirObstacle(home);
+  if (obstacle !== undefined) throw new HostError('Unavailable', obstacle);
   const spec = buildSpec({ ...arriving, rootfs: await makeVolume(deps, arriving, signal) });
   await driver.apply({ action: 'define', spec }, signal);
   await driver.memory.receive(spec.name, source, signal).catch((cause: unknown) => {

@@ -1,5 +1,6 @@
 import { clientAddressOf } from '../../api/client-address.ts';
 import { addDuration } from '../../api/duration.ts';
+import type { Estate } from '../../api/failover.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { LinkType } from '../../api/link.ts';
@@ -20,6 +21,7 @@ export interface Activation {
 export interface Greeting {
   readonly member: string;
   readonly addresses: readonly string[];
+  readonly estate: Estate;
 }
 
 /** Where other clusters reach this one: as clients do. */

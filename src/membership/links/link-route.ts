@@ -1,5 +1,6 @@
 import { apiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
+import { startsPath } from '../../api/failover.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { members } from '../../api/generated/resources.ts';
 import { buildLinkRecordSecret, linkRecordPlace, readLinkRecord } from '../../api/link-secrets.ts';
@@ -19,6 +20,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { isAddressList, isLinkServerName } from '../client/link-token.ts';
 import { readPosted } from '../member-routes.ts';
 import { linkPath, listOwnAddresses, tokenEndMs, type Activation, type Greeting } from './link-protocol.ts';
+import { tellEstate, tellStarts } from './tell-estate.ts';
 
 export interface LinkRouteDeps {
   readonly links: Pick<Links, 'answering'>;
@@ -42,20 +44,24 @@ export function createLinkRoute(deps: LinkRouteDeps): ExtraRoute {
       if (known === undefined || key === undefined) throw unauthorized();
       if (exchange.method === 'POST') await activate(deps, { link: known.link, key }, exchange);
       else if (known.record.peer?.fingerprint !== key) throw unauthorized();
-      return greet(deps, exchange.signal);
+      const { name } = known.link.metadata;
+      if (exchange.url.pathname !== startsPath) return greet(deps, name, exchange.signal);
+      return jsonAnswer(200, await tellStarts(deps.clusterApi, name, exchange.signal));
     },
   };
 }
 
 async function greet(
   { clusterApi, leadership, memberName }: LinkRouteDeps,
+  link: string,
   signal: AbortSignal,
 ): Promise<Answer> {
   // It could serve nothing, and may know of members that are long gone.
   if (leadership.leader === undefined)
     throw apiError('ServiceUnavailable', `member ${memberName} has no leader`);
   const { items } = await clusterApi.list(members, { resourceVersion: '0' }, signal);
-  const greeting: Greeting = { member: memberName, addresses: listOwnAddresses(items) };
+  const estate = await tellEstate(clusterApi, link, signal);
+  const greeting: Greeting = { member: memberName, addresses: listOwnAddresses(items), estate };
   return jsonAnswer(200, greeting);
 }
 

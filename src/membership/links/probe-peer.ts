@@ -1,3 +1,4 @@
+import { readEstate } from '../../api/failover.ts';
 import type { LinkPeer } from '../../api/link-secrets.ts';
 import { findNameProblem } from '../../api/member-name.ts';
 import { buildLinkContext } from '../../apiserver/authn/links.ts';
@@ -23,7 +24,8 @@ export async function probePeer(pass: LinkPass, peer: LinkPeer): Promise<Asked> 
   return {
     kind: 'asked',
     fingerprint: peer.fingerprint,
-    members: probed.map(({ told: _told, ...member }) => member),
+    members: probed.map(({ told: _told, estate: _estate, ...member }) => member),
+    estates: probed.flatMap(({ estate }) => estate ?? []),
   };
 }
 
@@ -31,7 +33,7 @@ function readGreeting(address: string, reply: Reply): Probed {
   if (reply.kind !== 'answered') return describeFailure(address, reply);
   const { member: name, addresses: told } = reply.body;
   if (typeof name === 'string' && findNameProblem(name) === undefined && isAddressList(told)) {
-    return { address, state: 'Active', name, told };
+    return { address, state: 'Active', name, told, estate: readEstate(reply.body['estate']) };
   }
   return { address, state: 'Unreachable', message: 'its answer is not that of a member' };
 }

@@ -1,8 +1,10 @@
+import type { Estate } from '../../api/failover.ts';
 import type { RemoteMember } from './link-status.ts';
 
 export interface Probed extends RemoteMember {
   /** Where it says that the members of its cluster are. */
   readonly told?: readonly string[];
+  readonly estate?: Estate;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { setCondition, type Saying } from '../../api/conditions.ts';
+import { mostLinkedMembers, type Estate } from '../../api/failover.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { linkTypeOf } from '../../api/link.ts';
 
@@ -18,6 +19,8 @@ export interface Asked {
   readonly kind: 'asked';
   readonly fingerprint: string;
   readonly members: readonly RemoteMember[];
+  /** As each that has answered tells it. */
+  readonly estates?: readonly Estate[];
 }
 
 /** What one look at a link has found. An inbound one asks nobody, and is `accepted`. */
@@ -53,6 +56,7 @@ export function describeLink(link: ClusterLink, finding: Finding, nowMs: number)
     type: linkTypeOf(link),
     identityStatus: finding.kind === 'pending' ? 'pending' : 'active',
     fingerprint: finding.fingerprint,
+    ...followEstate(link, finding),
     conditions: [...(link.status?.conditions ?? [])],
   };
   const change = setCondition(
@@ -67,6 +71,17 @@ export function describeLink(link: ClusterLink, finding: Finding, nowMs: number)
     recheckMs,
     news: { type: expectedReasons.has(reason) ? 'Normal' : 'Warning', reason, message },
   };
+}
+
+/** What was said last holds through a silence. Where the members disagree, less is taken over and more is switched off. */
+function followEstate({ status }: ClusterLink, finding: Finding): Pick<Status, 'estate'> {
+  const [first, ...others] = (finding.kind === 'asked' ? finding.estates : undefined) ?? [];
+  if (first === undefined) return status?.estate === undefined ? {} : { estate: status.estate };
+  const namespaces = first.namespaces.filter((name) => others.every((one) => one.namespaces.includes(name)));
+  const members = [...new Set([first, ...others].flatMap((one) => one.members))].toSorted();
+  return namespaces.length === 0 || members.length > mostLinkedMembers
+    ? {}
+    : { estate: { namespaces, members } };
 }
 
 function judge(finding: Finding): Status & { readonly saying: Saying; readonly recheckMs: number } {

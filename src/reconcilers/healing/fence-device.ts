@@ -1,4 +1,5 @@
 import { findCondition } from '../../api/conditions.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -7,8 +8,11 @@ import { blocked, type Outcome, type Step } from '../step.ts';
 
 export interface ConfirmedDeps {
   readonly getMember: (name: string) => Member | undefined;
+  readonly getLink: (name: string) => ClusterLink | undefined;
   /** Whether the leader has heard of it in the last few seconds. */
   readonly isAlive: (member: string) => boolean;
+  /** Resolves when each link says how its members were after this call. */
+  readonly awaitProbes: (signal: AbortSignal) => Promise<void>;
   readonly readPower: (device: FenceDevice, signal: AbortSignal) => Promise<'off' | 'on'>;
 }
 
@@ -22,23 +26,33 @@ const good: Outcome = {
 /** Tries a device while its member lives, so that a wrong password or a dead controller is known before it matters. */
 export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
   condition: 'Ready',
-  async run(device, { getMember, isAlive, readPower }, signal) {
-    const { member } = device.spec;
-    if (getMember(member) === undefined)
+  async run(device, deps, signal) {
+    const { getLink, getMember, readPower } = deps;
+    const { remote, member = remote?.member ?? '' } = device.spec;
+    const isAlive = (): boolean =>
+      remote === undefined ? deps.isAlive(member) : listAnswering(getLink(remote.cluster)).includes(member);
+    if (remote !== undefined && getLink(remote.cluster) === undefined)
+      return blocked('LinkNotFound', `link "${remote.cluster}" does not exist`, true);
+    if (remote === undefined && getMember(member) === undefined)
       return blocked('MemberNotFound', `member "${member}" does not exist`, true);
     const untried = isConfirmed(device)
       ? good
       : wait('MemberOffline', `it is tried when member ${member} is online`);
-    if (!isAlive(member)) return untried;
+    if (!isAlive()) return untried;
     const outcome = await readPower(device, signal).then(
       (power) =>
         power === 'on' ? good : wait('WrongHost', `says that member ${member} is off, and it is not`),
       (error: unknown) => wait('AgentFailed', describeError(error)),
     );
     // The member may have failed during the try, and that is when the device is needed.
-    return isAlive(member) ? outcome : untried;
+    if (remote !== undefined && outcome !== good && isConfirmed(device)) await deps.awaitProbes(signal);
+    return isAlive() ? outcome : untried;
   },
 };
+
+export function listAnswering(link: ClusterLink | undefined): readonly string[] {
+  return (link?.status?.members ?? []).flatMap(({ name, state }) => (state === 'Active' ? (name ?? []) : []));
+}
 
 /** As its spec is now. */
 export function isConfirmed({ metadata, status }: FenceDevice): boolean {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { heirAnnotation } from '../../../src/api/failover.ts';
 import { ownFeatureLevels } from '../../../src/api/feature-level.ts';
 import { replicaModeLabel } from '../../../src/api/replica.ts';
 import { createTestClient, type TestClient } from '../../support/api-client.ts';
@@ -50,6 +51,10 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     'a snapshot of another cluster': () =>
       create('Snapshot', 'web.far', { of, from: { cluster: 'rome', name: 'x', uid: 'u' } }),
     'a standby': () => send('POST', '/api/v1/namespaces', { metadata: { name: 'shop', labels } }),
+    'an heir': () =>
+      send('PATCH', '/api/v1/namespaces/default', {
+        metadata: { annotations: { [heirAnnotation]: 'rome' } },
+      }),
     'a Transfer': () => create('Transfer', 'web', { of, to: 'rome' }),
     'a Replicator': () => create('Replicator', 'safe', { cluster: 'rome' }),
     'a Restriction': () => create('Restriction', 'default', {}),

@@ -84,6 +84,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       readyProbes: { read: () => 0, forget: () => undefined },
       bootOrder: createBootOrder(clock, []),
       devices: { disk: nothing, nic: nothing, node: nothing, proxy: nothing },
+      findHeirObstacle: () => Promise.resolve(undefined),
       wake: () => undefined,
       arrivals: new Arrivals(clock, signal),
       openRemoteSource: () => assert.fail('nothing moves here'),

@@ -74,6 +74,7 @@ export class SimHost {
     return {
       clock: this.#stage.clock,
       clusterApi: this.process.api,
+      findHeirObstacle: () => Promise.resolve(undefined),
       guard: this.#guard,
       memberName: this.name,
     };

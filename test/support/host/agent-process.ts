@@ -100,6 +100,7 @@ const running = runHostAgent(
       },
     },
     uploads: createUploads(clock),
+    askLinked: () => Promise.reject(new Error('this host is of no linked cluster')),
     openLinkedSource() {
       throw new Error('this host is of no linked cluster');
     },

@@ -37,6 +37,7 @@ function createInformers() {
     clusters: new InformerCache<Cluster>(),
     members: new InformerCache<Member>(),
     fenceDevices: new InformerCache<never>(),
+    links: new InformerCache<never>(),
     acls: new InformerCache<never>(),
     namespaces: new InformerCache<never>(),
     addressSets: new InformerCache<never>(),

@@ -35,6 +35,8 @@ function openHost(member = lost) {
   return { power, clusterApi, ...agents };
 }
 
+const unlinked = { getLink: () => undefined, awaitProbes: () => Promise.resolve() };
+
 describe('controllers/healing: confirming a fence device', () => {
   const cases = [
     ['one that says on', buildDevice('good'), true, /^settled: Confirmed/],
@@ -57,7 +59,12 @@ describe('controllers/healing: confirming a fence device', () => {
   for (const [name, device, isAlive, want] of cases) {
     it(`judges ${name}`, async () => {
       assert.match(
-        await runStep(confirmed, device, { ...openHost(), getMember: () => lost, isAlive: () => isAlive }),
+        await runStep(confirmed, device, {
+          ...openHost(),
+          ...unlinked,
+          getMember: () => lost,
+          isAlive: () => isAlive,
+        }),
         want,
       );
     });

@@ -8,12 +8,13 @@ import { FakeClock } from '../../../support/fake-clock.ts';
 
 describe('hostagent/instance/start-obstacle: what the API says of the namespace', () => {
   const stored = { ...buildInstance('web'), status: { member: 'a' } };
+  const findHeirObstacle = () => Promise.resolve(undefined);
   const find = (namespace: () => Promise<object>) => {
     const get = ({ kind }: { readonly kind: string }) =>
       kind === 'Namespace' ? namespace() : Promise.resolve(stored);
     const clusterApi = { get } as unknown as ClusterApi; // it only reads
     const guard = { list: () => new Map(), nowMs: () => 0 };
-    const deps = { clock: new FakeClock(), clusterApi, guard, memberName: 'a' };
+    const deps = { clock: new FakeClock(), clusterApi, guard, memberName: 'a', findHeirObstacle };
     return findStartObstacle(deps, stored, { isRestart: false }, new AbortController().signal);
   };
   const inMode = (mode: string) => () =>

@@ -43,6 +43,23 @@ describe('reconcilers/clusterlink/link-status', () => {
     });
   }
 
+  const known = { namespaces: ['shop', 'blog'], members: ['n1'] };
+  const estates = [
+    ['keeps the estate through a silence', [], known],
+    ['forgets one that is taken back', [known, { namespaces: [], members: [] }], undefined],
+    [
+      'takes the careful side where members disagree',
+      [known, { namespaces: ['shop'], members: ['n2'] }],
+      { namespaces: ['shop'], members: ['n1', 'n2'] },
+    ],
+  ] as const;
+  for (const [what, told, want] of estates) {
+    it(what, () => {
+      const finding = { ...asked('Active'), estates: structuredClone(told) } as Finding; // only read
+      assert.deepEqual(describeLink({ ...link, status: { estate: known } }, finding, 0).status.estate, want);
+    });
+  }
+
   it('has no news and changes nothing where all is as it was', () => {
     const { status } = describeLink(link, asked('Active'), 0);
     assert.deepEqual(describeLink({ ...link, status }, asked('Active'), 60_000), {

@@ -1,0 +1,49 @@
+import { clusterLinks } from '../../api/generated/resources.ts';
+import { findSilence, judgeFailover } from '../../reconcilers/clusterlink/failover.ts';
+import { ownKeys } from '../../runtime/key-stream.ts';
+import { createWorkQueue } from '../../runtime/work-queue.ts';
+import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import type { World } from '../views/world.ts';
+import { carryOutFailover, type TakeOverTools } from './take-over.ts';
+
+const name = 'failover';
+// Neither silence nor the age of a replica has an event.
+const recheckMs = 5_000;
+// Each of several devices may take a minute to fail.
+const deadlineMs = 600_000;
+
+/** Takes over the standby namespaces of a linked cluster that has fallen silent, after it has switched that off. */
+export function createFailoverController(
+  { informers, indexes }: World,
+  tools: ControllerTools & TakeOverTools,
+): Controller {
+  const { clock, clusterApi, random, logger } = tools;
+  // By this leader's own clock: what it finds written may be from before this whole cluster was off.
+  const silences = new Map<string, { readonly silence: string | undefined; readonly sinceMs: number }>();
+  const queue = createWorkQueue({
+    ...{ name, deadlineMs, clock, random, logger, workers: 4 },
+    async handle(key, signal) {
+      const link = await clusterApi.get(clusterLinks, { name: key }, signal);
+      const silence = link && findSilence(link);
+      const known = silences.get(key);
+      const sinceMs = known !== undefined && known.silence === silence ? known.sinceMs : clock.monotonicMs();
+      if (link?.spec.failover === undefined) silences.delete(key);
+      else silences.set(key, { silence, sinceMs });
+      if (link === undefined) return undefined;
+      const verdict = judgeFailover(link, {
+        getNamespace: (namespace) => informers.namespaces.get(namespace),
+        instancesIn: indexes.instancesByNamespace.of,
+        devices: informers.fenceDevices.list(),
+        silentMs: clock.monotonicMs() - sinceMs,
+        nowMs: clock.now(),
+      });
+      await carryOutFailover(tools, link, verdict, signal);
+      return verdict && { recheckMs };
+    },
+  });
+  const keys = ownKeys(
+    informers.links,
+    ({ before, after }) => before?.metadata.generation !== after?.metadata.generation,
+  );
+  return createQueueController(name, queue, keys);
+}

@@ -1,0 +1,151 @@
+import { isDeepStrictEqual } from 'node:util';
+import { namespaces } from '../../api/builtin.ts';
+import { findCondition, setCondition, type Saying } from '../../api/conditions.ts';
+import { failoverCondition, heirAnnotation } from '../../api/failover.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import type { FenceDevice } from '../../api/generated/fence-device.ts';
+import { clusterLinks } from '../../api/generated/resources.ts';
+import { controllerComponent } from '../../api/names.ts';
+import { replicaModeLabel } from '../../api/replica.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import {
+  findSilence,
+  isFencing,
+  type FailoverVerdict,
+  type Takeover,
+} from '../../reconcilers/clusterlink/failover.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { commit } from '../../runtime/commit.ts';
+import { dropUnfinishedFetches } from '../../runtime/drop-unfinished-fetches.ts';
+import type { ControllerTools } from '../controller.ts';
+import type { FenceAgents } from './fence-agents.ts';
+
+export interface TakeOverTools extends Pick<ControllerTools, 'clock' | 'events'>, FenceAgents {
+  readonly clusterApi: Pick<ClusterApi, 'delete' | 'get' | 'list' | 'mergePatch'>;
+}
+
+const longestMessage = 2_000;
+
+/** Says the verdict, and carries out a takeover that is due. Nothing is remembered: each try switches every host off anew. */
+export async function carryOutFailover(
+  tools: TakeOverTools,
+  stored: ClusterLink,
+  verdict: FailoverVerdict | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  if (verdict?.takeover === undefined) {
+    await say(tools, stored, verdict?.saying, signal);
+    return;
+  }
+  const { saying, takeover } = verdict;
+  const link = isFencing(stored) ? stored : await beginFencing(tools, stored, { saying, takeover }, signal);
+  if (link === undefined || !isFencing(link)) return;
+  const message = await tryOnEach(takeover, tools.switchOff, signal);
+  const current = await readUnchanged(tools, link, signal);
+  if (current === undefined) return;
+  if (message === undefined) await promote(tools, current, takeover, signal);
+  else await say(tools, current, { ...saying, message }, signal);
+}
+
+/** Only if a device of each member answers: to switch off some of the hosts would only do harm. */
+async function beginFencing(
+  tools: TakeOverTools,
+  stored: ClusterLink,
+  { saying, takeover }: Required<FailoverVerdict>,
+  signal: AbortSignal,
+): Promise<ClusterLink | undefined> {
+  const message = await tryOnEach(takeover, tools.readPower, signal);
+  const current = await readUnchanged(tools, stored, signal);
+  const said: Saying = message === undefined ? saying : { status: 'False', reason: 'FenceFailed', message };
+  return current && say(tools, current, said, signal);
+}
+
+/** Devices take their time. Whoever has answered meanwhile is not off, whatever one of them says. */
+async function readUnchanged(
+  { clusterApi }: TakeOverTools,
+  before: ClusterLink,
+  signal: AbortSignal,
+): Promise<ClusterLink | undefined> {
+  const after = await clusterApi.get(clusterLinks, { name: before.metadata.name }, signal);
+  const [was, is] = [before, after].map(
+    (link) =>
+      link && [
+        link.metadata.uid,
+        link.spec.failover,
+        link.status?.estate,
+        findSilence(link),
+        isFencing(link),
+      ],
+  );
+  return isDeepStrictEqual(was, is) ? after : undefined;
+}
+
+/** For all members at once, until one device of each has done it. Answers what has failed. */
+async function tryOnEach(
+  { devices }: Takeover,
+  act: (device: FenceDevice, signal: AbortSignal) => Promise<unknown>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const tryOn = async (member: string, own: readonly FenceDevice[]): Promise<readonly string[]> => {
+    const problems: string[] = [];
+    for (const device of own) {
+      try {
+        await act(device, signal);
+        return [];
+      } catch (error) {
+        signal.throwIfAborted();
+        problems.push(`fence device ${device.metadata.name}: ${describeError(error)}`);
+      }
+    }
+    return [`nothing proves that member ${member} is off`, ...problems];
+  };
+  const problems = (await Promise.all([...devices].map(([member, own]) => tryOn(member, own)))).flat();
+  return problems.length === 0 ? undefined : briefLine(problems.join('; '), longestMessage);
+}
+
+async function promote(
+  { clusterApi, events }: TakeOverTools,
+  link: ClusterLink,
+  takeover: Takeover,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const { metadata } of takeover.namespaces) {
+    const { name, resourceVersion } = metadata;
+    await dropUnfinishedFetches(clusterApi, name, signal);
+    // An heir that it had as a leader is off now, and would keep everything from starting.
+    const marks = { labels: { [replicaModeLabel]: 'leader' }, annotations: { [heirAnnotation]: null } };
+    await clusterApi.mergePatch(
+      namespaces,
+      { name },
+      { metadata: { resourceVersion, ...marks } },
+      {},
+      signal,
+    );
+    events.record(
+      link,
+      'Warning',
+      'TookOver',
+      `all its members are off; namespace ${name} is the leader here`,
+    );
+  }
+}
+
+async function say(
+  { clock, clusterApi, events }: TakeOverTools,
+  stored: ClusterLink,
+  saying: Saying | undefined,
+  signal: AbortSignal,
+): Promise<ClusterLink> {
+  const draft = structuredClone(stored);
+  const status = (draft.status ??= {});
+  const observedGeneration = stored.metadata.generation;
+  if (saying === undefined)
+    status.conditions = status.conditions?.filter(({ type }) => type !== failoverCondition);
+  else setCondition(status, { type: failoverCondition, ...saying, observedGeneration }, clock.now());
+  const fieldManager = controllerComponent;
+  const written = await commit(clusterApi, { resource: clusterLinks, stored, draft, fieldManager }, signal);
+  if (saying !== undefined && saying.reason !== findCondition(stored.status, failoverCondition)?.reason)
+    events.record(stored, saying.reason === 'Armed' ? 'Normal' : 'Warning', saying.reason, saying.message);
+  return written;
+}

@@ -1,0 +1,105 @@
+import { findCondition, type Saying } from '../../api/conditions.ts';
+import { wantsRunning } from '../../api/defaults.ts';
+import { failoverCondition, fencingReason, isStandbyOf, noEstate } from '../../api/failover.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import type { FenceDevice } from '../../api/generated/fence-device.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { isMereReplica, readReplicaState, replicatedAtAnnotation } from '../../api/replica.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { isConfirmed } from '../healing/fence-device.ts';
+
+export interface FailoverFacts {
+  readonly getNamespace: (name: string) => KubernetesObject | undefined;
+  readonly instancesIn: (namespace: string) => readonly Instance[];
+  readonly devices: readonly FenceDevice[];
+  /** For how long this leader has seen `findSilence` say the same. */
+  readonly silentMs: number;
+  readonly nowMs: number;
+}
+
+export interface Takeover {
+  readonly namespaces: readonly KubernetesObject[];
+  /** For each member of the other cluster, in the order in which they are tried. */
+  readonly devices: ReadonlyMap<string, readonly FenceDevice[]>;
+}
+
+export interface FailoverVerdict {
+  readonly saying: Saying;
+  /** When it is due. */
+  readonly takeover?: Takeover;
+}
+
+/** Names the time during which no member answers. One that refuses us is not silent. */
+export function findSilence({ status }: ClusterLink): string | undefined {
+  const ready = findCondition(status, 'Ready');
+  const isSilent = ready?.reason === 'Unreachable' && status?.identityStatus === 'active';
+  return isSilent ? ready.lastTransitionTime : undefined;
+}
+
+export function isFencing({ status }: ClusterLink): boolean {
+  return findCondition(status, failoverCondition)?.reason === fencingReason;
+}
+
+/** Whether the other cluster is to be switched off now. Undefined where nobody has asked for that. */
+export function judgeFailover(link: ClusterLink, facts: FailoverFacts): FailoverVerdict | undefined {
+  const { metadata, spec, status } = link;
+  if (spec.failover === undefined) return undefined;
+  const { afterSeconds, maxAgeSeconds = 86_400 } = spec.failover;
+  const { namespaces: left, members } = status?.estate ?? noEstate;
+  const namespaces = left
+    .flatMap((name) => facts.getNamespace(name) ?? [])
+    .filter((one) => isStandbyOf(metadata.name, one));
+  if (namespaces.length === 0 || members.length === 0)
+    return unarmed(
+      'NothingToTakeOver',
+      'no standby here has a leader there that names this cluster as its heir',
+    );
+  const devices = new Map(members.map((member) => [member, listDevices(link, member, facts)]));
+  const bare = members.find((member) => devices.get(member)?.length === 0);
+  if (bare !== undefined)
+    return unarmed('NoFenceDevice', `no FenceDevice that is Ready has its member ${bare} in spec.remote`);
+  // Once hosts may be off, an old copy is better than none.
+  const stale = isFencing(link) ? undefined : findStale(namespaces, maxAgeSeconds, facts);
+  if (stale !== undefined) return unarmed('ReplicasTooOld', stale);
+  const what = `${namespaces.map((one) => one.metadata.name).join(', ')} when it has been silent for ${afterSeconds} s`;
+  if (findSilence(link) === undefined) return armed('Armed', `takes over ${what}`);
+  if (facts.silentMs < afterSeconds * 1_000) return armed('Waiting', `takes over ${what}`);
+  return { ...armed(fencingReason, `switches off ${members.join(', ')}`), takeover: { namespaces, devices } };
+}
+
+function listDevices({ metadata }: ClusterLink, member: string, { devices }: FailoverFacts): FenceDevice[] {
+  return devices
+    .filter(({ spec: { remote } }) => remote?.cluster === metadata.name && remote.member === member)
+    .filter(isConfirmed)
+    .toSorted((a, b) => compareText(a.metadata.name, b.metadata.name));
+}
+
+/** A cluster that may be alive is not given up for copies that are worth little. One that is held has not arrived, and does not start. */
+function findStale(
+  namespaces: readonly KubernetesObject[],
+  maxAgeSeconds: number,
+  { instancesIn, nowMs }: FailoverFacts,
+): string | undefined {
+  for (const namespace of namespaces) {
+    const { name } = namespace.metadata;
+    const { since } = readReplicaState(namespace);
+    const all = instancesIn(name).filter(({ spec }) => spec.hold === undefined);
+    if (all.length === 0) return `namespace ${name} has no whole replica`;
+    const isFresh = (one: Instance): boolean =>
+      isMereReplica(one, since) &&
+      nowMs - Date.parse(one.metadata.annotations?.[replicatedAtAnnotation] ?? '') <= maxAgeSeconds * 1_000;
+    const old = all.find((one) => wantsRunning(one.spec) && !isFresh(one));
+    if (old !== undefined)
+      return `${name}/${old.metadata.name} has not been replicated within maxAgeSeconds, ${maxAgeSeconds}`;
+  }
+  return undefined;
+}
+
+function armed(reason: string, message: string): FailoverVerdict {
+  return { saying: { status: 'True', reason, message } };
+}
+
+function unarmed(reason: string, message: string): FailoverVerdict {
+  return { saying: { status: 'False', reason, message } };
+}

@@ -1,0 +1,14 @@
+import { snapshots } from '../api/generated/resources.ts';
+import type { ClusterApi } from './cluster-api.ts';
+
+/** For a promotion: what was on its way from the former leader can never take a disk's place now, and would keep that busy. */
+export async function dropUnfinishedFetches(
+  clusterApi: Pick<ClusterApi, 'delete' | 'list'>,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const { metadata, spec, status } of (await clusterApi.list(snapshots, { namespace }, signal)).items) {
+    if (spec.from !== undefined && status?.takenAt === undefined)
+      await clusterApi.delete(snapshots, metadata, {}, signal);
+  }
+}

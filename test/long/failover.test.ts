@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { glob, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { stopInstances } from '../../scripts/lab/host-leftovers.ts';
+import { runCommand } from '../../scripts/lab/run-command.ts';
+import { describeHub } from '../../scripts/lab/spec.ts';
+import { namespaces } from '../../src/api/builtin.ts';
+import { findCondition } from '../../src/api/conditions.ts';
+import { failoverCondition } from '../../src/api/failover.ts';
+import { clusterLinks, fenceDevices, instances } from '../../src/api/generated/resources.ts';
+import { readReplicaState } from '../../src/api/replica.ts';
+import { readBootId } from '../../src/hostagent/exec/process-identity.ts';
+import type { TestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { applyImage, applyInstances } from '../support/instances.ts';
+import { useLinkedClusters } from '../support/linked-clusters.ts';
+import { runInside } from '../support/moves.ts';
+import { assertNeverTwice, letIn, untilStates } from '../support/replication.ts';
+import { runMuster } from '../support/run-muster.ts';
+
+describe('long: a standby takes over when it has switched the leader off', function () {
+  this.timeout(400_000);
+  const open = useLinkedClusters({
+    a: { name: 'xfoa', subnet: 164, members: 1, prepare: applyImage },
+    b: { name: 'xfob', subnet: 165, members: 1 },
+  });
+  // Debian's fence_dummy keeps the state of its plug in a file, and the test does to the host what that says.
+  const plug = () => path.join(open().b.directory, 'plug');
+  const secret = (...words: readonly string[]) => open().b.kubectl(['-n', 'muster-system', ...words]);
+  const giveSecret = () =>
+    secret('create', 'secret', 'generic', 'pdu', `--from-literal=status_file=${plug()}`);
+  const wire = (state: string) =>
+    runCommand('ip', ['-n', describeHub(open().a.lab.spec).namespace, 'link', 'set', 'other', state]);
+  const mode = (cluster: TestCluster, verb: string, ...flags: readonly string[]) =>
+    runMuster(cluster, ['project', `${verb}-replica`, 'default', ...flags]);
+  const untilSaid = (want: RegExp) =>
+    eventually(String(want), 150_000, async () => {
+      const said = findCondition((await open().b.get(clusterLinks, 'a')).status, failoverCondition);
+      assert.match(`${said?.reason}: ${said?.message}`, want);
+    });
+  const untilKeptStopped = (want: RegExp) =>
+    eventually(String(want), 90_000, async () => {
+      const { status } = await open().a.get(instances, 'web');
+      assert.match(findCondition(status, 'Prepared')?.message ?? '', want);
+    });
+
+  async function assertNothingPromoted(): Promise<void> {
+    const { a, b } = open();
+    assert.equal(readReplicaState(await b.get(namespaces, 'default')).mode, 'standby');
+    assert.deepEqual([b.runs.list().length, await runInside(a, 'web', 'cat /note')], [0, 'first\n']);
+  }
+
+  async function cutPower(cluster: TestCluster): Promise<void> {
+    const member = cluster.lab.member(1);
+    await cluster.kill(member);
+    await stopInstances(member);
+    // The hosts of a lab share one kernel, which does not boot again.
+    for await (const file of glob(`${member.dataDirectory}/*/*/state.json`))
+      await writeFile(file, (await readFile(file, 'utf8')).replaceAll(await readBootId(), 'earlier'));
+  }
+
+  it('is armed when both sides have agreed, each member has a device, and there is a replica', async () => {
+    const { a, b } = open();
+    await Promise.all([letIn(a, 'b'), letIn(b, 'a'), applyInstances(a, ['web'])]);
+    await runInside(a, 'web', 'echo first >/note');
+    await mode(b, 'demote', '--from', 'a');
+    await mode(a, 'promote');
+    await b.kubectl([
+      'patch',
+      'clusterlink',
+      'a',
+      '--type=merge',
+      '-p',
+      '{"spec":{"failover":{"afterSeconds":30}}}',
+    ]);
+    await untilSaid(/^NothingToTakeOver/);
+    await mode(a, 'promote', '--heir', 'b');
+    await untilSaid(/^NoFenceDevice.* member n1/);
+    await writeFile(plug(), 'on');
+    await giveSecret();
+    const { apiVersion, kind } = fenceDevices;
+    const options = { power_wait: '10', power_timeout: '2' };
+    const spec = { remote: { cluster: 'a', member: 'n1' }, agent: 'fence_dummy', secretName: 'pdu', options };
+    await b.apply({ apiVersion, kind, metadata: { name: 'pdu' }, spec });
+    await untilSaid(/^ReplicasTooOld/);
+    await runMuster(a, ['replicator', 'create', 'safe', 'cluster=b']);
+    await runMuster(a, ['replicator', 'run', 'safe']);
+    await untilSaid(/^Armed/);
+    await runMuster(a, ['restart', 'web']);
+  });
+
+  it('promotes nothing over a cut link while the device does not answer', async () => {
+    await wire('down');
+    await untilSaid(/^Waiting/);
+    await secret('delete', 'secret', 'pdu');
+    await untilSaid(/^FenceFailed.*secret "pdu" does not exist/);
+    await assertNothingPromoted();
+  });
+
+  it('nor while the host stays on, and stands by again when the link is back', async () => {
+    const stuck = new AbortController();
+    const holding = (async () => {
+      for (; !stuck.signal.aborted; await sleep(200))
+        if ((await readFile(plug(), 'utf8')) === 'off') await writeFile(plug(), 'on');
+    })();
+    try {
+      await giveSecret();
+      await untilSaid(/^Fencing: nothing proves that member n1 is off/);
+      await assertNothingPromoted();
+      await wire('up');
+      await untilSaid(/^Armed/);
+    } finally {
+      stuck.abort();
+      await holding;
+    }
+    await assertNothingPromoted();
+  });
+
+  it('takes over once the host is off', async () => {
+    const { a, b } = open();
+    const cutMs = Date.now();
+    await wire('down');
+    await eventually('the power cut', 150_000, async () =>
+      assert.equal(await readFile(plug(), 'utf8'), 'off'),
+    );
+    assert(Date.now() - cutMs > 30_000);
+    await cutPower(a);
+    await untilStates(b, { web: 'Running' });
+    console.log(`      running again ${Math.round((Date.now() - cutMs) / 1_000)} s after the cut`);
+    assert.equal(await runInside(b, 'web', 'cat /note; echo second >/note'), 'first\n');
+    assertNeverTwice(open(), 'web');
+  });
+
+  it('starts nothing on a host that is switched on again, with the link or without', async () => {
+    const { a } = open();
+    await writeFile(plug(), 'on');
+    await a.lab.start(a.lab.member(1));
+    await untilKeptStopped(/cannot be asked/);
+    await wire('up');
+    await untilKeptStopped(/does not stand by/);
+    assertNeverTwice(open(), 'web');
+  });
+
+  it('comes back, and is armed again', async () => {
+    const { a, b } = open();
+    await mode(a, 'demote', '--from', 'b');
+    await mode(b, 'demote');
+    await runMuster(a, ['replicator', 'run', 'safe', '--restore']);
+    await mode(a, 'promote', '--heir', 'b');
+    await untilStates(a, { web: 'Running' });
+    assert.equal(await runInside(a, 'web', 'cat /note'), 'second\n');
+    await runMuster(a, ['replicator', 'run', 'safe']);
+    await untilSaid(/^Armed/);
+    assertNeverTwice(open(), 'web');
+  });
+});

@@ -1,0 +1,210 @@
+import assert from 'node:assert/strict';
+import { namespaces } from '../../../../src/api/builtin.ts';
+import { findCondition } from '../../../../src/api/conditions.ts';
+import { failoverCondition, heirAnnotation, readEstate } from '../../../../src/api/failover.ts';
+import type { ClusterLink } from '../../../../src/api/generated/cluster-link.ts';
+import type { FenceDevice } from '../../../../src/api/generated/fence-device.ts';
+import { clusterLinks } from '../../../../src/api/generated/resources.ts';
+import * as replica from '../../../../src/api/replica.ts';
+import { carryOutFailover } from '../../../../src/controllers/healing/take-over.ts';
+import { createHeirCheck } from '../../../../src/hostagent/instance/heirs.ts';
+import { tellStarts } from '../../../../src/membership/links/tell-estate.ts';
+import { judgeFailover, type FailoverFacts } from '../../../../src/reconcilers/clusterlink/failover.ts';
+import { confirmed } from '../../../../src/reconcilers/healing/fence-device.ts';
+import { buildCondition, buildInstance, neverAborted, runStep } from '../../../support/build-objects.ts';
+import { FakeClock } from '../../../support/fake-clock.ts';
+import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+
+const estate = { namespaces: ['shop'], members: ['n1', 'n2'] };
+const since = '2026-01-01T00:00:00Z';
+const stamp = { [replica.standbySinceAnnotation]: since };
+
+function buildLink(reason = 'Unreachable', said = 'Armed'): ClusterLink {
+  const conditions = [
+    buildCondition('Ready', { reason }),
+    buildCondition(failoverCondition, { reason: said }),
+  ];
+  return {
+    ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'ClusterLink', spec: { failover: { afterSeconds: 60 } } },
+    metadata: { name: 'paris', resourceVersion: '1' },
+    status: { identityStatus: 'active', estate, conditions },
+  };
+}
+
+function buildShop(mode = 'standby', from = 'paris') {
+  const annotations = { ...stamp, [replica.replicaClusterAnnotation]: from, [heirAnnotation]: from };
+  const labels = { [replica.replicaModeLabel]: mode };
+  return {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: 'shop', resourceVersion: '1', labels, annotations },
+  };
+}
+
+function buildDevice(member: string, { cluster = 'paris', generation = 1, name = member } = {}) {
+  return {
+    ...{ apiVersion: '', kind: 'FenceDevice', metadata: { name, generation } },
+    spec: { remote: { cluster, member }, agent: 'fence_x' },
+    status: { conditions: [buildCondition('Ready', { observedGeneration: 1 })] },
+  };
+}
+
+const web = buildInstance('web', { annotations: { ...stamp, [replica.replicatedAtAnnotation]: since } });
+const due: FailoverFacts = {
+  getNamespace: () => buildShop(),
+  instancesIn: () => [web],
+  devices: [buildDevice('n1', { name: 'n1-b' }), buildDevice('n1'), buildDevice('n2')],
+  silentMs: 60_000,
+  nowMs: Date.parse(since) + 86_400_000,
+};
+
+describe('failover: the verdict', () => {
+  const late = { nowMs: due.nowMs + 1 };
+  const withSecond = (device: FenceDevice) => ({ devices: [buildDevice('n1'), device] });
+  const cases: readonly (readonly [string, string | undefined, Partial<FailoverFacts>, ClusterLink?])[] = [
+    ['a long silence', 'Fencing', {}],
+    ['a short one', 'Waiting', { silentMs: 59_999 }],
+    [
+      'a fencing that an earlier leader has begun',
+      'Waiting',
+      { silentMs: 0 },
+      buildLink('Unreachable', 'Fencing'),
+    ],
+    ['one member that answers', 'Armed', {}, buildLink('Degraded')],
+    ['a cluster that refuses us', 'Armed', {}, buildLink('Unauthenticated')],
+    ['a link without the wish', undefined, {}, { ...buildLink(), spec: {} }],
+    ['a leader that names no heir', 'NothingToTakeOver', {}, { ...buildLink(), status: {} }],
+    ['a namespace that is gone', 'NothingToTakeOver', { getNamespace: () => undefined }],
+    ['one that leads here', 'NothingToTakeOver', { getNamespace: () => buildShop('leader') }],
+    ['the standby of a third', 'NothingToTakeOver', { getNamespace: () => buildShop('standby', 'oslo') }],
+    ['a device of another cluster', 'NoFenceDevice', withSecond(buildDevice('n2', { cluster: 'oslo' }))],
+    ['one that was changed since its try', 'NoFenceDevice', withSecond(buildDevice('n2', { generation: 2 }))],
+    ['an old replica', 'ReplicasTooOld', late],
+    ['one that has aged while hosts went off', 'Fencing', late, buildLink('Unreachable', 'Fencing')],
+    ['what is no replica', 'ReplicasTooOld', { instancesIn: () => [web, buildInstance('db')] }],
+    [
+      'one that would not start',
+      'Fencing',
+      { instancesIn: () => [web, buildInstance('db', { spec: { running: false } })] },
+    ],
+    ['none that has arrived', 'ReplicasTooOld', { instancesIn: () => [{ ...web, spec: { hold: 'x' } }] }],
+  ];
+  for (const [what, want, facts, link = buildLink()] of cases) {
+    it(`is ${want} for ${what}`, () => {
+      const verdict = judgeFailover(link, { ...due, ...facts });
+      assert.deepEqual([verdict?.saying.reason, verdict?.takeover !== undefined], [want, want === 'Fencing']);
+    });
+  }
+});
+
+describe('failover: taking over', () => {
+  type Act = (device: string, api: MemoryClusterApi) => unknown;
+  async function takeOver({ ask, cut }: { readonly ask?: Act; readonly cut?: Act }) {
+    const link = buildLink();
+    const clusterApi = new MemoryClusterApi([link, buildShop()]);
+    const off: string[] = [];
+    const tools = {
+      ...{ clusterApi, clock: new FakeClock(), events: { record: () => undefined } },
+      async readPower({ metadata }: FenceDevice) {
+        await ask?.(metadata.name, clusterApi);
+        return 'on' as const;
+      },
+      async switchOff({ metadata }: FenceDevice) {
+        // A host that is switched on again at once must get no yes.
+        assert.deepEqual((await tellStarts(clusterApi, 'paris', neverAborted)).namespaces, []);
+        await cut?.(metadata.name, clusterApi);
+        off.push(metadata.name);
+      },
+    };
+    assert.deepEqual(await tellStarts(clusterApi, 'paris', neverAborted), estate);
+    await carryOutFailover(tools, link, judgeFailover(link, due), neverAborted);
+    const { status } = (await clusterApi.get(clusterLinks, { name: 'paris' })) ?? {};
+    const shop = await clusterApi.get(namespaces, { name: 'shop' });
+    const heir = shop?.metadata.annotations?.[heirAnnotation] ?? '-';
+    const { reason } = findCondition(status, failoverCondition) ?? {};
+    return `${reason} [${off.toSorted().join()}] ${replica.readReplicaState(shop).mode} ${heir}`;
+  }
+  const failing = (name: string) => (device: string) => assert.notEqual(device, name);
+  const answer: Act = async (device, api) => {
+    if (device !== 'n2') return;
+    const { status } = (await api.get(clusterLinks, { name: 'paris' })) ?? {};
+    const conditions = status?.conditions?.map((one) =>
+      one.type === 'Ready' ? buildCondition('Ready') : one,
+    );
+    await api.mergePatch(
+      clusterLinks,
+      { name: 'paris' },
+      { status: { conditions } },
+      { subresource: 'status' },
+    );
+  };
+  const cases = [
+    ['promotes when all are off, without an heir', {}, 'Fencing [n1,n2] leader -'],
+    ['takes the next device of a member', { cut: failing('n1') }, 'Fencing [n1-b,n2] leader -'],
+    ['switches none off if one cannot be', { ask: failing('n2') }, 'FenceFailed [] standby paris'],
+    ['promotes nothing while one is on', { cut: failing('n2') }, 'Fencing [n1] standby paris'],
+    ['switches none off when one answers meanwhile', { ask: answer }, 'Armed [] standby paris'],
+    ['believes an answer more than a device', { cut: answer }, 'Fencing [n1,n2] standby paris'],
+  ] as const;
+  for (const [what, acts, want] of cases) it(what, async () => assert.equal(await takeOver(acts), want));
+});
+
+describe('failover: a device for a member of another cluster', () => {
+  const withState = (state: 'Active' | 'Unreachable') => ({
+    ...buildLink(),
+    status: {
+      members: [
+        { name: 'n1', address: 'n1:1', state },
+        { address: 'n2:1', state },
+      ],
+    },
+  });
+  const cases = [
+    ['is wrong if it says off while that answers', withState('Active'), withState('Active'), /WrongHost/],
+    ['is right if the link was only late', withState('Active'), withState('Unreachable'), /Confirmed/],
+    ['needs its link', undefined, undefined, /LinkNotFound/],
+  ] as const;
+  for (const [what, before, after, want] of cases) {
+    it(what, async () => {
+      const seen = { link: before };
+      const deps = {
+        ...{ getMember: () => undefined, isAlive: () => false, getLink: () => seen.link },
+        readPower: () => Promise.resolve('off' as const),
+        awaitProbes: () => Promise.resolve(void (seen.link = after)),
+      };
+      assert.match(await runStep(confirmed, buildDevice('n1'), deps), want);
+    });
+  }
+});
+
+describe('failover: a member of the leader', () => {
+  const cases = [
+    ['starts when its heir knows it and stands by', estate, /^$/],
+    ['not when that has taken over', { ...estate, namespaces: [] }, /does not stand by/],
+    ['not when that would not switch it off', { ...estate, members: ['n2'] }, /does not know this member/],
+    ['not on the word of an earlier release', { member: 'n1' }, /does not stand by/],
+  ] as const;
+  for (const [what, said, want] of cases) {
+    it(what, async () => {
+      const check = createHeirCheck(() => Promise.resolve(said), 'n1', new FakeClock());
+      assert.match((await check(buildShop('leader'))) ?? '', want);
+    });
+  }
+
+  it('needs one yes, and then outlasts the heir', async () => {
+    const [clock, answers] = [new FakeClock(), [undefined, estate]];
+    const ask = () => Promise.resolve(answers.shift()).then((said) => said ?? assert.fail('cut'));
+    const check = createHeirCheck(ask, 'n1', clock);
+    const seen = [];
+    for (const ms of [0, 9_000, 1_000, 60_000]) {
+      await clock.advance(ms);
+      seen.push((await check(buildShop('leader')))?.includes('cannot be asked'));
+    }
+    assert.deepEqual(seen, [true, true, undefined, undefined]);
+  });
+
+  it('is never left out of a list that is too long', () => {
+    const members = Array.from({ length: 101 }, (_, index) => `n${index}`);
+    assert.deepEqual(readEstate({ ...estate, members }), { namespaces: [], members: [] });
+  });
+});
