@@ -5,6 +5,9 @@ export interface StatusCause {
   readonly field?: string;
 }
 
+/** The reason of a cause: a quota counts something of which the object does not say how much it takes. */
+export const limitRequiredCause = 'LimitRequired';
+
 export interface StatusDetails {
   readonly name?: string;
   readonly group?: string;

@@ -1,4 +1,4 @@
-import { apiError } from '../../api/api-error.ts';
+import { apiError, limitRequiredCause } from '../../api/api-error.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import type { User } from '../authn/user.ts';
@@ -105,7 +105,9 @@ function judge({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement {
     const problem = findProblem(quota, write, findings);
     if (problem !== undefined) {
       const whole = `${problem}; ${sayWhomToAsk(store, key, quota.namespace)}`;
-      return { ...judgement, refusal: forbiddenWrite(write.kind, write.place.name, whole) };
+      const isUnlimited = findings.some((one) => one.isUnlimited);
+      const cause = isUnlimited ? { reason: limitRequiredCause, message: problem } : undefined;
+      return { ...judgement, refusal: forbiddenWrite(write.kind, write.place.name, whole, cause) };
     }
     const useAfter = new Map(findings.map(({ limit, after }) => [limit, after]));
     const status = buildStatus(quota.limits, (limit) => useAfter.get(limit) ?? 0);

@@ -1,4 +1,4 @@
-import { isApiError } from '../../api/api-error.ts';
+import { isApiError, limitRequiredCause } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { isSameWish } from '../../runtime/commit.ts';
 import { formatKind, listDefined } from '../kinds.ts';
@@ -46,9 +46,9 @@ function listBrought({ resource: { plural }, object }: PlannedObject): readonly 
 
 /** What a refusal says is missing. The API looks for these after it has found the object itself in order. */
 function listLacking({ metadata: { namespace = '' } }: KubernetesObject, error: unknown): readonly string[] {
-  if (isApiError(error, 'Forbidden') && error.message.includes(': must specify '))
-    return [`limits ${namespace}`];
-  if (!isApiError(error, 'NotFound')) return [];
-  const { kind = '', name = '' } = error.status.details ?? {};
+  if (!isApiError(error)) return [];
+  const { kind = '', name = '', causes = [] } = error.status.details ?? {};
+  if (causes.some(({ reason }) => reason === limitRequiredCause)) return [`limits ${namespace}`];
+  if (error.reason !== 'NotFound') return [];
   return [`${kind} /${name}`, `${kind} ${namespace}/${name}`];
 }
