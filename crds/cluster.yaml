@@ -439,7 +439,9 @@ spec:
                         description: A DNS name in lower case, which may begin with "*.".
                         type: string
                         maxLength: 253
-                        pattern: ^(\*\.)?([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^(\*\.)?([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$')
+                            message: write a DNS name in lower case, such as api.example.com or *.example.com, and no IP address
                     agreeToTerms:
                       description: That you agree to the authority's terms of service. Nothing is asked for until it is true.
                       type: boolean
@@ -447,11 +449,15 @@ spec:
                       description: Where the authority may write to you. Default nowhere.
                       type: string
                       maxLength: 254
-                      pattern: ^[^@\s,?]+@[A-Za-z0-9.-]+$
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[^@\s,?]+@[A-Za-z0-9.-]+$')
+                          message: write one address, such as ops@example.com
                     directoryURL:
                       description: The directory of the authority, https. Default that of Let's Encrypt.
                       type: string
-                      pattern: ^https://[!-~]+$
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https://[!-~]+$')
+                          message: write a URL that begins with https:// and has no spaces
                       maxLength: 2048
                     caBundle:
                       description: The authorities in PEM that vouch for the server of directoryURL. Default the public ones.
@@ -471,7 +477,10 @@ spec:
                         directory, on every member that can lead. It is run with "present" or "cleanup", the name of a TXT
                         record and its value.
                       type: string
-                      pattern: ^[a-z0-9][a-z0-9_.-]{0,62}$
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9][a-z0-9_.-]{0,62}$')
+                          message: write the name of a file in the folder acme-hooks, not a path, in at most 63 lower-case letters, digits, dots, hyphens and underscores
                     dnsWaitSeconds:
                       description: How long the name servers may take after the hook until all have the record. Default 60.
                       type: integer

@@ -14,7 +14,25 @@ interface Case {
 
 const made = { status: { imageDigest: 'sha256:0' } };
 
+const acme = (settings: JsonObject, refused: string): Case => ({
+  ...{ kind: 'Cluster', name: `acme to ${JSON.stringify(settings)}`, refused },
+  ...{ before: { spec: {} }, after: { spec: { acme: settings } } },
+});
+
 const cases: readonly Case[] = [
+  acme(
+    { domains: ['192.0.2.1'] },
+    'spec.acme.domains[0]: write a DNS name in lower case, such as api.example.com or *.example.com, and no IP address',
+  ),
+  acme({ email: 'a@b.example,c@d.example' }, 'spec.acme.email: write one address, such as ops@example.com'),
+  acme(
+    { directoryURL: 'http://ca.example' },
+    'spec.acme.directoryURL: write a URL that begins with https:// and has no spaces',
+  ),
+  acme(
+    { dnsHook: '../sh' },
+    'spec.acme.dnsHook: write the name of a file in the folder acme-hooks, not a path, in at most 63 lower-case letters, digits, dots, hyphens and underscores',
+  ),
   {
     kind: 'Instance',
     name: 'its image before it is made',
@@ -68,7 +86,10 @@ describe('crds: rules about changes', () => {
       const found = schemas.get(name);
       assert.ok(found);
       const { kind, schema } = found;
-      const metadata = { name: 'one', ...(kind.namespaced ? { namespace: 'default' } : {}) };
+      const metadata = {
+        name: name === 'Cluster' ? 'cluster' : 'one',
+        ...(kind.namespaced ? { namespace: 'default' } : {}),
+      };
       const complete = (object: JsonObject): JsonObject => ({
         apiVersion: `${kind.group}/${kind.version}`,
         kind: name,
