@@ -81,10 +81,13 @@ spec:
                     self.?name == oldSelf.?name &&
                     self.?mode == oldSelf.?mode &&
                     self.?withoutSnapshots == oldSelf.?withoutSnapshots
-                  message: only request, pool and member of a transfer can be changed; make another one
+                  message: only request, pool, member and withoutVolumes of a transfer can be changed; make another one
                 - rule: "!has(self.name) || self.?mode.orValue('') != 'Replicate'"
                   fieldPath: .name
                   message: a replica has the name of its original
+                - rule: "!has(self.withoutVolumes) || self.?mode.orValue('') == 'Replicate'"
+                  fieldPath: .withoutVolumes
+                  message: a copy or a move takes all volumes along
               properties:
                 of:
                   description: >-
@@ -145,6 +148,17 @@ spec:
                   description: >-
                     Whether its snapshots stay behind; after a move they are lost. Default false. LXD: --instance-only.
                   type: boolean
+                withoutVolumes:
+                  description: >-
+                    For Replicate: volumes that the instance names and that do not go along. A Replicator lists those that have a
+                    Transfer of their own.
+                  type: array
+                  maxItems: 2000
+                  x-kubernetes-list-type: set
+                  items:
+                    description: The name of a StorageVolume.
+                    type: string
+                    maxLength: 253
                 request:
                   description: >-
                     Any text, such as the time. With another one, a transfer that has ended is done again.

@@ -45,6 +45,12 @@ export interface TransferSpec {
    */
   withoutSnapshots?: boolean | undefined;
   /**
+   * For Replicate: volumes that the instance names and that do not go along. A Replicator lists those that have a Transfer of their own.
+   *
+   * @maxItems 2000
+   */
+  withoutVolumes?: string[] | undefined;
+  /**
    * Any text, such as the time. With another one, a transfer that has ended is done again.
    */
   request?: string | undefined;

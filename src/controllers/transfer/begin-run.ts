@@ -1,14 +1,15 @@
 import { isApiError } from '../../api/api-error.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { instances, replicators, storageVolumes, transfers } from '../../api/generated/resources.ts';
-import type { SnapshotOf } from '../../api/generated/snapshot.ts';
-import type { Transfer } from '../../api/generated/transfer.ts';
+import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
 import { isMereReplica, judgeModes, replicaOfAnnotation, replicatorLabel } from '../../api/replica.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { isMade, mapUsers, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
 import { TransferRefused } from './passage.ts';
 import { Side } from './side.ts';
 import type { TransferTools } from './transfer.ts';
+
+type Unit = Pick<TransferSpec, 'of' | 'withoutVolumes'>;
 
 // The list may be another cluster's.
 const mostTransfers = 2_000;
@@ -39,7 +40,7 @@ export async function beginRun(
   const units = await (isRestore ? listUnits(remote, there?.since) : listUnits(local, undefined));
   if (units.length > mostTransfers)
     throw new TransferRefused(`a namespace of more than ${mostTransfers} disks is not replicated`);
-  const wanted = units.map((of) => buildTransfer(replicator, of, id, isRestore));
+  const wanted = units.map((unit) => buildTransfer(replicator, unit, id, isRestore));
   const unwanted = await renewTransfers(tools, replicator, wanted, signal);
   for (const known of there === undefined ? [] : unwanted) {
     if (!isRestore) await keepStopped(known, local, remote, there?.since);
@@ -62,16 +63,22 @@ async function renewTransfers(
   );
   const known = new Map(items.map((one) => [one.metadata.name, one]));
   for (const transfer of wanted) {
-    const { request, pool = null } = transfer.spec;
+    const { request, pool = null, withoutVolumes = null } = transfer.spec;
     if (known.delete(transfer.metadata.name))
-      await clusterApi.mergePatch(transfers, transfer.metadata, { spec: { request, pool } }, {}, signal);
+      await clusterApi.mergePatch(
+        transfers,
+        transfer.metadata,
+        { spec: { request, pool, withoutVolumes } },
+        {},
+        signal,
+      );
     else await clusterApi.create(transfers, transfer, signal);
   }
   return [...known.values()];
 }
 
 /** What has no disk yet, or holds only what the other side gave it, has nothing to copy. */
-async function listUnits(source: Side, since: string | undefined): Promise<readonly SnapshotOf[]> {
+async function listUnits(source: Side, since: string | undefined): Promise<readonly Unit[]> {
   const origin = await source.readOrigin();
   const users = mapUsers(origin);
   const isDue = (disk: Disk): boolean =>
@@ -82,15 +89,23 @@ async function listUnits(source: Side, since: string | undefined): Promise<reado
   const volumes = (await source.list(storageVolumes)).filter(
     (one) => isDue(one) && !goesAlong(users.get(one.metadata.name)),
   );
+  // Worked out once for all: each Transfer would have to read every instance for it.
+  const shared = Map.groupBy(
+    [...users].flatMap(([volume, all]) =>
+      all.length > 1 ? [...new Set(all)].map((user) => ({ volume, user })) : [],
+    ),
+    ({ user }) => user,
+  );
+  const sharedOf = (name: string) => shared.get(name)?.map(({ volume }) => volume);
   return [
-    ...[...due].map((name) => ({ kind: 'Instance', name }) as const),
-    ...volumes.map(({ metadata: { name } }) => ({ kind: 'StorageVolume', name }) as const),
+    ...[...due].map((name) => ({ of: { kind: 'Instance', name }, withoutVolumes: sharedOf(name) }) as const),
+    ...volumes.map(({ metadata: { name } }) => ({ of: { kind: 'StorageVolume', name } }) as const),
   ];
 }
 
 function buildTransfer(
   { metadata, spec }: Replicator,
-  of: SnapshotOf,
+  { of, withoutVolumes }: Unit,
   request: string,
   isRestore: boolean,
 ): Transfer {
@@ -113,6 +128,7 @@ function buildTransfer(
     },
     spec: {
       of,
+      withoutVolumes,
       mode: 'Replicate',
       request,
       ...(isRestore ? { from: spec.cluster } : { to: spec.cluster, pool: spec.pool }),

@@ -17,7 +17,7 @@ import { resourceOf, type Side } from './side.ts';
 /** Holds the originals of a move, and waits until their member has said that the instance does not run. */
 export const stop: Phase = async (passage) => {
   const { spec, status, run, source } = passage;
-  const origin = await source.readOriginOf(await source.getDisk(spec.of));
+  const origin = await source.readOriginOf(await source.getDisk(spec.of), spec);
   requireSameVolumes(passage, origin);
   for (const pair of listPairs(passage)) {
     const original = await requireOriginal(passage, pair);

@@ -1,3 +1,4 @@
+import type { Instance } from '../../api/generated/instance.ts';
 import { isMereReplica, judgeModes } from '../../api/replica.ts';
 import { nameSource } from '../../api/snapshot-source.ts';
 import {
@@ -16,9 +17,9 @@ const mostVolumes = 100;
 export const plan: Phase = async (passage) => {
   const { spec, status, source, target } = passage;
   Object.assign(status, await requireModes(passage));
-  const origin = await source.readOriginOf(await source.getDisk(spec.of));
+  const origin = await source.readOriginOf(await source.getDisk(spec.of), spec);
   // Only what a demotion has stopped is copied without a loss.
-  const busy = status.sourceSince === undefined ? undefined : origin.instances.find((one) => !isAtRest(one));
+  const busy = status.sourceSince === undefined ? undefined : await findBusy(passage, origin);
   if (busy !== undefined) return { waitsFor: `instance ${busy.metadata.name} to stop ${source.where}` };
   const originals = await readOriginals(passage, origin);
   // It holds only what it was given, which may be older than what it would overwrite.
@@ -31,6 +32,12 @@ export const plan: Phase = async (passage) => {
   if (spec.mode === 'Refresh') await requireUnmounted(passage);
   return 'Preparing';
 };
+
+/** An instance that may still write to what travels. A volume does not say who uses it. */
+async function findBusy({ spec, source }: Passage, origin: Origin): Promise<Instance | undefined> {
+  const { instances } = spec.of.kind === 'Instance' ? origin : await source.readOrigin();
+  return instances.find((one) => !isAtRest(one));
+}
 
 /** It would take its new disk only when that instance next stops, and lose all that was written until then. */
 async function requireUnmounted(passage: Passage): Promise<void> {

@@ -64,7 +64,7 @@ export async function requireSameStandby(passage: Passage): Promise<void> {
 
 /** For the original as it has just been read: its spec may have changed since the transfer began. */
 export async function carryAlong(passage: Passage, original: Instance): Promise<void> {
-  const origin = await passage.source.readOriginOf(original);
+  const origin = await passage.source.readOriginOf(original, passage.spec);
   requireSameVolumes(passage, origin);
   await carryProfiles(passage, original, origin);
 }

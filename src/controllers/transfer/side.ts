@@ -4,6 +4,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
+import type { TransferSpec } from '../../api/generated/transfer.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { readReplicaState, type ReplicaState } from '../../api/replica.ts';
 import type { Resource } from '../../api/resource.ts';
@@ -79,11 +80,11 @@ export class Side {
     return origin;
   }
 
-  /** As much of that as bears on one disk. Each transfer of a replicator asks, so all instances are listed only for volumes. */
-  async readOriginOf(disk: Disk | undefined): Promise<Origin> {
+  /** As much of that as bears on one disk. Each transfer of a replicator asks, so all instances are listed only where a volume moves away. */
+  async readOriginOf(disk: Disk | undefined, { mode }: Pick<TransferSpec, 'mode'>): Promise<Origin> {
     const own = disk !== undefined && isInstance(disk) ? [disk] : [];
     const alone = { instances: own, getProfile: await this.readProfiles() };
-    if (disk === undefined || (own.length > 0 && mapUsers(alone).size === 0)) return alone;
+    if (mode !== 'Move' || disk === undefined || (own.length > 0 && mapUsers(alone).size === 0)) return alone;
     const others = (await this.list(instances)).filter(
       ({ metadata }) => metadata.name !== own[0]?.metadata.name,
     );

@@ -37,10 +37,11 @@ export function mapUsers({ instances, getProfile }: Origin): ReadonlyMap<string,
 }
 
 /** A replicator makes a transfer of its own for a volume that several instances name. */
-export function listVolumesAlong({ of, mode }: TransferSpec, origin: Origin): readonly string[] {
+export function listVolumesAlong({ of, withoutVolumes }: TransferSpec, origin: Origin): readonly string[] {
+  const leftOut = new Set(withoutVolumes);
   if (of.kind !== 'Instance') return [];
   return [...mapUsers(origin)]
-    .filter(([, users]) => users.includes(of.name) && (mode !== 'Replicate' || users.length === 1))
+    .filter(([volume, users]) => users.includes(of.name) && !leftOut.has(volume))
     .map(([volume]) => volume);
 }
 

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Replicator } from '../../../src/api/generated/replicator.ts';
+import type { Transfer } from '../../../src/api/generated/transfer.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { replicaModeLabel, replicaOfAnnotation, standbySinceAnnotation } from '../../../src/api/replica.ts';
 import { beginRun } from '../../../src/controllers/transfer/begin-run.ts';
 import type { TransferTools } from '../../../src/controllers/transfer/transfer.ts';
-import { buildInstance, neverAborted } from '../../support/build-objects.ts';
+import { buildInstance, buildVolume, neverAborted } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/answer-with.ts';
 
 describe('controllers: a run of a Replicator', () => {
@@ -38,4 +39,31 @@ describe('controllers: a run of a Replicator', () => {
       assert.deepEqual(deeds, want);
     });
   }
+
+  it('gives a volume of two instances a Transfer of its own, and leaves it out of theirs', async () => {
+    const using = (name: string, ...volumes: readonly string[]) => {
+      const devices = volumes.map(
+        (volume) => [volume, { type: 'disk', disk: { path: `/${volume}`, volume } }] as const,
+      );
+      return buildInstance(name, { spec: { devices: Object.fromEntries(devices) }, status });
+    };
+    const disks = [
+      using('web', 'own', 'common'),
+      using('db', 'common'),
+      buildVolume('own'),
+      buildVolume('common'),
+    ];
+    const made: string[] = [];
+    const create = (_resource: object, { spec: { of, withoutVolumes } }: Transfer) =>
+      made.push(`${of.name} ${withoutVolumes?.join() ?? '-'}`);
+    const own = { ...answerWith([namespace('leader'), ...disks]), create };
+    const clusters = { own, linked: () => answerWith([namespace('standby')]) };
+    await beginRun(
+      { clusterApi: own, clusters } as unknown as TransferTools,
+      replicator,
+      { id: 'next' },
+      neverAborted,
+    );
+    assert.deepEqual(made, ['web common', 'db common', 'common -']);
+  });
 });

@@ -17,8 +17,12 @@ describe('controllers/transfer/side: the instances that are read for one disk', 
   ];
   for (const [what, disk, want] of cases) {
     it(what, async () => {
-      const { instances } = await side.readOriginOf(disk);
+      const { instances } = await side.readOriginOf(disk, { mode: 'Move' });
       assert.deepEqual(instances.map(({ metadata }) => metadata.name).toSorted(), want);
     });
   }
+
+  it('are no others for a replica, or a run would grow with the square', async () => {
+    assert.deepEqual((await side.readOriginOf(db, { mode: 'Replicate' })).instances, [db]);
+  });
 });

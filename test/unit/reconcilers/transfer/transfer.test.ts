@@ -109,9 +109,11 @@ describe('reconcilers/transfer', () => {
     });
   });
 
-  it('takes along all volumes, but for a replica only those that are its alone', () => {
+  it('takes along all volumes, but those that a replicator leaves out', () => {
     assert.deepEqual(listVolumesAlong({ of }, origin), ['own', 'common']);
-    assert.deepEqual(listVolumesAlong({ of, mode: 'Replicate' }, origin), ['own']);
+    assert.deepEqual(listVolumesAlong({ of, mode: 'Replicate', withoutVolumes: ['common'] }, origin), [
+      'own',
+    ]);
     assert.deepEqual(listVolumesAlong({ of: { ...of, kind: 'StorageVolume' } }, origin), []);
   });
 
