@@ -11,6 +11,8 @@ export function lieOn(source: string): Ground {
   return source.endsWith('.img') ? 'file' : 'folder';
 }
 
+const blankBytes = 4 * 1024 ** 2;
+const blankMs = 60_000;
 const gibibyte = 1024 ** 3;
 // As LXD: a fifth of what is free, within these.
 const leastBytes = 5 * gibibyte;
@@ -59,7 +61,7 @@ export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: Abor
   if (content !== undefined) throw occupied(pool, `it holds ${content}`);
   // What nobody knows may be somebody's all the same.
   const isBlank = await files
-    .run('cmp', ['--quiet', '--bytes=4194304', '--', source, '/dev/zero'], signal)
+    .run('cmp', ['--quiet', `--bytes=${blankBytes}`, '--', source, '/dev/zero'], signal)
     .then(
       () => true,
       (error: unknown) => {
@@ -68,6 +70,19 @@ export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: Abor
       },
     );
   if (!isBlank) throw occupied(pool, 'it is not empty');
+}
+
+/** Of a disk whose pool is gone: `requireBlank` takes it again. */
+export async function blankDisk(files: PoolFiles, device: string, signal: AbortSignal): Promise<void> {
+  const args = [
+    'if=/dev/zero',
+    `of=${device}`,
+    `bs=${blankBytes}`,
+    'count=1',
+    'conv=fsync,nocreat',
+    'status=none',
+  ];
+  await files.run('dd', args, signal, blankMs);
 }
 
 /** In a format of `stat --file-system`. */

@@ -174,6 +174,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       assert.equal((await observe(renamed)).volumes.length, 1);
       await apply(renamed, { action: 'deleteVolume', name: 'default_web_1' }, remove);
       assert.equal(run('wipefs', disk), '');
+      await apply(build('next', disk), create, remove);
     });
   });
 });

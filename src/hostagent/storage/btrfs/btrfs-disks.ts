@@ -2,6 +2,7 @@ import { HostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import {
+  blankDisk,
   chooseFileSize,
   describeGround,
   growFile,
@@ -130,6 +131,8 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       const isDisk = ground === 'disk';
       const place = isDisk ? (await script(findDiskScript, [pool.uid], signal)).trim() : pool.source;
       if (place === '' || !(await isOurs({ ...pool, source: place }, signal))) return;
+      // A disk that has turned up only now would pass for empty.
+      await mount(pool, directory, signal);
       const others = await files.list(directory, signal);
       if (others.length > 0) {
         const names = others.slice(0, 5).join(', ');
@@ -138,6 +141,8 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       await script(unmountScript, [directory], signal, formatMs);
       const [program, ...args] = isDisk ? (['wipefs', '--all', '--quiet'] as const) : (['rm'] as const);
       await files.run(program, [...args, '--', place], signal);
+      // Only after wipefs, which refuses a disk that is still mounted somewhere.
+      if (isDisk) await blankDisk(files, place, signal);
     },
   };
 }
