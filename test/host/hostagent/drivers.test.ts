@@ -482,6 +482,15 @@ describe('host: hostagent drivers', function () {
         await eventually(isFrozen, (frozen) => !frozen);
       });
       assert.deepEqual([seen, isWhole, isInTime, isFrozen()], [[true, false], false, false, false]);
+      // As when its root disk and its volume have one schedule: the longer copy counts.
+      const longer = Promise.withResolvers<undefined>();
+      const shorter = instances.whileStill(spec.name, 10_000, () => longer.promise);
+      await eventually(isFrozen, (frozen) => frozen);
+      const isLongerWhole = await instances.whileStill(spec.name, 10_000, async () => {
+        longer.resolve(undefined);
+        assert.deepEqual([await shorter, isFrozen()], [true, true]);
+      });
+      assert.deepEqual([isLongerWhole, isFrozen()], [true, false]);
       await instances.apply({ action: 'kill', name: spec.name }, signal);
       await eventually(
         () => instances.observe(spec.name, signal),

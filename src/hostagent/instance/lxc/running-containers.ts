@@ -5,7 +5,7 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { isAlive } from '../../exec/process-identity.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import { enterSettings, isFrozen, setFrozen, thawBelow } from '../../cgroup/cgroup-files.ts';
+import { enterSettings, setFrozen, thawBelow } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
 import type { InstanceSpec } from '../driver.ts';
@@ -113,7 +113,7 @@ export class RunningContainers {
   }
 
   async isFrozen(name: string): Promise<boolean> {
-    return !this.#still.has(name) && isFrozen(await this.listCgroups(name));
+    return this.#still.isFrozenByWish(name, await this.listCgroups(name));
   }
 
   async setFrozen(name: string, isWanted: boolean): Promise<void> {
@@ -129,8 +129,7 @@ export class RunningContainers {
   }
 
   async whileStill(name: string, mostMs: number, work: () => Promise<void>): Promise<boolean> {
-    if ((await this.#isUp(name)) && !this.#still.has(name) && !(await this.isFrozen(name)))
-      return this.#still.keep(name, await this.listCgroups(name), mostMs, work);
+    if (await this.#isUp(name)) return this.#still.keep(name, await this.listCgroups(name), mostMs, work);
     await work();
     return true;
   }
