@@ -25,11 +25,14 @@ export function createUploads(clock: Clock): Uploads {
         else reject(error);
       };
       if (offers.has(key)) throw new HostError('Busy', `importing ${key}: somebody else is sending it`);
-      offers.set(key, { ...source, settle });
+      const offered = { ...source, settle };
+      offers.set(key, offered);
       for (const tell of listeners) tell(key);
       const cancel = clock.after(patienceMs, () => {
-        if (offers.delete(key))
-          settle(new HostError('Busy', `importing ${key}: this member does not want it now`));
+        // It was taken, and what is offered now is somebody else's.
+        if (offers.get(key) !== offered) return;
+        offers.delete(key);
+        settle(new HostError('Busy', `importing ${key}: this member does not want it now`));
       });
       await promise.finally(cancel);
     },
