@@ -10,13 +10,11 @@ import type { SubresourceRequest } from '../apiserver/subresources/streamed-subr
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import type { PeerDirectory } from '../consensus/membership/membership.ts';
-import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import { unreachable } from '../runtime/to-api-error.ts';
 import type { MemberConnections } from './member-connections.ts';
 
 export interface Surroundings {
   /** As whom, and how, the other members are asked; they must let this identity act for others. */
-  readonly endpoint: ApiEndpoint;
   readonly connections: MemberConnections;
   readonly peers: Pick<PeerDirectory, 'findByName'>;
 }

@@ -12,7 +12,7 @@ import type { InstanceDriver } from '../hostagent/instance/driver.ts';
 import { sampleEveryMs, UsageHistory } from '../hostagent/instance/usage-history.ts';
 import { type HostUsage, UsageMeter } from '../hostagent/instance/usage-meter.ts';
 import { pause } from '../runtime/backoff.ts';
-import { requestOnce } from '../runtime/request.ts';
+import { createAskMember } from './ask-member.ts';
 import type { Surroundings } from './forward-request.ts';
 
 export interface UsageDeps {
@@ -32,8 +32,6 @@ export interface UsageReader {
   readonly history: UsageHistory;
 }
 
-const deadlineMs = 5_000;
-
 /** Asks each member once, all at the same time; of one that does not answer nothing is known. */
 export function createUsageReader({ memberName, clock, find }: UsageDeps): UsageReader {
   const held: { meter?: UsageMeter } = {};
@@ -42,15 +40,11 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
     if (driver !== undefined) held.meter ??= new UsageMeter(clock, driver);
     return held.meter?.read();
   };
+  const askMember = createAskMember({ clock, find });
   const ask = async (member: string, signal: AbortSignal): Promise<HostUsage | undefined> => {
     if (member === memberName) return readOwn();
-    const surroundings = find();
-    const peer = surroundings?.peers.findByName(member);
-    if (surroundings === undefined || peer === undefined) return undefined;
-    const { connectInside: _own, ...remote } = surroundings.endpoint;
     const path = `/apis/${members.apiVersion}/${members.plural}/${member}/state`;
-    const endpoint = { ...remote, server: `https://${peer.address}` };
-    return requestOnce<HostUsage>(endpoint, { method: 'GET', path }, deadlineMs, signal);
+    return (await askMember(member, path, signal)) as HostUsage; // what its `readOwn` has answered
   };
   const read: ReadUsage = async (objects, signal) => {
     const names = new Set(objects.map(memberOf).filter((name) => name !== undefined));

@@ -267,7 +267,7 @@ async function waitForKinds(
 function openSurroundings({ identity }: MemberContext, deps: HostAgentDeps): Surroundings {
   const { certPem, keyPem } = identity.controller;
   const endpoint = { ...deps.endpoint, certPem, keyPem };
-  return { peers: deps.peers, endpoint, connections: new MemberConnections(endpoint) };
+  return { peers: deps.peers, connections: new MemberConnections(endpoint) };
 }
 
 async function runAgent(

@@ -67,7 +67,6 @@ describe('subresources: hostile clients of sessions', function () {
       find: () => ({
         driver,
         peers: { findByName: () => undefined },
-        endpoint,
         connections: new MemberConnections(endpoint),
       }),
     });
