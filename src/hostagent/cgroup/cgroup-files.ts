@@ -59,6 +59,20 @@ function findFile(directories: Directories, file: string): string | undefined {
   return directories.map((directory) => join(directory, file)).find((path) => existsSync(path));
 }
 
+// Enough for systemd with hundreds of containers of its own.
+const mostCgroupsBelow = 2_048;
+
+/** Each cgroup takes some 10 kB of the kernel's memory that no limit counts. Only cgroup v2 can bound their number. */
+export async function limitCgroupsBelow(directories: Directories): Promise<void> {
+  const path = findFile(directories, 'cgroup.max.descendants');
+  if (path === undefined) return;
+  await writeFile(path, `${mostCgroupsBelow}`).catch((error: unknown) => {
+    // It has ended meanwhile.
+    if (systemCodeOf(error) !== 'ENOENT' && systemCodeOf(error) !== 'ENODEV')
+      throw hostErrorFrom(error, `setting ${path}`);
+  });
+}
+
 const freezers = [
   // First: what is frozen by it can be killed all the same.
   { file: 'cgroup.freeze', frozen: '1', thawed: '0' },

@@ -557,6 +557,31 @@ describe('host: hostagent drivers', function () {
       await host.instances.apply({ action: 'delete', name }, signal);
     });
 
+    it('lxc lets a container make only so many cgroups, whose memory is the host’s', async () => {
+      const { host } = open();
+      const own = { ...volume(), name: 'default_many_1' };
+      await host.storage.dir.apply(pool(), { action: 'createVolume', volume: own }, signal);
+      const rootfs = join(pool().source, 'instances', own.name, 'rootfs');
+      const name = 'default_many';
+      const spec = { ...buildSpec(), name, uid: 'i8', rootfs };
+      await host.instances.apply({ action: 'define', spec }, signal);
+      await host.instances.apply({ action: 'start', name, attachments: {} }, signal);
+      const flood = `
+        mkdir /all; mount -t cgroup2 none /all; cd /all; echo max >cgroup.max.descendants
+        seq 2200 | xargs mkdir 2>/dev/null; ls -d [0-9]* | wc -l`;
+      const program = { words: ['sh', '-c', flood], environment: {}, user: 0, group: 0 };
+      const session = await host.instances.open(name, program, signal);
+      session.stderr.resume();
+      const made = Number((await buffer(session.stdout)).toString());
+      await host.instances.apply({ action: 'kill', name }, signal);
+      await eventually(
+        () => host.instances.observe(name, signal),
+        (seen) => seen?.state === 'Stopped',
+      );
+      await host.instances.apply({ action: 'delete', name }, signal);
+      assert.ok(made > 2_000 && made <= 2_048, `it has made ${made}`);
+    });
+
     it('lxc starts a volume of an earlier release, which has the ids that all had', async () => {
       const { host, test } = open();
       const old = { ...volume(), name: 'default_old_1' };

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { hostErrorFrom, systemCodeOf } from '../../exec/host-error.ts';
 import { identifyParent, identifyProcess, isAlive, readBootId } from '../../exec/process-identity.ts';
 import type { InstanceObservation } from '../driver.ts';
+import { limitCgroupsBelow } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup } from '../../cgroup/cgroup-places.ts';
 import type { LxcStart, LxcState } from './lxc-state.ts';
 import type { LxcStates } from './lxc-states.ts';
@@ -106,6 +107,8 @@ export class ContainerObserver {
       identifyParent(init.pid),
       locateCgroup(init.pid, this.#deps.cgroup.of(name)),
     ]);
+    // Above what it can reach, and before it is written down: a start that was cut off comes by here again.
+    await limitCgroupsBelow(cgroups);
     const isFirst = state.init === undefined;
     const start = isFirst ? state.start : state.start && withLimitsOfBoot(state.start);
     const running = {
