@@ -39,7 +39,7 @@ export async function withCluster<T>(
   }
 }
 
-function readAccess(files: readonly string[]): KubeconfigAccess {
+export function readAccess(files: readonly string[]): KubeconfigAccess {
   try {
     return readKubeconfigAccess(files);
   } catch (error) {

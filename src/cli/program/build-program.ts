@@ -20,6 +20,7 @@ import { addSnapshotCommands } from './snapshot-commands.ts';
 import { addSessionCommands } from './session-commands.ts';
 import { addStorageCommands } from './storage-commands.ts';
 import { addStrayCommands } from './stray-commands.ts';
+import { addUiCommand } from './ui-commands.ts';
 import { does, doesInCluster, namespaceOption } from './flags.ts';
 
 /** The commands of `muster`; `output` says where their help and complaints go, if not to the terminal. */
@@ -55,6 +56,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addGitCommands(program);
   addAuthCommands(program);
   addAuditCommand(program);
+  addUiCommand(program);
   addStrayCommands(program);
   addKubeconfigCommands(program);
   addDoctorCommand(program);

@@ -1,6 +1,10 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import type { UpgradeResponse } from './upgrade.ts';
+
+/** The answer to a client, which has not begun. */
+interface Upgradable {
+  takeOver(): { readonly connection: Socket; readonly head: Buffer };
+}
 
 interface Upgraded {
   readonly answer: Pick<IncomingMessage, 'rawHeaders'>;
@@ -10,7 +14,7 @@ interface Upgraded {
 
 /** Tells the client that another server has switched protocols, and passes bytes between the two until either ends. */
 export async function joinConnections(
-  response: UpgradeResponse,
+  response: Upgradable,
   { answer, socket, head }: Upgraded,
 ): Promise<void> {
   const { connection, head: sent } = response.takeOver();

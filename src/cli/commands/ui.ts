@@ -1,0 +1,90 @@
+import { spawn } from 'node:child_process';
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { webPaths, type SignInCode } from '../../api/web-session.ts';
+import { systemClock } from '../../base/clock.ts';
+import { openApiConnection } from '../../runtime/api-connection.ts';
+import { readText } from '../../runtime/request.ts';
+import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
+import { readAccess, withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import { findKubeconfigFiles } from '../kubeconfig-files.ts';
+import { linkVariable } from '../link-variable.ts';
+import type { GlobalFlags } from '../program/flags.ts';
+import { findPeerUser } from '../ui/find-peer-user.ts';
+import { askState, Forwarder } from '../ui/forwarder.ts';
+import { listenOnLoopback } from '../ui/listen-on-loopback.ts';
+import { MemberWays } from '../ui/member-ways.ts';
+import { UsageError } from '../usage-error.ts';
+
+interface UiFlags extends GlobalFlags {
+  readonly link?: boolean;
+  readonly open: boolean;
+  readonly ip?: boolean;
+  readonly port?: string;
+}
+
+export async function openUi(flags: UiFlags): Promise<void> {
+  if ((process.env[linkVariable] ?? '') !== '')
+    throw new UsageError(
+      'the page of a linked cluster is not served through the link: use a kubeconfig of that cluster',
+    );
+  await (flags.link === true ? withCluster(flags.kubeconfig, printLink) : forward(flags));
+}
+
+/** Until the command is interrupted. */
+async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): Promise<void> {
+  if (!/^\d{1,5}$/.test(port) || Number(port) > 65_535)
+    throw new UsageError(`--port takes a number up to 65535, not "${port}"`);
+  const { endpoints } = readAccess(findKubeconfigFiles(kubeconfig, process.env));
+  const over = new AbortController();
+  using undo = new DisposableStack();
+  undo.defer(() => over.abort());
+  const ways = new MemberWays(endpoints, systemClock, over.signal);
+  if (!(await ways.look()))
+    throw new UsageError(`no member answers at ${endpoints.map(({ server }) => server).join(', ')}`);
+  const { user } = await askState(ways);
+  if (user === undefined) throw new UsageError('the cluster does not take the login of this kubeconfig');
+  const loopback = undo.use(await listenOnLoopback(Number(port)));
+  const tellLink = (link: string): void =>
+    console.log(`Signs in once as ${user.name}, until Ctrl-C: ${link}`);
+  const forwarder = new Forwarder({ ways, port: loopback.port, isByIp: ip, isOwnUser, tellLink });
+  loopback.serve((request, response, head) => forwarder.handle(request, response, head));
+  tellLink(forwarder.link);
+  if (open) openBrowser(forwarder.link);
+  await ways.keepLooking();
+}
+
+/** Every user of a host sees the link among the arguments of the browser. Only Linux says who has connected. */
+async function isOwnUser(socket: Socket): Promise<boolean> {
+  if (process.platform !== 'linux') return true;
+  const user = await findPeerUser(socket);
+  return user !== undefined && [0, process.getuid?.(), Number(process.env['SUDO_UID'] ?? 0)].includes(user);
+}
+
+function openBrowser(link: string): void {
+  const advise = (): void =>
+    console.error('No browser could be opened here: open the link, or try "muster ui --link".');
+  spawn(process.platform === 'darwin' ? 'open' : 'xdg-open', [link], { stdio: 'ignore', detached: true })
+    .on('error', advise)
+    .on('exit', (code) => (code === 0 ? undefined : advise()))
+    .unref();
+}
+
+async function printLink({ endpoint, signal }: ClusterConnection): Promise<void> {
+  const doing = `POST ${endpoint.server}${webPaths.codes}`;
+  const connection = openApiConnection(endpoint);
+  using undo = new DisposableStack();
+  undo.defer(() => connection.close());
+  const answer = await connection
+    .send({ method: 'POST', path: webPaths.codes, headers: {}, body: '' }, signal)
+    .catch((error: unknown) => Promise.reject(unreachable(doing, error)));
+  const { fingerprint256 } = (answer.socket as TLSSocket).getPeerCertificate(); // members speak nothing else
+  const text = await readText(answer, 65_536);
+  if (answer.statusCode !== 200) throw refusalFrom(answer.statusCode ?? 0, text, doing);
+  const { code } = JSON.parse(text) as SignInCode; // a member has said it
+  console.error('This link signs a browser in as you, once and within five minutes.');
+  console.error(
+    `If the browser warns, compare the SHA-256 fingerprint that it shows with\n${fingerprint256}`,
+  );
+  console.log(`${endpoint.server.replace(/\/$/, '')}${webPaths.login}#code=${code}`);
+}

@@ -1,0 +1,137 @@
+import { randomBytes } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { apiError, isApiError } from '../../api/api-error.ts';
+import { isPagePath, webPaths, type SessionState } from '../../api/web-session.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { isCrossSite } from '../../base/is-cross-site.ts';
+import { readText } from '../../runtime/request.ts';
+import { LocalLogin } from './local-login.ts';
+import type { MemberWays } from './member-ways.ts';
+import { passRequest, withMember, type Asked } from './pass-request.ts';
+
+export interface ForwarderDeps {
+  readonly ways: MemberWays;
+  readonly port: number;
+  /** The link names 127.0.0.1, whose cookies every other port there gets too. */
+  readonly isByIp: boolean;
+  /** Whether the connection is of the person who runs this. */
+  readonly isOwnUser: (socket: Socket) => Promise<boolean>;
+  /** Told of the link that signs in again after a sign-out. */
+  readonly tellLink: (link: string) => void;
+}
+
+const mostBodyBytes = 65_536;
+const answerMs = 10_000;
+
+/** Passes the requests of one browser on to the cluster, with the credential of the kubeconfig. */
+export class Forwarder {
+  readonly #deps: ForwarderDeps;
+  readonly #host: string;
+  readonly #verdicts = new WeakMap<Socket, Promise<boolean>>();
+  #login: LocalLogin;
+
+  constructor(deps: ForwarderDeps) {
+    this.#deps = deps;
+    const name = deps.isByIp ? '127.0.0.1' : `muster-${randomBytes(8).toString('hex')}.localhost`;
+    this.#host = new URL(`http://${name}:${deps.port}`).host;
+    this.#login = new LocalLogin(deps.port);
+  }
+
+  get link(): string {
+    return `http://${this.#host}${webPaths.login}#code=${this.#login.code}`;
+  }
+
+  /** Never rejects. `head` is there for a WebSocket. */
+  async handle(request: IncomingMessage, response: ServerResponse, head?: Buffer): Promise<void> {
+    const gone = new AbortController();
+    response.once('close', () => gone.abort(new Error('the browser has gone away')));
+    try {
+      const url = await this.#admit(request);
+      const asked = { request, response, head, path: url.pathname + url.search, signal: gone.signal };
+      await this.#route(asked, url.pathname);
+    } catch (error) {
+      const { status } = isApiError(error) ? error : apiError('BadRequest', describeError(error));
+      if (response.headersSent) response.destroy();
+      else sendJson(response, status.code ?? 500, status);
+    }
+  }
+
+  async #admit(request: IncomingMessage): Promise<URL> {
+    const { socket, headers, url: target = '' } = request;
+    const verdict = this.#verdicts.get(socket) ?? this.#deps.isOwnUser(socket);
+    this.#verdicts.set(socket, verdict);
+    if (!(await verdict))
+      throw apiError('Forbidden', 'this port is for the user of this host who has run "muster ui"');
+    // Under any other name, a page whose own name was pointed at this host would count as ours.
+    if (headers.host !== this.#host || !target.startsWith('/'))
+      throw apiError('Forbidden', 'open the link that "muster ui" has printed');
+    const url = new URL(`http://${this.#host}${target}`);
+    if (isCrossSite(headers, url.origin) && !isPage(request, url.pathname))
+      throw apiError('Forbidden', 'a page of another site has sent this request');
+    return url;
+  }
+
+  async #route(asked: Asked, path: string): Promise<void> {
+    const { request, response } = asked;
+    const { ways } = this.#deps;
+    if (path === webPaths.session) return sendJson(response, 200, await this.#serveSession(asked));
+    if (path === '/') return void response.writeHead(302, { location: webPaths.page }).end();
+    if (isPage(request, path)) return passRequest(asked, ways);
+    if (!this.#login.isOf(request)) throw apiError('Unauthorized', 'Unauthorized');
+    if (path === webPaths.codes)
+      throw apiError('Forbidden', 'a link would outlive this command: "muster ui --link" makes one');
+    return passRequest({ ...asked, signal: AbortSignal.any([asked.signal, this.#login.signal]) }, ways);
+  }
+
+  async #serveSession({ request, response }: Asked): Promise<SessionState> {
+    if (request.method === 'DELETE' && this.#login.isOf(request)) {
+      this.#login.end();
+      this.#login = new LocalLogin(this.#deps.port);
+      this.#deps.tellLink(this.link);
+    }
+    const code = request.method === 'POST' ? await readCode(request) : undefined;
+    // Before the code is spent: it is not lost when no member answers.
+    const { user, ...state } = await askState(this.#deps.ways);
+    const cookie = code === undefined ? undefined : this.#login.spend(code);
+    const isIn = cookie !== undefined || this.#login.isOf(request);
+    if (cookie !== undefined) response.setHeader('set-cookie', cookie);
+    if (code !== undefined && !isIn)
+      throw apiError(
+        'Unauthorized',
+        'here only the link that "muster ui" has printed signs in, and only once: run it again',
+      );
+    return { ...state, hasOidc: false, isForwarded: true, user: isIn ? user : undefined };
+  }
+}
+
+export function askState(ways: MemberWays): Promise<SessionState> {
+  return withMember(
+    ways,
+    () => true,
+    async ({ connection, left }) => {
+      const signal = AbortSignal.any([AbortSignal.timeout(answerMs), left.signal]);
+      const answer = await connection.send({ method: 'GET', path: webPaths.session, headers: {} }, signal);
+      const text = await readText(answer, mostBodyBytes);
+      if (answer.statusCode !== 200)
+        throw new Error(`${webPaths.session} is answered with ${answer.statusCode ?? 0}`);
+      return JSON.parse(text) as SessionState; // a member has said it
+    },
+  );
+}
+
+function isPage({ method }: IncomingMessage, path: string): boolean {
+  return (method === 'GET' || method === 'HEAD') && (path === '/' || isPagePath(path));
+}
+
+async function readCode(request: IncomingMessage): Promise<string> {
+  const body = JSON.parse(await readText(request, mostBodyBytes)) as { readonly code?: unknown } | null;
+  return typeof body?.code === 'string' ? body.code : '';
+}
+
+function sendJson(response: ServerResponse, code: number, body: object): void {
+  const headers = { 'content-type': 'application/json', 'cache-control': 'no-store' };
+  response
+    .writeHead(code, { ...headers, 'x-content-type-options': 'nosniff' })
+    .end(`${JSON.stringify(body)}\n`);
+}

@@ -1,0 +1,68 @@
+import { once } from 'node:events';
+import { createServer, ServerResponse, type IncomingMessage, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { UsageError } from '../usage-error.ts';
+
+type Handler = (request: IncomingMessage, response: ServerResponse, head?: Buffer) => Promise<void>;
+
+export interface Loopback extends Disposable {
+  readonly port: number;
+  serve(handle: Handler): void;
+}
+
+/** On both addresses: browsers try ::1 first for a name below localhost, and another user who listened there would be sent the code. */
+export async function listenOnLoopback(wanted: number): Promise<Loopback> {
+  const first = await listen('127.0.0.1', wanted);
+  if (first === undefined) throw new UsageError('this host has no address 127.0.0.1');
+  const { port } = first.address() as AddressInfo; // it listens on TCP
+  const second = await listen('::1', port).catch((error: unknown) => {
+    first.close();
+    throw error;
+  });
+  const servers = second === undefined ? [first] : [first, second];
+  return {
+    port,
+    serve(handle) {
+      for (const server of servers) {
+        server.on('request', (request, response) => void handle(request, response));
+        server.on('upgrade', (request: IncomingMessage, _socket, head: Buffer) => {
+          void handle(request, answerOnSocket(request), head);
+        });
+      }
+    },
+    [Symbol.dispose]() {
+      for (const server of servers) server.close().closeAllConnections();
+    },
+  };
+}
+
+/** Undefined where the host has no such address. */
+async function listen(host: string, port: number): Promise<Server | undefined> {
+  // An upload may take any time.
+  const server = createServer({ requestTimeout: 0 }).listen(port, host);
+  try {
+    await once(server, 'listening');
+    return server;
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException; // what listening throws
+    if (['EADDRNOTAVAIL', 'EAFNOSUPPORT'].includes(code)) return undefined;
+    throw new UsageError(`cannot listen at port ${port} of ${host}; take another with --port`, {
+      cause: error,
+    });
+  }
+}
+
+/** Node makes no response for a WebSocket, and one is needed to refuse it. */
+function answerOnSocket(request: IncomingMessage): ServerResponse {
+  const { socket } = request;
+  const response = new ServerResponse(request);
+  socket.on('error', () => undefined); // the end, which follows, is all that matters
+  response.shouldKeepAlive = false;
+  // Another answer is still being written there; no browser asks so.
+  try {
+    response.assignSocket(socket);
+  } catch {
+    socket.destroy();
+  }
+  return response.once('finish', () => socket.end());
+}

@@ -1,0 +1,117 @@
+import { clientAddressOf } from '../../api/client-address.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { members } from '../../api/generated/resources.ts';
+import type { Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import { openApiConnection, type ApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
+import { pause } from '../../runtime/backoff.ts';
+import { requestOnce, resourcePath } from '../../runtime/request.ts';
+import { chooseEndpoint } from '../choose-endpoint.ts';
+
+export interface Way {
+  readonly endpoint: ApiEndpoint;
+  readonly connection: ApiConnection;
+  /** Aborts when another member is taken: one whose host is off would leave watches and shells silent for ever. */
+  readonly left: AbortController;
+}
+
+const lookEveryMs = 2_000;
+const learnEveryMs = 30_000;
+const patienceMs = 4_000;
+const fitness = { silent: 0, unready: 1, ready: 2 };
+
+/** Stays with one member for as long as no other is fitter: of those in the kubeconfig, and those that the cluster names. */
+export class MemberWays {
+  readonly #given: readonly [ApiEndpoint, ...ApiEndpoint[]];
+  readonly #clock: Clock;
+  readonly #signal: AbortSignal;
+  #learnt: readonly ApiEndpoint[] = [];
+  #learntMs = -Infinity;
+  #current: Way;
+  #looking: Promise<boolean> | undefined;
+
+  constructor(given: readonly [ApiEndpoint, ...ApiEndpoint[]], clock: Clock, signal: AbortSignal) {
+    this.#given = given;
+    this.#clock = clock;
+    this.#signal = signal;
+    this.#current = openWay(given[0]);
+    signal.addEventListener('abort', () => leave(this.#current), { once: true });
+  }
+
+  get current(): Way {
+    return this.#current;
+  }
+
+  /** Whether any member answers. */
+  look(): Promise<boolean> {
+    this.#looking ??= this.#look().finally(() => (this.#looking = undefined));
+    return this.#looking;
+  }
+
+  async keepLooking(): Promise<void> {
+    while (await pause(this.#clock, lookEveryMs, this.#signal)) await this.look();
+  }
+
+  async #look(): Promise<boolean> {
+    let fit = await this.#judge(this.#current);
+    const other = fit === fitness.ready ? undefined : await this.#chooseOther();
+    const otherFit = other === undefined ? fitness.silent : await this.#judge(other);
+    if (other !== undefined && otherFit > fit) {
+      leave(this.#current);
+      [this.#current, fit] = [other, otherFit];
+    } else if (other !== undefined) leave(other);
+    if (fit === fitness.ready) await this.#learn();
+    return fit > fitness.silent;
+  }
+
+  async #chooseOther(): Promise<Way | undefined> {
+    const byServer = new Map([...this.#learnt, ...this.#given].map((one) => [one.server, one]));
+    byServer.delete(this.#current.endpoint.server);
+    const [first, ...rest] = byServer.values();
+    // It rejects only when all is over.
+    return (
+      first && chooseEndpoint([first, ...rest], this.#clock, this.#signal).then(openWay, () => undefined)
+    );
+  }
+
+  async #judge({ connection }: Way): Promise<number> {
+    using deadline = createDeadline(this.#clock, patienceMs, 'asking a member how it is', this.#signal);
+    try {
+      const answer = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, deadline.signal);
+      await answer.toArray();
+      return answer.statusCode === 200 ? fitness.ready : fitness.unready;
+    } catch {
+      return fitness.silent;
+    }
+  }
+
+  async #learn(): Promise<void> {
+    if (this.#clock.monotonicMs() - this.#learntMs < learnEveryMs) return;
+    this.#learntMs = this.#clock.monotonicMs();
+    const { endpoint } = this.#current;
+    const { serverName: _own, ...login } = endpoint;
+    const request = {
+      method: 'GET',
+      path: resourcePath(members, {}),
+      query: { resourceVersion: '0' },
+    } as const;
+    try {
+      const { items } = await requestOnce<{ items: Member[] }>(endpoint, request, patienceMs, this.#signal);
+      this.#learnt = items
+        .filter(({ status }) => status?.id !== undefined)
+        .map((member) => ({ ...login, server: `https://${clientAddressOf(member)}` }));
+    } catch {
+      // A tenant may not list them, and has those of the kubeconfig.
+    }
+  }
+}
+
+function openWay(endpoint: ApiEndpoint): Way {
+  // A watch keeps its connection, so that a limit would let requests wait for ever.
+  return { endpoint, connection: openApiConnection(endpoint, Infinity), left: new AbortController() };
+}
+
+function leave({ connection, left }: Way): void {
+  left.abort(new Error('the member does not answer any more'));
+  connection.close();
+}

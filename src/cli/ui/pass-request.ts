@@ -1,0 +1,100 @@
+import { once } from 'node:events';
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { pipeline } from 'node:stream/promises';
+import { joinConnections } from '../../base/join-connections.ts';
+import { unreachable } from '../../runtime/to-api-error.ts';
+import type { MemberWays, Way } from './member-ways.ts';
+
+export interface Asked {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  /** As it was read when it was let in, with its query. */
+  readonly path: string;
+  /** Of a WebSocket: what has come behind the request. */
+  readonly head?: Buffer | undefined;
+  readonly signal: AbortSignal;
+}
+
+// Named one by one: who asks is said by the kubeconfig alone.
+const passedOn =
+  /^(?:accept|accept-encoding|content-type|user-agent|sec-websocket-(?:key|protocol|version))$/;
+const notPassedBack = /^(?:connection|keep-alive|set-cookie|transfer-encoding|upgrade)$/;
+
+/** Bytes pass as they come. What changes nothing is sent once more where its member is found to be gone. */
+export function passRequest(asked: Asked, ways: MemberWays): Promise<void> {
+  const { request, response, head } = asked;
+  const isSafe = head === undefined && !hasBody(asked);
+  return withMember(
+    ways,
+    () => isSafe && !response.headersSent && !request.socket.destroyed,
+    (way) => passTo(way, asked),
+  );
+}
+
+export async function withMember<T>(
+  ways: MemberWays,
+  mayRepeat: () => boolean,
+  ask: (way: Way) => Promise<T>,
+): Promise<T> {
+  const attempt = (way: Way): Promise<T> =>
+    ask(way).catch((error: unknown) => {
+      throw unreachable(
+        `"muster ui" gets no answer from ${way.endpoint.server}, and looks for another member`,
+        error,
+      );
+    });
+  try {
+    return await attempt(ways.current);
+  } catch (error) {
+    if (!mayRepeat() || !(await ways.look())) throw error;
+    return attempt(ways.current);
+  }
+}
+
+async function passTo({ connection, left }: Way, asked: Asked): Promise<void> {
+  const { request, response, path, head } = asked;
+  const signal = AbortSignal.any([asked.signal, left.signal]);
+  const headers = {
+    ...pick(request.headers, (name) => passedOn.test(name)),
+    ...(head === undefined ? {} : { connection: 'Upgrade', upgrade: 'websocket' }),
+    ...(hasBody(asked) ? { 'transfer-encoding': 'chunked' } : {}),
+  };
+  const outgoing = connection.begin({ method: request.method ?? 'GET', path, headers }, signal);
+  outgoing.on('error', () => undefined); // heard by who waits for the answer, or reads it
+  try {
+    // Not a pipeline: a refusal comes before the end of the body, and has to reach the browser.
+    if (hasBody(asked)) request.pipe(outgoing);
+    else outgoing.end();
+    const [answer, socket, early] = await Promise.race([
+      once(outgoing, 'response') as Promise<[IncomingMessage]>, // what the events carry
+      once(outgoing, 'upgrade') as Promise<[IncomingMessage, Socket, Buffer]>,
+    ]);
+    if (socket === undefined) {
+      response.writeHead(
+        answer.statusCode ?? 502,
+        pick(answer.headers, (name) => !notPassedBack.test(name)),
+      );
+      response.flushHeaders();
+      await pipeline(answer, response, { signal });
+      return;
+    }
+    const cut = (): void => void socket.destroy();
+    signal.addEventListener('abort', cut, { once: true });
+    const taken = { connection: request.socket, head: head ?? Buffer.alloc(0) };
+    await joinConnections({ takeOver: () => taken }, { answer, socket, head: early });
+    signal.removeEventListener('abort', cut);
+  } finally {
+    outgoing.destroy();
+    request.unpipe().resume();
+  }
+}
+
+function hasBody({ request: { method }, head }: Asked): boolean {
+  return head === undefined && method !== 'GET' && method !== 'HEAD';
+}
+
+function pick(headers: IncomingHttpHeaders, isKept: (name: string) => boolean): Record<string, string> {
+  const entries = Object.entries(headers).filter(([name, value]) => value !== undefined && isKept(name));
+  return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
+}
