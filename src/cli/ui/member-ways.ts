@@ -1,11 +1,12 @@
 import { clientAddressOf } from '../../api/client-address.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
+import { resourcePath } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { openApiConnection, type ApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
 import { pause } from '../../runtime/backoff.ts';
-import { requestOnce, resourcePath } from '../../runtime/request.ts';
+import { requestOnce } from '../../runtime/request.ts';
 import { chooseEndpoint } from '../choose-endpoint.ts';
 
 export interface Way {
