@@ -40,6 +40,8 @@ export interface Representation {
   readonly encoding: 'json' | 'yaml';
   /** The meta.k8s.io version that the client asked for. */
   readonly metaVersion: string;
+  /** Without `metadata.managedFields`. */
+  readonly dropsOwners?: boolean;
 }
 
 const objectShapes: readonly Representation['shape'][] = ['metadata', 'object', 'table'];
@@ -47,7 +49,7 @@ const listShapes: readonly Representation['shape'][] = ['metadata-list', 'object
 
 /** How the answer to this request is written; refuses what the client cannot take. The answer to a question has no rows. */
 export function chooseShape(
-  { request }: Exchange,
+  { request, url }: Exchange,
   { verb, subresource }: ResourceRequest,
   isQuestion: boolean,
 ): Representation {
@@ -58,6 +60,9 @@ export function chooseShape(
     headerOf(request, 'accept'),
     ({ shape, encoding }) => shapes.includes(shape) && !(isStream && encoding === 'yaml'),
   );
+  // A browser cannot set the headers of a WebSocket.
+  if (chosen !== undefined && namesOwners(url.searchParams.get('drop')))
+    return { ...chosen, dropsOwners: true };
   // What a sub-resource sends, such as an image, is for its handler to know.
   if (chosen !== undefined || subresource !== undefined) return chosen ?? plainJson;
   const types = isStream ? 'application/json;stream=watch' : 'application/json, application/yaml';
@@ -87,11 +92,17 @@ function representationOf({ type, parameters }: MediaRange): Representation | un
   const encoding = encodingOf(type);
   if (encoding === undefined) return undefined;
   const as = parameters.get('as');
-  if (as === undefined) return { ...plainJson, encoding };
+  const dropped = namesOwners(parameters.get('drop')) ? { dropsOwners: true } : {};
+  if (as === undefined) return { ...plainJson, encoding, ...dropped };
   const shape = shapes.get(as);
   const metaVersion = parameters.get('v') ?? 'v1';
   if (shape === undefined || parameters.get('g') !== 'meta.k8s.io') return undefined;
-  return ['v1', 'v1beta1'].includes(metaVersion) ? { shape, encoding, metaVersion } : undefined;
+  return ['v1', 'v1beta1'].includes(metaVersion) ? { shape, encoding, metaVersion, ...dropped } : undefined;
+}
+
+/** Whatever else a client would like to have dropped is sent. */
+function namesOwners(drop: string | null | undefined): boolean {
+  return drop?.split(/[+ ]/).includes('metadata.managedFields') === true;
 }
 
 function encodingOf(type: string): Representation['encoding'] | undefined {

@@ -5,6 +5,7 @@ import { encodeJson } from '../schema/encode-json.ts';
 import type { JsonObject } from '../schema/json-object.ts';
 import type { KindSchema } from '../schema/kind-schema.ts';
 import type { StoredForm } from '../schema/served-kind.ts';
+import { findOwners } from './find-owners.ts';
 
 /** Stored bytes to objects of one version and back. Decoded objects are shared: nobody may change them. */
 export interface ObjectCodec {
@@ -14,6 +15,8 @@ export interface ObjectCodec {
   encode(object: JsonObject): Uint8Array;
   /** The decoded object as JSON, in pieces to be put together; what is stored is not written anew where it can be sent. */
   pieces(entry: StoredEntry): readonly Uint8Array[];
+  /** The same without `managedFields`. */
+  barePieces(entry: StoredEntry): readonly Uint8Array[];
   /** The object's metadata in the same way. */
   metadataPieces(entry: StoredEntry): readonly Uint8Array[];
 }
@@ -63,6 +66,14 @@ export function createObjectCodec(schema: KindSchema, versions: CodecVersions): 
       const { value, revision } = entry;
       return [value.subarray(0, metadataAt), versionMember(revision), value.subarray(metadataAt)];
     },
+    barePieces(entry) {
+      const places = placesIn(entry);
+      if (places?.metadataAt === undefined) return [Buffer.from(encodeJson(dropOwners(open(entry))))];
+      const { value, revision } = entry;
+      const [from, to] = (places.owners ??= findOwners(value, places.metadataAt));
+      const [head, before] = [value.subarray(0, places.metadataAt), value.subarray(places.metadataAt, from)];
+      return [head, versionMember(revision), before, value.subarray(to)];
+    },
     metadataPieces(entry) {
       const places = placesIn(entry);
       if (places?.metadataAt === undefined) return [Buffer.from(encodeJson(open(entry)['metadata']))];
@@ -85,6 +96,8 @@ interface Known {
   readonly metadataAt: number | undefined;
   /** Behind its closing brace; looked for when somebody asks. */
   metadataEnd?: number;
+  /** Where `managedFields` are; the same. */
+  owners?: readonly [from: number, to: number];
 }
 
 /** Holds the objects that were asked for last, so that they outlive the next collection. */
@@ -122,6 +135,11 @@ function findMetadata(object: JsonObject, bytes: Uint8Array): number | undefined
 /** The revision of the last write is the resourceVersion; it is never part of the stored value. */
 export function withRevision(object: JsonObject, revision: number): JsonObject {
   const metadata = { ...(object['metadata'] as JsonObject), resourceVersion: String(revision) };
+  return { ...object, metadata };
+}
+
+export function dropOwners(object: JsonObject): JsonObject {
+  const { managedFields: _owners, ...metadata } = object['metadata'] as JsonObject;
   return { ...object, metadata };
 }
 

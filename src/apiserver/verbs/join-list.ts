@@ -1,4 +1,5 @@
 import type { StoredEntry } from '../../consensus/store/store.ts';
+import type { Representation } from '../http/accept.ts';
 import { keptDecoded, type ObjectCodec } from '../registry/object-codec.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { encodeJson } from '../schema/encode-json.ts';
@@ -16,11 +17,12 @@ export function joinList(
   entries: readonly StoredEntry[],
   metadata: JsonObject,
   { served, apiVersion, codec }: ResourceKind,
+  { dropsOwners = false }: Pick<Representation, 'dropsOwners'> = {},
 ): Buffer {
   const pieces = [openList({ kind: served.listKind, apiVersion, metadata }, 'items')];
   for (const [index, entry] of entries.entries()) {
     if (index > 0) pieces.push(comma);
-    pieces.push(...codec.pieces(entry));
+    pieces.push(...(dropsOwners ? codec.barePieces(entry) : codec.pieces(entry)));
   }
   return Buffer.concat([...pieces, end]);
 }

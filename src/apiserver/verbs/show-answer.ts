@@ -4,6 +4,7 @@ import type { Representation } from '../http/accept.ts';
 import { type Answer, jsonAnswer } from '../http/answer.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
+import { dropOwners } from '../registry/object-codec.ts';
 import type { JsonObject } from '../schema/json-object.ts';
 import { toPartialObjectMetadata, toPartialObjectMetadataList } from '../table/partial-object-metadata.ts';
 import { type TableRequest, parseIncludeObject } from '../table/table.ts';
@@ -14,14 +15,14 @@ type Shown = ListAnswer | ObjectAnswer | PlainAnswer;
 
 /** The HTTP answer, in the form that the client asked for. */
 export function showAnswer(answer: Shown, context: ResourceContext, clock: Clock): Answer {
-  const { shape, encoding } = context.representation;
+  const { shape, encoding, dropsOwners = false } = context.representation;
   if (answer.kind === 'list' && encoding === 'json') {
     const head = listMetadata(answer);
     const answerWith = (body: Buffer): Answer => ({
       ...{ code: answer.code, contentType: 'application/json', body },
     });
-    if (shape === 'object') return answerWith(joinList(answer.entries, head, context.kind));
-    if (shape === 'table') {
+    if (shape === 'object') return answerWith(joinList(answer.entries, head, context.kind, { dropsOwners }));
+    if (shape === 'table' && !dropsOwners) {
       return answerWith(joinTable(answer.entries, head, context.kind, tableRequest(context, clock)));
     }
   }
@@ -34,10 +35,14 @@ function bodyOf(answer: Shown, context: ResourceContext, clock: Clock): unknown 
     case 'plain':
       return answer.body;
     case 'object':
-      return showObject(answer.object, context, clock);
+      return showObject(asAsked(answer.object, context), context, clock);
     case 'list':
       return showList(answer, context, clock);
   }
+}
+
+function asAsked(object: JsonObject, { representation }: ResourceContext): JsonObject {
+  return representation.dropsOwners === true ? dropOwners(object) : object;
 }
 
 function showObject(object: JsonObject, context: ResourceContext, clock: Clock): JsonObject {
@@ -66,7 +71,7 @@ function listMetadata(answer: ListAnswer): JsonObject {
 function showList(answer: ListAnswer, context: ResourceContext, clock: Clock): JsonObject {
   const { kind, representation } = context;
   const metadata = listMetadata(answer);
-  const items = answer.entries.map((entry) => kind.codec.decode(entry));
+  const items = answer.entries.map((entry) => asAsked(kind.codec.decode(entry), context));
   switch (representation.shape) {
     case 'object':
       return { kind: kind.served.listKind, apiVersion: kind.apiVersion, metadata, items };

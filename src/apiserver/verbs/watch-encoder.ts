@@ -2,7 +2,7 @@ import { apiError } from '../../api/api-error.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Change, StoredEntry } from '../../consensus/store/store.ts';
 import type { Representation } from '../http/accept.ts';
-import { withRevision } from '../registry/object-codec.ts';
+import { dropOwners, withRevision } from '../registry/object-codec.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 import type { JsonObject } from '../schema/json-object.ts';
@@ -46,11 +46,13 @@ export function createWatchEncoder(
   representation: Representation,
   { query, clock }: EncoderOptions,
 ): WatchEncoder {
-  const show = createShow(kind, representation, { query, clock });
+  const { dropsOwners = false } = representation;
+  const shape = createShow(kind, representation, { query, clock });
+  const show = (object: JsonObject): JsonObject => shape(dropsOwners ? dropOwners(object) : object);
   const isWhole = representation.shape === 'object';
   const showEntry = (type: ChangeType, entry: StoredEntry): Buffer =>
     isWhole
-      ? joinEvent(type, kind.codec.pieces(entry))
+      ? joinEvent(type, dropsOwners ? kind.codec.barePieces(entry) : kind.codec.pieces(entry))
       : formatEvent(type, encodeJson(show(kind.codec.decode(entry))));
   const encode = (type: ChangeType, { entry, previous, revision }: Change): Buffer => {
     if (type !== 'DELETED' && entry !== undefined) return showEntry(type, entry);
@@ -64,8 +66,9 @@ export function createWatchEncoder(
     initial: (entry) => showEntry('ADDED', entry),
     change(change, transition) {
       const type = typeOf(change, transition);
+      const form = dropsOwners ? `bare ${type}` : type;
       // Tables differ between watchers: in what they include, and in their first event.
-      return isWhole ? recent.get(change, type, () => encode(type, change)) : encode(type, change);
+      return isWhole ? recent.get(change, form, () => encode(type, change)) : encode(type, change);
     },
     bookmark(revision, isInitialEnd) {
       const annotations = { 'k8s.io/initial-events-end': 'true' };

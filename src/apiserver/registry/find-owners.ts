@@ -1,0 +1,35 @@
+const syntax = { quote: 0x22, backslash: 0x5c, comma: 0x2c };
+const opening = new Set([0x5b, 0x7b]);
+const closing = new Set([0x5d, 0x7d]);
+const key = Buffer.from('"managedFields":');
+
+/**
+ * What to cut out of stored JSON to be rid of `managedFields`, with one comma; an empty stretch where there are none. The members of
+ * `metadata` begin at `start`, and the name is among them.
+ */
+export function findOwners(bytes: Uint8Array, start: number): readonly [from: number, to: number] {
+  for (let from = start; ;) {
+    const end = findEndOfMember(bytes, from);
+    const isLast = bytes[end] !== syntax.comma;
+    if (key.equals(bytes.subarray(from, from + key.length)))
+      return isLast ? [from - 1, end] : [from, end + 1];
+    if (isLast) return [start, start];
+    from = end + 1;
+  }
+}
+
+/** At the comma or the brace behind it. */
+function findEndOfMember(bytes: Uint8Array, start: number): number {
+  let depth = 0;
+  let isInText = false;
+  for (let index = start; index < bytes.length; index += 1) {
+    const byte = bytes[index] ?? 0;
+    if (isInText) {
+      if (byte === syntax.backslash) index += 1;
+      else if (byte === syntax.quote) isInText = false;
+    } else if (byte === syntax.quote) isInText = true;
+    else if (opening.has(byte)) depth += 1;
+    else if (closing.has(byte) ? (depth -= 1) < 0 : byte === syntax.comma && depth === 0) return index;
+  }
+  return bytes.length;
+}
