@@ -37,8 +37,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A question: what would an evacuation, a restore or a round of rebalancing do now? The controllers answer
-            once, in the status, and delete the review after ten minutes. Nothing else changes.
+            A question: what would an evacuation, a restore, a round of rebalancing, the failure of a member or its removal
+            do now? The controllers answer once, in the status, and delete the review after ten minutes. Nothing else changes.
           type: object
           required: [spec]
           properties:
@@ -57,16 +57,16 @@ spec:
               required: [action]
               x-kubernetes-validations:
                 - rule: has(self.member) == (self.action != 'Rebalance')
-                  message: Evacuate and Restore need a member, and Rebalance takes none
+                  message: Rebalance takes no member, and every other action needs one
                 - rule: "!has(self.mode) || self.action == 'Evacuate'"
                   message: only Evacuate takes a mode
               properties:
                 action:
-                  description: What would be done.
+                  description: What would be done; with Fail, the member would fall silent.
                   type: string
-                  enum: [Evacuate, Restore, Rebalance]
+                  enum: [Evacuate, Restore, Rebalance, Fail, Remove]
                 member:
-                  description: The name of the Member that would be evacuated or restored.
+                  description: The name of the Member that it is about.
                   type: string
                   maxLength: 253
                 mode:
@@ -99,17 +99,34 @@ spec:
                         description: The instance, as NAMESPACE/NAME.
                         type: string
                       action:
-                        description: Move to another member; Stop, Save, Kill or Start where it is; or Stay as it is.
+                        description: >-
+                          Move to another member; Stop, Save, Kill or Start where it is; or Stay as it is. After a failure: Heal on
+                          another member, or be Down. Delete, where the removal of its member is forced.
                         type: string
-                        enum: [Move, Stop, Save, Kill, Start, Stay]
+                        enum: [Move, Stop, Save, Kill, Start, Stay, Heal, Down, Delete]
                       to:
-                        description: The member that it moves to.
+                        description: The member that it moves to, or is healed on.
                         type: string
                       message:
                         description: Why, how far it is, or what it waits for.
                         type: string
+                counts:
+                  description: How many instances have each action, of all of them.
+                  type: object
+                  additionalProperties:
+                    description: How many.
+                    type: integer
+                obstacles:
+                  description: What holds a removal up unless it is forced, and is lost then.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One sentence.
+                    type: string
                 quorumProblem:
-                  description: Why the evacuation would be refused without ignoreQuorum.
+                  description: >-
+                    Why the evacuation would be refused without ignoreQuorum, the failure would cost the quorum, or the removal
+                    would wait.
                   type: string
                 conditions:
                   description: Ready is True once it is answered.

@@ -1,17 +1,20 @@
+import { healingSettings } from '../api/defaults.ts';
 import type { MaintenanceReview } from '../api/generated/maintenance-review.ts';
 import { maintenanceReviews as resource } from '../api/generated/resources.ts';
+import { clusterName } from '../api/names.ts';
 import { keyOf } from '../api/resource.ts';
 import { answer, expiry, type ReviewDeps } from '../reconcilers/maintenance/review.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { viewMaintenance } from './views/maintenance-view.ts';
+import { viewRemoval } from './views/removal-view.ts';
 import type { World } from './views/world.ts';
 
 const sweepEveryMs = 60_000;
 
 export function createMaintenanceReviewController(world: World, tools: ControllerTools): Controller {
   const { clock, clusterApi } = tools;
-  const informer = world.informers.maintenanceReviews;
+  const { clusters, maintenanceReviews: informer } = world.informers;
   const view = viewMaintenance(world, clock);
   const supposing: ReviewDeps['supposing'] = (member, ask) => {
     const { name } = member.metadata;
@@ -32,6 +35,10 @@ export function createMaintenanceReviewController(world: World, tools: Controlle
       depsFor: ({ metadata }) => ({
         ...view,
         supposing,
+        removal: viewRemoval(world),
+        lacksFencing: (member) =>
+          healingSettings(clusters.get(clusterName)).requireFencing &&
+          world.indexes.fenceDevicesByMember.of(member).length === 0,
         remove: (signal) => clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal),
       }),
       alsoOn: [periodicKeys(() => informer.list().map(keyOf), sweepEveryMs, clock)],

@@ -2,7 +2,6 @@ import { isTrue } from '../api/conditions.ts';
 import type { Member } from '../api/generated/member.ts';
 import { instances as instanceResource, members as resource } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
-import { listImagesOnlyOn, listVolumesOnlyOn } from '../api/only-on-member.ts';
 import { keyOf, parseKey } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
@@ -20,8 +19,9 @@ import {
 } from '../reconcilers/member/removal.ts';
 import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { silentMs, type DatabaseControl, type DatabaseView } from './views/database-view.ts';
+import type { DatabaseControl } from './views/database-view.ts';
 import { listMaintained, viewMaintenance } from './views/maintenance-view.ts';
+import { viewRemoval } from './views/removal-view.ts';
 import { isReferenceChange, onChange, tallyQuietMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
@@ -53,7 +53,7 @@ export function createMemberController(
   tools: ControllerTools,
 ): Controller {
   const { informers, database, ledger, settings } = world;
-  const { clusters, members, instances, images, storagePools, storageVolumes } = informers;
+  const { clusters, members, instances } = informers;
   const { clock } = tools;
   const maintenance = viewMaintenance(world, clock);
   const deps: MemberDeps = {
@@ -66,12 +66,7 @@ export function createMemberController(
     countInstances: (member) => ledger.keysOn(member).length,
     offerToken: control.offerJoinToken,
     isInDatabase: (member) => database.nodes() && database.nodeOf(member) !== undefined,
-    instancesOn: (member) => ledger.keysOn(member),
-    imagesOnlyOn: (member) => listImagesOnlyOn(member, images.list()),
-    volumesOnlyOn: (member) => listVolumesOnlyOn(member, storageVolumes.list(), storagePools.list()),
-    // A Member that was applied for a host to come is none yet.
-    countMembers: () => (database.nodes() ?? members.list()).length,
-    countOtherVoters: (member) => countOtherVoters(database, member),
+    ...viewRemoval(world),
     voidJoinTokens: control.voidJoinTokens,
     removeFromDatabase: async (member, manner, signal) => {
       const isMember = database.nodes()?.some(({ name }) => name === member) ?? true;
@@ -113,18 +108,6 @@ export function createMemberController(
     },
     tools,
   );
-}
-
-function countOtherVoters(
-  database: DatabaseView,
-  member: string,
-): ReturnType<RemovalDeps['countOtherVoters']> {
-  const voters = (database.nodes() ?? []).filter(({ name, role }) => role === 'voter' && name !== member);
-  const online = voters.filter(({ name }) => {
-    const { ms, isHeard } = database.silenceOf(name);
-    return isHeard && ms <= silentMs;
-  });
-  return { all: voters.length, online: online.length };
 }
 
 /** Whether the Member does not say what the leader has in memory. */

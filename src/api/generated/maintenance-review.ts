@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A question: what would an evacuation, a restore or a round of rebalancing do now? The controllers answer once, in the status, and delete the review after ten minutes. Nothing else changes.
+ * A question: what would an evacuation, a restore, a round of rebalancing, the failure of a member or its removal do now? The controllers answer once, in the status, and delete the review after ten minutes. Nothing else changes.
  */
 export interface MaintenanceReview {
   apiVersion: string;
@@ -16,11 +16,11 @@ export interface MaintenanceReview {
  */
 export interface MaintenanceReviewSpec {
   /**
-   * What would be done.
+   * What would be done; with Fail, the member would fall silent.
    */
-  action: 'Evacuate' | 'Restore' | 'Rebalance';
+  action: 'Evacuate' | 'Restore' | 'Rebalance' | 'Fail' | 'Remove';
   /**
-   * The name of the Member that would be evacuated or restored.
+   * The name of the Member that it is about.
    */
   member?: string | undefined;
   /**
@@ -43,7 +43,19 @@ export interface MaintenanceReviewStatus {
    */
   instances?: MaintenanceReviewStatusInstance[] | undefined;
   /**
-   * Why the evacuation would be refused without ignoreQuorum.
+   * How many instances have each action, of all of them.
+   */
+  counts?:
+    | {
+        [k: string]: number;
+      }
+    | undefined;
+  /**
+   * What holds a removal up unless it is forced, and is lost then.
+   */
+  obstacles?: string[] | undefined;
+  /**
+   * Why the evacuation would be refused without ignoreQuorum, the failure would cost the quorum, or the removal would wait.
    */
   quorumProblem?: string | undefined;
   /**
@@ -60,11 +72,11 @@ export interface MaintenanceReviewStatusInstance {
    */
   name: string;
   /**
-   * Move to another member; Stop, Save, Kill or Start where it is; or Stay as it is.
+   * Move to another member; Stop, Save, Kill or Start where it is; or Stay as it is. After a failure: Heal on another member, or be Down. Delete, where the removal of its member is forced.
    */
-  action: 'Move' | 'Stop' | 'Save' | 'Kill' | 'Start' | 'Stay';
+  action: 'Move' | 'Stop' | 'Save' | 'Kill' | 'Start' | 'Stay' | 'Heal' | 'Down' | 'Delete';
   /**
-   * The member that it moves to.
+   * The member that it moves to, or is healed on.
    */
   to?: string | undefined;
   /**

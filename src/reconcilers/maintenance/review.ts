@@ -1,18 +1,26 @@
 import { judgeQuorum } from '../../api/evacuation.ts';
 import { findCondition } from '../../api/conditions.ts';
-import type { MaintenanceReview } from '../../api/generated/maintenance-review.ts';
+import type { MaintenanceReview, MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
+import { foreseeFailure, type FailureDeps } from '../healing/foresee-failure.ts';
+import { judgeVotes, listObstacles, type RemovalFacts } from '../member/removal.ts';
 import { blocked, settled, type Step } from '../step.ts';
 import { describeEntry, Round } from './plan.ts';
 import { planMember } from './plan-member.ts';
 import { describeBalance, planRebalance, type RebalanceDeps } from './rebalance.ts';
 
-export interface ReviewDeps extends RebalanceDeps {
+export interface ReviewDeps extends FailureDeps, RebalanceDeps {
+  readonly removal: RemovalFacts;
   /** Asks with placement seeing the member as it is given. */
   readonly supposing: <T>(member: Member, ask: () => T) => T;
   readonly remove: (signal: AbortSignal) => Promise<void>;
+}
+
+interface Plan extends Pick<MaintenanceReviewStatus, 'obstacles' | 'quorumProblem'> {
+  readonly instances: readonly NonNullable<MaintenanceReviewStatus['instances']>[number][];
+  readonly message: string;
 }
 
 const shownMax = 1_000;
@@ -26,30 +34,68 @@ export const expiry: Step<MaintenanceReview, Pick<ReviewDeps, 'nowMs' | 'remove'
   },
 };
 
-/** Answers with the plan that the controller would make of the member, were its spec changed. Once: a plan is of one moment. */
+/** Answers with the plan that the controllers would make. Once: a plan is of one moment. */
 export const answer: Step<Draft<MaintenanceReview>, ReviewDeps> = {
   condition: readyCondition,
   isBookkeeping: true,
-  run({ metadata, spec: { action, member: name = '', mode }, status }, deps) {
+  run({ metadata, spec, status }, deps) {
     const said = findCondition(status, readyCondition);
     if (said?.status === 'True' && said.observedGeneration === metadata.generation)
       return { kind: 'settled', message: said.message };
-    status.quorumProblem = action === 'Evacuate' ? judgeQuorum(name, deps.listMembers()).problem : undefined;
-    if (action === 'Rebalance') {
-      status.instances = planRebalance(deps).map(describeEntry);
-      return {
-        kind: 'settled',
-        message: `${describeBalance(deps)}; rebalancing is ${deps.rebalancing().enabled ? 'on' : 'off'}`,
-      };
-    }
-    const member = deps.getMember(name);
-    if (member === undefined) return blocked('MemberNotFound', `member "${name}" does not exist`, true);
-    const supposed = {
-      ...member,
-      spec: { ...member.spec, evacuated: action === 'Evacuate', evacuation: { mode } },
-    };
-    const entries = deps.supposing(supposed, () => planMember(supposed, deps, new Round(deps), shownMax));
-    status.instances = entries.slice(0, shownMax).map(describeEntry);
-    return { kind: 'settled', message: `instances concerned: ${entries.length}` };
+    const plan = spec.action === 'Rebalance' ? reviewRebalance(deps) : reviewMember(spec, deps);
+    if (plan === undefined)
+      return blocked('MemberNotFound', `member "${spec.member ?? ''}" does not exist`, true);
+    const byAction = Map.groupBy(plan.instances, ({ action }) => action);
+    status.instances = plan.instances.slice(0, shownMax);
+    status.counts = Object.fromEntries([...byAction].map(([action, those]) => [action, those.length]));
+    status.quorumProblem = plan.quorumProblem;
+    status.obstacles = plan.obstacles;
+    return { kind: 'settled', message: plan.message };
   },
 };
+
+function reviewRebalance(deps: ReviewDeps): Plan {
+  const message = `${describeBalance(deps)}; rebalancing is ${deps.rebalancing().enabled ? 'on' : 'off'}`;
+  return { instances: planRebalance(deps).map(describeEntry), message };
+}
+
+function reviewMember(
+  { action, member: name = '', mode }: MaintenanceReview['spec'],
+  deps: ReviewDeps,
+): Plan | undefined {
+  const member = deps.getMember(name);
+  if (member === undefined) return undefined;
+  if (action === 'Fail') return reviewFailure(name, deps);
+  if (action === 'Remove') return reviewRemoval(name, deps.removal);
+  const evacuated = action === 'Evacuate';
+  const supposed = { ...member, spec: { ...member.spec, evacuated, evacuation: { mode } } };
+  const entries = deps.supposing(supposed, () => planMember(supposed, deps, new Round(deps), shownMax));
+  return {
+    instances: entries.map(describeEntry),
+    quorumProblem: evacuated ? judgeQuorum(name, deps.listMembers()).problem : undefined,
+    message: `instances concerned: ${entries.length}`,
+  };
+}
+
+function reviewFailure(name: string, deps: FailureDeps): Plan {
+  const { instances, quorumProblem } = foreseeFailure(name, deps);
+  const healed = instances.filter(({ action }) => action === 'Heal').length;
+  const quorum = quorumProblem === undefined ? 'the quorum holds' : 'the quorum is lost';
+  return {
+    instances,
+    quorumProblem,
+    message: `${quorum}; instances healed: ${healed}, down: ${instances.length - healed}`,
+  };
+}
+
+function reviewRemoval(name: string, facts: RemovalFacts): Plan {
+  const quorumProblem = judgeVotes(name, facts)?.message;
+  const obstacles = listObstacles(name, facts).flatMap(({ message }) => message ?? []);
+  const instances = facts.instancesOn(name).map((key) => ({ name: key, action: 'Delete' as const }));
+  return {
+    instances,
+    quorumProblem,
+    obstacles,
+    message: quorumProblem ?? obstacles[0] ?? 'it can leave at once',
+  };
+}

@@ -20,7 +20,7 @@ export const memberFinalizerStep: Step<Member, MemberFinalizerDeps> = {
   },
 };
 
-export interface RemovalDeps {
+export interface RemovalFacts {
   /** `namespace/name` of the instances that are placed on the member. */
   readonly instancesOn: (member: string) => readonly string[];
   /** `namespace/name` of the images that no other member has. */
@@ -29,6 +29,9 @@ export interface RemovalDeps {
   readonly countMembers: () => number;
   /** Voters besides the member; `online` counts those that certainly are. */
   readonly countOtherVoters: (member: string) => { readonly all: number; readonly online: number };
+}
+
+export interface RemovalDeps extends RemovalFacts {
   /** Tokens with which its host could come in again. */
   readonly voidJoinTokens: (member: string, signal: AbortSignal) => Promise<void>;
   readonly removeFromDatabase: (member: string, manner: RemovalManner, signal: AbortSignal) => Promise<void>;
@@ -72,26 +75,34 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
   const isCompromised = annotations?.[compromisedAnnotation] === 'true';
   const isForced = isGivenUp(metadata);
   // First: whoever is refused must not have lost anything by asking.
-  if (deps.countMembers() === 1) return blocked('LastMember', 'it is the only member of the cluster');
-  const voters = deps.countOtherVoters(name);
-  const needed = quorumOf(voters.all);
-  if (voters.online < needed) {
-    const message = `it leaves when the others can decide without it: votes online ${voters.online}, needed ${needed}`;
-    return { kind: 'waiting', reason: 'VoteNeeded', message, recheckMs: votesRecheckMs };
-  }
-  const instances = deps.instancesOn(name);
-  if (isForced) await deleteAll(instances, deps, signal);
-  else if (instances.length > 0)
-    return blocked('HasInstances', `it leaves when its instances are gone: ${list(instances)}`);
-  const volumes = deps.volumesOnlyOn(name);
-  if (volumes.length > 0 && !isForced)
-    return blocked('HasVolumes', `it leaves when its volumes are gone: ${list(volumes)}`);
-  const images = deps.imagesOnlyOn(name);
-  if (images.length > 0 && !isForced)
-    return blocked('HasImages', `no other member has the images ${list(images)}`);
+  const refusal = judgeVotes(name, deps) ?? (isForced ? undefined : listObstacles(name, deps)[0]);
+  if (refusal !== undefined) return refusal;
+  if (isForced) await deleteAll(deps.instancesOn(name), deps, signal);
   await deps.voidJoinTokens(name, signal);
   await deps.removeFromDatabase(name, { isForced, isCompromised }, signal);
   return { kind: 'settled', status: 'False', reason: 'Leaving', message: 'it is leaving the cluster' };
+}
+
+/** Why not even force takes it out now. */
+export function judgeVotes(name: string, deps: RemovalFacts): Outcome | undefined {
+  if (deps.countMembers() === 1) return blocked('LastMember', 'it is the only member of the cluster');
+  const voters = deps.countOtherVoters(name);
+  const needed = quorumOf(voters.all);
+  if (voters.online >= needed) return undefined;
+  const message = `it leaves when the others can decide without it: votes online ${voters.online}, needed ${needed}`;
+  return { kind: 'waiting', reason: 'VoteNeeded', message, recheckMs: votesRecheckMs };
+}
+
+/** What only it has. */
+export function listObstacles(name: string, deps: RemovalFacts): readonly Outcome[] {
+  const all = [
+    ['HasInstances', 'it leaves when its instances are gone:', deps.instancesOn(name)],
+    ['HasVolumes', 'it leaves when its volumes are gone:', deps.volumesOnlyOn(name)],
+    ['HasImages', 'no other member has the images', deps.imagesOnlyOn(name)],
+  ] as const;
+  return all.flatMap(([reason, text, keys]) =>
+    keys.length === 0 ? [] : [blocked(reason, `${text} ${list(keys)}`)],
+  );
 }
 
 async function deleteAll(

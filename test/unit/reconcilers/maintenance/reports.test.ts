@@ -15,6 +15,14 @@ const deps: ReviewDeps = {
     ['a', 'b', 'c'].map((name) => buildMember(name)),
     [buildRunning('web', { spec: { resources: { cpus: 2 } }, status: { evacuation: { from: 'c' } } })],
   ),
+  lacksFencing: () => false,
+  removal: {
+    instancesOn: (member) => (member === 'a' ? ['default/web'] : []),
+    volumesOnlyOn: () => [],
+    imagesOnlyOn: (member) => (member === 'a' ? ['default/debian'] : []),
+    countMembers: () => 3,
+    countOtherVoters: (member) => ({ all: 2, online: member === 'c' ? 1 : 2 }),
+  },
   supposing: (_member, ask) => ask(),
   remove: () => Promise.reject(new Error('removed')),
 };
@@ -34,6 +42,17 @@ describe('reconcilers/maintenance: what is reported', () => {
     [{ action: 'Evacuate', member: 'a' }, 'settled: instances concerned: 1', ['b']],
     [{ action: 'Restore', member: 'c' }, 'settled: instances concerned: 1', ['c']],
     [{ action: 'Restore', member: 'z' }, 'blocked: MemberNotFound: member "z" does not exist', undefined],
+    [{ action: 'Remove', member: 'b' }, 'settled: it can leave at once', []],
+    [
+      { action: 'Remove', member: 'c' },
+      'settled: it leaves when the others can decide without it: votes online 1, needed 2',
+      [],
+    ],
+    [
+      { action: 'Fail', member: 'a' },
+      'settled: the quorum is lost; instances healed: 0, down: 1',
+      [undefined],
+    ],
     [{ action: 'Rebalance' }, 'settled: a has a load of 10%, c of 0%; rebalancing is off', []],
   ] as const) {
     it(`a review: ${Object.values(spec).join(' ')}`, async () => {
@@ -45,6 +64,16 @@ describe('reconcilers/maintenance: what is reported', () => {
       );
     });
   }
+
+  it('a review of a removal names all that would be lost', async () => {
+    const review = buildReview({ action: 'Remove', member: 'a' });
+    await runStep(answer, review, deps);
+    assert.deepEqual(review.status.counts, { Delete: 1 });
+    assert.deepEqual(review.status.obstacles, [
+      'it leaves when its instances are gone: default/web',
+      'no other member has the images default/debian',
+    ]);
+  });
 
   it('a review is answered once, and goes after ten minutes', async () => {
     const status = { conditions: [buildCondition('Ready', { message: 'then' })] };

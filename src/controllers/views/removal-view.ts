@@ -1,0 +1,29 @@
+import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/only-on-member.ts';
+import type { RemovalFacts } from '../../reconcilers/member/removal.ts';
+import { silentMs, type DatabaseView } from './database-view.ts';
+import type { World } from './world.ts';
+
+/** What the removal of a member is decided from. */
+export function viewRemoval({ informers, database, ledger }: World): RemovalFacts {
+  const { members, images, storagePools, storageVolumes } = informers;
+  return {
+    instancesOn: (member) => ledger.keysOn(member),
+    imagesOnlyOn: (member) => listImagesOnlyOn(member, images.list()),
+    volumesOnlyOn: (member) => listVolumesOnlyOn(member, storageVolumes.list(), storagePools.list()),
+    // A Member that was applied for a host to come is none yet.
+    countMembers: () => (database.nodes() ?? members.list()).length,
+    countOtherVoters: (member) => countOtherVoters(database, member),
+  };
+}
+
+function countOtherVoters(
+  database: DatabaseView,
+  member: string,
+): ReturnType<RemovalFacts['countOtherVoters']> {
+  const voters = (database.nodes() ?? []).filter(({ name, role }) => role === 'voter' && name !== member);
+  const online = voters.filter(({ name }) => {
+    const { ms, isHeard } = database.silenceOf(name);
+    return isHeard && ms <= silentMs;
+  });
+  return { all: voters.length, online: online.length };
+}

@@ -1,0 +1,78 @@
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { keyOf } from '../../api/resource.ts';
+import { findRunLease, healableCondition } from '../../api/run-lease.ts';
+import { isDeleting } from '../finalizers.ts';
+import { quorumOf } from '../member/role-view.ts';
+import type { FindPlace } from '../placement/place.ts';
+import { orderWaiting } from '../placement/waiting-order.ts';
+import { judgeTakeover } from './lease.ts';
+import { findRescue } from './rescue.ts';
+
+export interface FailureDeps {
+  readonly listMembers: () => readonly Member[];
+  readonly instancesOn: (member: string) => readonly Instance[];
+  readonly findPlace: FindPlace;
+  /** The cluster wants proof that a host is off, and this one has no FenceDevice. */
+  readonly lacksFencing: (member: string) => boolean;
+}
+
+interface Fate {
+  readonly action: 'Down' | 'Heal';
+  readonly to?: string;
+  readonly message: string;
+}
+
+export interface Failure {
+  readonly quorumProblem: string | undefined;
+  readonly instances: readonly (Fate & { readonly name: string })[];
+}
+
+/** What the healer would do by itself if the member fell silent now. */
+export function foreseeFailure(name: string, deps: FailureDeps): Failure {
+  const quorumProblem = judgeLoss(name, deps.listMembers());
+  const planned = new Map<string, string>();
+  const findPlace: FindPlace = (instance, wish) => deps.findPlace(instance, { ...wish, planned });
+  const trusts = deps.lacksFencing(name) ? 'Watchdog' : 'Guard';
+  const instances = orderWaiting(deps.instancesOn(name))
+    .filter(({ metadata }) => !isDeleting(metadata))
+    .map((instance) => {
+      const fate =
+        quorumProblem === undefined
+          ? findFate(instance, trusts, findPlace)
+          : down('nothing is healed without a quorum');
+      if (fate.to !== undefined) planned.set(keyOf(instance), fate.to);
+      return { name: keyOf(instance), ...fate };
+    });
+  return { quorumProblem, instances };
+}
+
+/** Unlike an evacuated one, a member that fails hands its vote to nobody. */
+function judgeLoss(name: string, members: readonly Member[]): string | undefined {
+  const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
+  const left = voters.filter(
+    ({ metadata, status }) => metadata.name !== name && isTrue(status, 'Online'),
+  ).length;
+  const needed = quorumOf(voters.length);
+  return left < needed
+    ? `the database has no majority without ${name}: votes left ${left}, needed ${needed}`
+    : undefined;
+}
+
+function findFate(instance: Instance, trusts: 'Guard' | 'Watchdog', findPlace: FindPlace): Fate {
+  const healable = findCondition(instance.status, healableCondition);
+  if (healable?.status !== 'True') return down(healable?.message ?? 'it does not ask for healing');
+  const lease = findRunLease(instance);
+  const revoked = lease && { ...lease, revocation: 'supposed' };
+  if (revoked && judgeTakeover(revoked, { revokedMs: Infinity, trusts, isOff: false }) === 'Unproven')
+    return down('nothing would prove that it has stopped, until somebody says that its host is off');
+  const place = findRescue(instance, healable, findPlace);
+  return place.kind === 'none'
+    ? down(`it has nowhere to go: ${place.message}`)
+    : { action: 'Heal', to: place.member, message: healable.message };
+}
+
+function down(message: string): Fate {
+  return { action: 'Down', message };
+}
