@@ -138,6 +138,9 @@ rules:
   - apiGroups: [muster.dev]
     resources: [instances/state]
     verbs: [get]
+  - apiGroups: [muster.dev]
+    resources: [usages]
+    verbs: [list]
   - apiGroups: ['']
     resources:
       - configmaps

@@ -4,6 +4,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { auditEvents } from '../api/audit.ts';
 import { permissions } from '../api/permissions.ts';
+import { usages } from '../api/usage-sample.ts';
 import { readPeerCertificate, type Certified } from '../base/read-peer-certificate.ts';
 import type { Clock } from '../base/clock.ts';
 import { parseLinkServerName } from '../api/link.ts';
@@ -31,6 +32,7 @@ import { createIndexHandler, createMetricsHandler, createVersionHandler } from '
 import { createApiMetrics } from './metrics/api-metrics.ts';
 import { createAuditQuery, type OtherMembers } from './queries/audit-events.ts';
 import { createPermissionsQuery } from './queries/permissions.ts';
+import { createUsagesQuery, type ReadSamples } from './queries/usages.ts';
 import { createQuotas } from './quota/quotas.ts';
 import { createKindRegistry } from './registry/create-kind-registry.ts';
 import { createFirstSight } from './registry/fresh-state.ts';
@@ -77,6 +79,7 @@ export interface ApiServerDeps {
   readonly subresources?: readonly StreamedSubresource[];
   /** Asks the members what their instances take; without it, nobody knows. */
   readonly readUsage?: ReadUsage;
+  readonly readSamples?: ReadSamples;
   /** Further figures for `/metrics`, in Prometheus' form. */
   readonly formatMetrics?: () => Promise<string>;
   /** Signs and checks tokens of ServiceAccounts; the same on every member. */
@@ -290,6 +293,7 @@ function buildShared(
     queries: new Map([
       [auditEvents.plural, createAuditQuery(asking)],
       [permissions.plural, createPermissionsQuery(asking)],
+      [usages.plural, createUsagesQuery(asking)],
     ]),
     signCertificate: deps.signCertificate,
     audit: deps.audit === undefined ? noAuditLog : createAuditLog(deps.audit, { clock, logger, dropped }),

@@ -6,7 +6,7 @@ import { apiError } from '../api/api-error.ts';
 import type { User } from '../apiserver/authn/user.ts';
 import { joinConnections } from '../base/join-connections.ts';
 import { asUpgrade } from '../apiserver/http/upgrade.ts';
-import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
+import { sessionHeader, type SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import type { PeerDirectory } from '../consensus/membership/membership.ts';
@@ -56,7 +56,12 @@ export async function forwardRequest(
     {
       method: request.method ?? 'GET',
       path: request.url ?? '/',
-      headers: { ...passHeaders(request), ...describeUser(asked.user), [forwardedHeader]: memberName },
+      headers: {
+        ...passHeaders(request),
+        ...describeUser(asked.user),
+        ...(asked.session && { [sessionHeader]: asked.session.name }),
+        [forwardedHeader]: memberName,
+      },
     },
     deadline.signal,
   );
@@ -84,9 +89,11 @@ export async function forwardRequest(
     const [answer, socket, head] = await answered;
     deadline.lift();
     const upgrade = asUpgrade(response);
-    if (socket !== undefined && upgrade !== undefined)
+    if (socket !== undefined && upgrade !== undefined) {
+      // The other member sees a right end, but not a login. What the client has sent last still has to arrive there.
+      signal.addEventListener('abort', () => socket.destroySoon(), { once: true });
       await joinConnections(upgrade, { answer, socket, head });
-    else await passAnswer(answer, asked);
+    } else await passAnswer(answer, asked);
   } finally {
     // Only a connection whose request and answer were both whole serves the next one, who may be somebody else.
     outgoing.destroy();

@@ -1,6 +1,8 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { members } from '../api/generated/resources.ts';
+import type { MemberSamples, UsageSample } from '../api/usage-sample.ts';
+import type { ReadSamples } from '../apiserver/queries/usages.ts';
 import type { ReadUsage, Usage } from '../apiserver/verbs/measure-objects.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
@@ -28,6 +30,7 @@ export interface UsageReader {
   readonly readOwn: () => Promise<HostUsage | undefined>;
   /** Of any member. */
   readonly read: ReadUsage;
+  readonly readSamples: ReadSamples;
   /** Of this host; `keepHistory` fills it. */
   readonly history: UsageHistory;
 }
@@ -41,11 +44,20 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
     return held.meter?.read();
   };
   const askMember = createAskMember({ clock, find });
+  const stateOf = (member: string): string => `/apis/${members.apiVersion}/${members.plural}/${member}/state`;
   const ask = async (member: string, signal: AbortSignal): Promise<HostUsage | undefined> => {
     if (member === memberName) return readOwn();
-    const path = `/apis/${members.apiVersion}/${members.plural}/${member}/state`;
-    return (await askMember(member, path, signal)) as HostUsage; // what its `readOwn` has answered
+    return (await askMember(member, stateOf(member), signal)) as HostUsage; // what its `readOwn` has answered
   };
+  const askForSamples: ReadSamples = async (member) => {
+    if (member === memberName) return readOwn().then((usage) => usage && toSamples(usage));
+    // From its own copy, for it may have no quorum.
+    const path = `${stateOf(member)}?samples=true&resourceVersion=0`;
+    const answer = (await askMember(member, path, new AbortController().signal)) as MemberSamples; // as above
+    // A member of an earlier release answers its counters instead.
+    return Array.isArray(answer.instances) ? answer : undefined;
+  };
+  const readSamples: ReadSamples = (member) => askForSamples(member).catch(() => undefined);
   const read: ReadUsage = async (objects, signal) => {
     const names = new Set(objects.map(memberOf).filter((name) => name !== undefined));
     const answers = await Promise.all(
@@ -60,7 +72,7 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
       }),
     );
   };
-  return { readOwn, read, history: new UsageHistory() };
+  return { readOwn, read, readSamples, history: new UsageHistory() };
 }
 
 /** Takes a sample every minute until the signal aborts. A look that fails leaves a gap. */
@@ -78,6 +90,36 @@ export async function keepHistory(
       if (!signal.aborted) logger.warn({ error: describeError(error) }, 'no sample of what is used');
     }
   }
+}
+
+/** Short, for it is asked of all members every few seconds while somebody looks at the web page. */
+export function toSamples({ atMs, host, instances }: HostUsage): MemberSamples {
+  const toSample = ({
+    cpuCount,
+    memoryBytes,
+    processCount,
+    bytesPerSecond,
+  }: HostUsage['host']): UsageSample => {
+    const { read, written, received, sent } = bytesPerSecond;
+    const { round } = Math;
+    return {
+      ...{ atMs, cpuCount: round(cpuCount * 1_000) / 1_000, memoryBytes, processCount },
+      bytesPerSecond: {
+        read: round(read),
+        written: round(written),
+        received: round(received),
+        sent: round(sent),
+      },
+    };
+  };
+  return {
+    host: toSample(host),
+    instances: Object.entries(instances).map(([uid, one]) => ({
+      uid,
+      namespace: one.namespace,
+      sample: toSample(one),
+    })),
+  };
 }
 
 function memberOf(object: KubernetesObject): string | undefined {

@@ -15,6 +15,7 @@ import type { InstanceDriver, InstanceProgram } from '../hostagent/instance/driv
 import { openInstance } from './open-instance.ts';
 import { readId } from './read-id.ts';
 import type { SessionRoom } from './session-room.ts';
+import { ShellKeeper } from './shell-keeper.ts';
 
 const openMs = 10_000;
 const portProtocols = { spdy: 'portforward.k8s.io', websocket: 'SPDY/3.1+portforward.k8s.io' } as const;
@@ -27,15 +28,18 @@ export type OpenSession = (hostName: string, signal: AbortSignal) => Promise<Ses
 export class SessionServer {
   readonly #clock: Clock;
   readonly #room: SessionRoom;
+  readonly #keeper: ShellKeeper;
 
   constructor(clock: Clock, room: SessionRoom) {
     this.#clock = clock;
     this.#room = room;
+    this.#keeper = new ShellKeeper(clock, room);
   }
 
   exec(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
     const program = readProgram(asked.query);
-    return this.#serve(asked, driver, (hostName, signal) => driver.open(hostName, program, signal));
+    const open: OpenSession = (hostName, signal) => driver.open(hostName, program, signal);
+    return asked.query.has('keep') ? this.#keep(asked, driver, open) : this.#serve(asked, driver, open);
   }
 
   console(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
@@ -86,6 +90,24 @@ export class SessionServer {
       over.abort(new Error('the session is over'));
       leave();
     }
+  }
+
+  #keep(asked: SubresourceRequest, driver: InstanceDriver, open: OpenSession): Promise<void> {
+    const { request, query } = asked;
+    const response = requireUpgrade(asked);
+    const id = query.get('keep') ?? '';
+    if (!/^[\w-]{8,64}$/.test(id) || !isTrue(query.get('tty')) || isSpdy(request))
+      throw apiError(
+        'BadRequest',
+        'keep takes 8 to 64 letters, digits, "_" or "-", and is for a WebSocket with tty=true',
+      );
+    const protocol = chooseProtocol(request, channelProtocols);
+    const instance = asked.object as unknown as Instance; // the API server has validated it
+    return this.#keeper.join(asked, id, {
+      open: (signal) => this.#open(driver, instance, signal, open),
+      serve: (program, signal, finish) =>
+        serveChannels({ request, response, query, clock: this.#clock, finish }, protocol, program, signal),
+    });
   }
 
   async #open<T extends Session | undefined>(

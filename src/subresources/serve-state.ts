@@ -1,14 +1,16 @@
 import { apiError } from '../api/api-error.ts';
 import { isTrue } from '../apiserver/http/request-info.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
-import type { UsageReader } from './read-usage.ts';
+import { toSamples, type UsageReader } from './read-usage.ts';
 
 /** What this member and its instances use now; with `history=true` the member's last hour instead. */
 export async function serveMemberState(
   asked: SubresourceRequest,
   { history, readOwn }: UsageReader,
 ): Promise<void> {
-  sendState(asked, wantsHistory(asked) ? { history: history.ofHost() } : await readOwn());
+  if (wantsHistory(asked)) return sendState(asked, { history: history.ofHost() });
+  const usage = await readOwn();
+  sendState(asked, usage !== undefined && isTrue(asked.query.get('samples')) ? toSamples(usage) : usage);
 }
 
 /** The same of one instance. Its history outlasts it, for whoever asks why it ended. */

@@ -7,6 +7,7 @@ import type { ApiServerDeps } from '../../src/apiserver/api-server.ts';
 import { systemClock, type Clock } from '../../src/base/clock.ts';
 import { createTestClient, type ClientTls, type TestResponse } from './api-client.ts';
 import { startTestApiServer } from './api-server.ts';
+import { waitUntil } from './wait-until.ts';
 
 export const musterPath = '/apis/muster.dev/v1alpha1';
 
@@ -83,4 +84,16 @@ export async function openSocket(
   const closed = new Promise<number>((resolve) => socket.once('close', resolve));
   await once(socket, 'open');
   return { socket: socket.on('error', () => undefined), messages, closed };
+}
+
+/** Of a program that repeats what is typed. */
+export async function openShellSocket(url: string, options: ClientOptions) {
+  const opened = await openSocket(url, options, ['v5.channel.k8s.io']);
+  const shown = (): string =>
+    opened.messages.flatMap((message) => (message[0] === 1 ? [message.toString('utf8', 1)] : [])).join('');
+  const type = async (text: string): Promise<void> => {
+    opened.socket.send(Buffer.from(`\0${text}`));
+    await waitUntil(() => assert.ok(shown().includes(text), 'what was typed is not shown'));
+  };
+  return { ...opened, shown, type };
 }

@@ -1,9 +1,9 @@
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
+import type { StoreReader } from '../../consensus/store/store.ts';
 import { storageKey, storagePrefix, type ObjectPlace } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { JsonObject } from '../schema/json-object.ts';
-import type { WriteDeps } from './admission-rule.ts';
 
 /** Objects of Muster's own kinds, each decoded once. */
 export interface StoreView {
@@ -18,7 +18,7 @@ interface Write {
 }
 
 /** What this member has in its store, or would have after a write. */
-export function viewStore(store: WriteDeps['store'], write?: Write): StoreView {
+export function viewStore(store: StoreReader, write?: Write): StoreView {
   const keyOf = (plural: string, place: ObjectPlace): string =>
     storageKey(storagePrefix(musterGroup, plural), place);
   const known = new Map<string, unknown>(write && [[keyOf(write.plural, write.place), write.object]]);

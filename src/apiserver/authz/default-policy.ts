@@ -19,6 +19,7 @@ const networkPolicies = ['networkacls', 'networkaddresssets', 'networkforwards']
 // whose image is whose.
 const viewing: readonly Partial<PolicyRule>[] = [
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['instances/state'] },
+  { verbs: ['list'], apiGroups: ['muster.dev'], resources: ['usages'] },
   {
     verbs: readVerbs,
     apiGroups: [''],

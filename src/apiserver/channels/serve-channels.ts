@@ -10,7 +10,16 @@ export interface ChannelRequest extends UpgradeRequest {
   /** Says which streams the client has. */
   readonly query: URLSearchParams;
   readonly clock: Clock;
+  /** Called when nobody will come back: the client has closed in order, or has been told how the program ended. */
+  readonly finish?: () => void;
 }
+
+/** Why a client is sent away whose program goes on with another one. */
+export class TakenUp extends Error {
+  override readonly name = 'TakenUp';
+}
+
+const closeCodes = { done: 1000, goingAway: 1001, takenUp: 4000 };
 
 const maxResizeBytes = 1024;
 
@@ -25,20 +34,32 @@ export async function serveChannels(
   signal: AbortSignal,
 ): Promise<void> {
   const socket = await takeWebSocket(asked, protocol);
+  let isCut = false;
   const closed = new Promise<void>((resolve) => {
-    socket.once('close', () => resolve());
+    socket.once('close', (code) => {
+      if (code === closeCodes.done && !isCut) asked.finish?.();
+      resolve();
+    });
   });
   socket.on('error', () => socket.terminate());
   const cut = (): void => {
-    socket.close(1001, 'the server ends the session');
+    isCut = socket.readyState === socket.OPEN;
+    if (signal.reason instanceof TakenUp)
+      socket.close(closeCodes.takenUp, 'another connection has taken it up');
+    else socket.close(closeCodes.goingAway, 'the server ends the session');
   };
   signal.addEventListener('abort', cut, { once: true });
+  if (signal.aborted) cut();
   using undo = new DisposableStack();
   undo.defer(feed(socket, program, asked));
   // Clients wait for the first message of any kind to know that it runs.
   await send(socket, channels.stdout, Buffer.alloc(0));
   const shown = showProgram(program, (channel, content) => send(socket, channel, content));
-  await Promise.race([closed, shown.then(() => socket.close(1000))]);
+  const end = (): void => {
+    socket.close(closeCodes.done);
+    asked.finish?.();
+  };
+  await Promise.race([closed, shown.then(end)]);
   signal.removeEventListener('abort', cut);
 }
 

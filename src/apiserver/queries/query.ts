@@ -2,6 +2,7 @@ import { apiError } from '../../api/api-error.ts';
 import { auditEvents } from '../../api/audit.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { permissions } from '../../api/permissions.ts';
+import { usages } from '../../api/usage-sample.ts';
 import type { User } from '../authn/user.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 
@@ -24,7 +25,7 @@ interface NamedResource {
 
 /** What rules can name though no kind is served there. */
 const unstored: readonly NamedResource[] = [
-  ...[auditEvents, permissions].map(({ plural }) => ({
+  ...[auditEvents, permissions, usages].map(({ plural }) => ({
     group: musterGroup,
     resource: plural,
     isNamespaced: true,

@@ -18,6 +18,9 @@ export interface StreamedSubresource {
   handle(request: SubresourceRequest): Promise<void>;
 }
 
+/** In which a member names the Session of a request that it hands on. A client that sends it can only end its own shell by it. */
+export const sessionHeader = 'muster-session';
+
 export interface SubresourceRequest {
   readonly verb: ResourceVerb;
   /** The object as the API shows it; it must not be changed. */
@@ -28,6 +31,8 @@ export interface SubresourceRequest {
   readonly rest: string;
   readonly query: URLSearchParams;
   readonly user: User;
+  /** The Session by which they have signed in, here or at the member that has handed the request on. */
+  readonly session?: { readonly name: string; readonly hasEnded: () => boolean } | undefined;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   /** Aborts when the client is gone or the server stops. */

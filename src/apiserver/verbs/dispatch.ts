@@ -3,7 +3,7 @@ import { apiError } from '../../api/api-error.ts';
 import type { WriteDeps } from '../admission/admission-rule.ts';
 import { checkMayExport } from '../admission/restriction.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
-import { sendHead } from '../http/exchange.ts';
+import { headerOf, sendHead } from '../http/exchange.ts';
 import type { ResourceVerb } from '../http/request-info.ts';
 import { notFound, resourceDetails } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
@@ -14,8 +14,9 @@ import { evictInstance } from '../subresources/eviction.ts';
 import { patchPeer } from '../subresources/peer.ts';
 import { serveScale } from '../subresources/scale.ts';
 import { subresourcesOf } from '../subresources/stored-subresources.ts';
-import type { StreamedSubresource } from '../subresources/streamed-subresource.ts';
+import { sessionHeader, type StreamedSubresource } from '../subresources/streamed-subresource.ts';
 import { type TokenDeps, issueToken } from '../subresources/token.ts';
+import { findSession } from '../web/session-store.ts';
 import { cordonMember } from './cordon-member.ts';
 import { createObject } from './create-object.ts';
 import { deleteCollection, deleteObject } from './delete-object.ts';
@@ -142,6 +143,7 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
     rest: info.rest,
     query: exchange.url.searchParams,
     user,
+    session: followSession(deps, exchange.log.session ?? headerOf(exchange.request, sessionHeader)),
     // Both versions of HTTP have the same methods; handlers need not know which one it is.
     request: exchange.request as IncomingMessage,
     response: exchange.response as ServerResponse,
@@ -149,6 +151,10 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
   });
   await handled.finally(stopLooking);
   return { kind: 'written' };
+}
+
+function followSession({ store }: DispatchDeps, name: string | undefined) {
+  return name === undefined ? undefined : { name, hasEnded: () => findSession(store, name) === undefined };
 }
 
 const readVerbs: ReadonlySet<ResourceVerb> = new Set(['get', 'list', 'watch']);

@@ -66,6 +66,7 @@ export async function serveApi(
     webFolder: findReleasePaths().web,
     subresources: [...hostAgent.subresources, linkProxy],
     readUsage: hostAgent.usage.read,
+    readSamples: hostAgent.usage.readSamples,
     formatMetrics: async () =>
       formatUsage(memberName, await hostAgent.usage.readOwn()) +
       formatPools(memberName, hostAgent.listPools()) +

@@ -1,5 +1,5 @@
 import type { UsageSample } from '../../api/usage-sample.ts';
-import type { InstanceUsage } from './driver.ts';
+import { compareUsage } from './compare-usage.ts';
 import type { HostUsage } from './usage-meter.ts';
 
 export const sampleEveryMs = 60_000;
@@ -22,9 +22,9 @@ export class UsageHistory {
     if (before === undefined || usage.atMs <= before.atMs) return;
     const span = { atMs: usage.atMs, seconds: (usage.atMs - before.atMs) / 1_000 };
     const instances = Object.entries(usage.instances).map(
-      ([uid, after]) => [uid, compare(before.instances[uid], after, span)] as const,
+      ([uid, after]) => [uid, compareUsage(before.instances[uid], after, span)] as const,
     );
-    this.#rounds.push({ host: compare(before.host, usage.host, span), instances: new Map(instances) });
+    this.#rounds.push({ host: compareUsage(before.host, usage.host, span), instances: new Map(instances) });
     if (this.#rounds.length > keptCount) this.#rounds.shift();
   }
 
@@ -36,30 +36,4 @@ export class UsageHistory {
   ofInstance(uid: string): readonly UsageSample[] {
     return this.#rounds.flatMap(({ instances }) => instances.get(uid) ?? []);
   }
-}
-
-function compare(
-  before: InstanceUsage | undefined,
-  after: InstanceUsage,
-  { atMs, seconds }: { readonly atMs: number; readonly seconds: number },
-): UsageSample {
-  const rate = (count: (usage: InstanceUsage) => number): number => {
-    const [from, to] = [before === undefined ? 0 : count(before), count(after)];
-    // Counters begin anew with each start.
-    return (to < from ? to : to - from) / seconds;
-  };
-  const traffic = (direction: 'received' | 'sent'): number =>
-    rate(({ interfaces }) => Object.values(interfaces).reduce((sum, one) => sum + one[direction].bytes, 0));
-  return {
-    atMs,
-    cpuCount: rate(({ cpuSeconds }) => cpuSeconds),
-    memoryBytes: after.memoryBytes,
-    processCount: after.processCount,
-    bytesPerSecond: {
-      read: rate(({ disk }) => disk.readBytes),
-      written: rate(({ disk }) => disk.writtenBytes),
-      received: traffic('received'),
-      sent: traffic('sent'),
-    },
-  };
 }

@@ -1,7 +1,9 @@
+import type { UsageSample } from '../../api/usage-sample.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { readHostUsage } from '../member/read-host-usage.ts';
+import { compareUsage } from './compare-usage.ts';
 import type { InstanceDriver, InstanceUsage } from './driver.ts';
 import { parseInstanceHostName } from './names.ts';
 
@@ -14,11 +16,7 @@ export interface HostUsage {
   readonly instances: Readonly<Record<string, MeasuredInstance>>;
 }
 
-export interface Load {
-  /** How many processors were busy with it. */
-  readonly cpuCount: number;
-  readonly memoryBytes: number;
-}
+export type Load = Pick<UsageSample, 'bytesPerSecond' | 'cpuCount' | 'memoryBytes'>;
 
 interface NamedUsage extends InstanceUsage {
   readonly namespace: string;
@@ -102,15 +100,19 @@ export class UsageMeter {
 
 function compareReadings(before: Reading, after: Reading): HostUsage {
   const windowMs = after.monotonicMs - before.monotonicMs;
-  // One that was started again counts from nothing.
-  const rate = (from: number, to: number): number => (to < from ? to : to - from) / (windowMs / 1_000);
-  const instances = [...after.instances].map(([uid, usage]) => {
-    const cpuCount = rate(before.instances.get(uid)?.cpuSeconds ?? usage.cpuSeconds, usage.cpuSeconds);
-    return [uid, { ...usage, cpuCount }] as const;
-  });
+  const withLoad = <T extends InstanceUsage>(from: InstanceUsage, to: T): Load & T => {
+    const { cpuCount, bytesPerSecond } = compareUsage(from, to, {
+      atMs: after.atMs,
+      seconds: windowMs / 1_000,
+    });
+    return { ...to, cpuCount, bytesPerSecond };
+  };
+  const instances = [...after.instances].map(
+    ([uid, usage]) => [uid, withLoad(before.instances.get(uid) ?? usage, usage)] as const,
+  );
   return {
     ...{ atMs: after.atMs, windowMs },
-    host: { ...after.host, cpuCount: rate(before.host.cpuSeconds, after.host.cpuSeconds) },
+    host: withLoad(before.host, after.host),
     instances: Object.fromEntries(instances),
   };
 }

@@ -8,10 +8,12 @@ import { text } from 'node:stream/consumers';
 import { provideImage } from '../../../scripts/demo/demo-lab.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { configMaps } from '../../../src/api/builtin.ts';
-import { images, instances } from '../../../src/api/generated/resources.ts';
+import { images, instances, maintenanceReviews } from '../../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { requestOnce } from '../../../src/runtime/request.ts';
+import { createTestClient } from '../../support/api-client.ts';
 import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { cookieOf, musterPath, openShellSocket } from '../../support/web-bench.ts';
 
 const { signal } = new AbortController();
 const manifests = [path.join(import.meta.dirname, '..', '..', '..', 'manifests', 'default')];
@@ -79,6 +81,62 @@ describe('daemon: sessions in instances', function () {
       });
     });
   }
+
+  const loginAt = (member: string) => readKubeconfig(path.join(cluster.dataDir(member), 'admin.kubeconfig'));
+
+  it("keeps a browser's shell through any member, until its person signs out", async () => {
+    const { server, caPem } = loginAt('n1');
+    const browser = createTestClient(server, { caPem });
+    const code = (await muster('n1', ['ui', '--link'])).stdout.trim().split('=')[1];
+    const cookie = cookieOf(await browser.send('POST', '/ui/session', { code }));
+    const exec = `${musterPath}/namespaces/default/instances/on-n2/exec?command=cat&stdin=true&stdout=true&tty=true`;
+    const openAt = (origin: string) =>
+      openShellSocket(`${origin}${exec}&keep=abcdefgh`, { ca: caPem, origin, headers: { cookie } });
+    const first = await openAt(server);
+    await first.type('one');
+    first.socket.terminate();
+    const second = await openAt(loginAt('n2').server);
+    await second.type('two');
+    const third = await openAt(server);
+    await third.type('three');
+    assert.deepEqual([await second.closed, third.shown()], [4000, 'onetwothree']);
+    third.socket.close(1000);
+    await third.closed;
+    const fourth = await openAt(server);
+    await fourth.type('four');
+    assert.equal(fourth.shown(), 'four');
+    await browser.send('DELETE', '/ui/session', undefined, { cookie }).finally(() => browser.close());
+    await fourth.closed;
+  });
+
+  it('tells what the instances of all members use, and what the loss of one would cost', async () => {
+    const request = { method: 'GET', path: `${musterPath}/usages` } as const;
+    const used = await requestOnce<Record<'instances' | 'members', object>>(
+      loginAt('n1'),
+      request,
+      30_000,
+      signal,
+    );
+    assert.deepEqual([Object.keys(used.members), Object.keys(used.instances).length], [['n1', 'n2'], 2]);
+    const { apiVersion, kind } = maintenanceReviews;
+    for (const [action, member, want] of [
+      ['Fail', 'n1', 'the quorum is lost; instances healed: 0, down: 1'],
+      ['Fail', 'n2', 'the quorum holds; instances healed: 0, down: 1'],
+      ['Remove', 'n2', 'it leaves when its instances are gone: default/on-n2'],
+    ] as const) {
+      const api = cluster.api('n1');
+      const asked = {
+        apiVersion,
+        kind,
+        metadata: { name: `${action.toLowerCase()}-${member}` },
+        spec: { action, member },
+      };
+      await api.create(maintenanceReviews, asked, signal);
+      const look = async () =>
+        (await api.get(maintenanceReviews, asked.metadata, signal))?.status?.conditions?.[0]?.message;
+      assert.equal(await eventually('an answer', look, 30_000), want);
+    }
+  });
 
   const kubectl = (program: string, member: string, args: readonly string[]) => {
     const kubeconfig = path.join(cluster.dataDir(member), 'admin.kubeconfig');

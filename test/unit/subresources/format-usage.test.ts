@@ -10,6 +10,7 @@ describe('subresources/format-usage', () => {
         type: 'container' as const,
         name: 'web',
         cpuCount: 1,
+        bytesPerSecond: { read: 0, written: 0, received: 0, sent: 0 },
         cpuSeconds: 2.5,
         memoryBytes: 100,
         memoryLimitBytes: 300,

@@ -9,6 +9,7 @@ function usedIn(minutes: number) {
     type: 'container' as const,
     name: 'web',
     cpuCount: 0,
+    bytesPerSecond: { read: 0, written: 0, received: 0, sent: 0 },
     memoryBytes: 5,
     processCount: 2,
     interfaces: {},
