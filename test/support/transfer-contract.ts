@@ -57,7 +57,7 @@ export async function runInVolume(
   return execFileSync(program, args, { encoding: 'utf8' });
 }
 
-function sourceOf({ driver, pool }: TransferEnd): VolumeSource {
+export function sourceOf({ driver, pool }: TransferEnd): VolumeSource {
   return (call, until, input) => driver.send(pool, { volume: sent, call, input }, until);
 }
 

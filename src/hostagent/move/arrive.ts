@@ -137,6 +137,7 @@ async function copy(
       tag: tagReceiver(memberName),
       isChanging: !isLast,
       isLeftOut: isLive,
+      isLimited: parts.rootBytes !== undefined,
       sizeBytes: rootSizeOf(parts),
     },
     signal,

@@ -24,6 +24,8 @@ export interface Trees {
   removeAtOnce?(folder: string, signal: AbortSignal): Promise<boolean>;
   /** Undefined: as much as there is. */
   limit(folder: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
+  /** Where not every pool can `limit`: fails as that would, and leaves the tree without a limit. */
+  tryLimit?(folder: string, signal: AbortSignal): Promise<void>;
 }
 
 export interface TreeDriverDeps extends UnpackTools {

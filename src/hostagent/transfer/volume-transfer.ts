@@ -77,6 +77,8 @@ export interface Reception {
   readonly tag: string;
   /** See `VolumeSpec`; by default that of the offer. */
   readonly sizeBytes?: number | undefined;
+  /** It gets a limit afterwards: a pool that has none says so in a first pass, and not after the instance was stopped. */
+  readonly isLimited?: boolean;
   /** Only the snapshots are fetched: the volume itself comes by another way. */
   readonly isLeftOut?: boolean;
   /** The volume will be replaced in the same way again: a driver may keep what makes that short. */

@@ -18,6 +18,7 @@ import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { StorageDriver } from '../../../src/hostagent/storage/driver.ts';
+import { readOffer } from '../../../src/hostagent/transfer/volume-transfer.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 import { mountSmallDisk } from '../../support/small-disk.ts';
 import {
@@ -25,6 +26,7 @@ import {
   received,
   runInVolume,
   sent,
+  sourceOf,
   transferOnce,
   type TransferEnd,
 } from '../../support/transfer-contract.ts';
@@ -196,6 +198,27 @@ describe('host: hostagent: transfers', function () {
     await runInVolume(from, sent, 'btrfs subvolume create inner');
     await transferOnce(from, to, false);
     assert.equal(await runInVolume(to, received, 'cat ../tpm-1'), 'new');
+  });
+
+  it('says while the instance still runs whether a folder can get its size', async () => {
+    await using pair = await prepare('dir', 'dir', 'echo some >file');
+    const { from, to } = pair;
+    const judge = (work: Promise<unknown>) =>
+      work.then(
+        () => 'can',
+        (error: unknown) => (isHostError(error, 'NotSupported') ? 'cannot' : error),
+      );
+    const source = sourceOf(from);
+    const pass = { volume: received, source, offer: await readOffer(source, signal), tag: 'test' };
+    // Both pools lie on the file system of this machine, which may have project quotas.
+    assert.equal(
+      await judge(
+        to.driver.receive(to.pool, { ...pass, isChanging: true, isLimited: true }, signal, () => undefined),
+      ),
+      await judge(
+        from.driver.apply(from.pool, { action: 'limitVolume', name: sent, sizeBytes: mib }, signal),
+      ),
+    );
   });
 
   it('refuses a path that rsync cannot carry while the instance still runs', async () => {

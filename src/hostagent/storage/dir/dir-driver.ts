@@ -46,6 +46,16 @@ function createFolders({
   const make: Trees['make'] = async (folder, signal) => {
     await files.run(diskProgram, ['project', folder], signal);
   };
+  const limit: Trees['limit'] = async (folder, sizeBytes, signal) => {
+    // To the kernel 0 is no limit.
+    const bytes = sizeBytes === undefined ? 0 : Math.max(1, sizeBytes);
+    const answer = (await files.run(diskProgram, ['limit', folder, `${bytes}`], signal)).trim();
+    if (answer === '' || sizeBytes === undefined) return;
+    throw new HostError(
+      'NotSupported',
+      `limiting ${folder}: ${answer === 'no-project' ? noProject : noQuotas}`,
+    );
+  };
   return {
     areCopiedAtOnce: false,
     rootOf: ({ base }) => base,
@@ -59,15 +69,10 @@ function createFolders({
       await copyFiles(commands, { ...trees, ids: workerOf(own, idMap) }, signal);
       await flushFiles(files, folder, signal);
     },
-    async limit(folder, sizeBytes, signal) {
-      // To the kernel 0 is no limit.
-      const bytes = sizeBytes === undefined ? 0 : Math.max(1, sizeBytes);
-      const answer = (await files.run(diskProgram, ['limit', folder, `${bytes}`], signal)).trim();
-      if (answer === '' || sizeBytes === undefined) return;
-      throw new HostError(
-        'NotSupported',
-        `limiting ${folder}: ${answer === 'no-project' ? noProject : noQuotas}`,
-      );
+    limit,
+    async tryLimit(folder, signal) {
+      await limit(folder, 1, signal);
+      await limit(folder, undefined, signal);
     },
     async remove(folder, signal) {
       // What somebody mounted below it is theirs.
