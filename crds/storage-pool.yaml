@@ -125,8 +125,7 @@ spec:
                 driver:
                   description: >-
                     What keeps the volumes. Local, each member its own: dir, btrfs, lvm, zfs. Remote, every member the
-                    same: ceph, cephfs, cephobject, linstor, powerflex, powerstore, pure, alletra, truenas. Cannot be
-                    changed.
+                    same: ceph, cephfs. LXD's other drivers are known by name, and refused. Cannot be changed.
                   type: string
                   enum:
                     [

@@ -16,7 +16,7 @@ export interface StoragePool {
  */
 export interface StoragePoolSpec {
   /**
-   * What keeps the volumes. Local, each member its own: dir, btrfs, lvm, zfs. Remote, every member the same: ceph, cephfs, cephobject, linstor, powerflex, powerstore, pure, alletra, truenas. Cannot be changed.
+   * What keeps the volumes. Local, each member its own: dir, btrfs, lvm, zfs. Remote, every member the same: ceph, cephfs. LXD's other drivers are known by name, and refused. Cannot be changed.
    */
   driver:
     | 'dir'

@@ -148,7 +148,10 @@ export function createInstanceDisks({
   async function requirePlace(pool: string): Promise<LocatedPool> {
     const place = await placeOf(pool);
     if (place === undefined)
-      throw new HostError('NotFound', `looking for a volume: this host has no pool ${pool}`);
+      throw new HostError(
+        'NotFound',
+        `looking for a volume: this member has no pool ${pool}; "muster storage list" shows the pools`,
+      );
     return place;
   }
 

@@ -68,6 +68,10 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     assert(!existsSync(pool.source));
   });
 
+  it('says which size it needs at least', async () => {
+    await assert.rejects(apply(build('tiny'), { ...create, sizeBytes: 2 ** 20 }), /needs a size of 256MiB/);
+  });
+
   it('is not made anew when its file is gone, and not taken for another one’s', async () => {
     const [pool, other] = [build('gone'), build('other')];
     await apply(pool, create);

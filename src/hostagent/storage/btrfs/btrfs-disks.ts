@@ -25,6 +25,8 @@ export interface BtrfsDisks {
 }
 
 const formatMs = 60_000;
+/** The kernel resizes no btrfs to less. */
+const leastMebibytes = 256;
 // So much of the UUID of a file is the pool's uid. The rest differs: members may share a kernel, which takes each UUID once.
 const ownChars = 24;
 
@@ -88,6 +90,11 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     const { name, source, uid } = pool;
     if ((await files.list(source, signal)).length > 0) throw occupied(pool, 'there is a file already');
     const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
+    if (size < leastMebibytes * 1024 ** 2)
+      throw new HostError(
+        'NotSupported',
+        `creating pool ${name}: btrfs needs a size of ${leastMebibytes}MiB at least`,
+      );
     const uuid = uid.slice(0, ownChars) + crypto.randomUUID().slice(ownChars);
     await script(makeFileScript, [source, `${size}`, uuid, name], signal, formatMs);
   }

@@ -1,3 +1,4 @@
+import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolSettings } from '../driver.ts';
 
 type Access = Pick<NonNullable<PoolSettings['ceph']>, 'configFile' | 'user'>;
@@ -5,6 +6,21 @@ type Access = Pick<NonNullable<PoolSettings['ceph']>, 'configFile' | 'user'>;
 /** Keys stay in the member's own files, where Ceph's tools find them. */
 export function readLogin({ configFile = '/etc/ceph/ceph.conf', user = 'admin' }: Access = {}) {
   return { configFile, user };
+}
+
+/** Throws what a tool threw; in plain words where the member was never told of its Ceph, which most people meet first. */
+export function explainLogin(access: Access | undefined, error: unknown): never {
+  if (
+    !isHostError(error, 'CommandFailed') ||
+    error.failed?.stderrTail.includes('unable to open config file') !== true
+  )
+    throw error;
+  const { configFile, user } = readLogin(access);
+  throw new HostError(
+    error.code,
+    `reaching Ceph: this member cannot read ${configFile}; each member needs that file, and the keyring of client.${user}`,
+    { failed: error.failed },
+  );
 }
 
 /** As each of those tools takes it. */

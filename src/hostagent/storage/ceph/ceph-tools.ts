@@ -1,7 +1,7 @@
 import { isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { listLoginArgs } from './ceph-login.ts';
+import { explainLogin, listLoginArgs } from './ceph-login.ts';
 
 type Tool = (args: readonly string[], timeoutMs?: number) => Promise<string>;
 
@@ -34,7 +34,9 @@ export function createCephTools(
   const tool =
     (program: string, last: readonly string[]): Tool =>
     (args, timeoutMs = answerMs) =>
-      files.run(program, [...login, ...args, ...last], signal, timeoutMs);
+      files
+        .run(program, [...login, ...args, ...last], signal, timeoutMs)
+        .catch((error: unknown) => explainLogin(pool.settings?.ceph, error));
   return {
     files,
     pool,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { HostError } from '../../../../src/hostagent/exec/host-error.ts';
+import { explainLogin } from '../../../../src/hostagent/storage/ceph/ceph-login.ts';
 import { unlessSaid } from '../../../../src/hostagent/storage/ceph/ceph-tools.ts';
 
 const logged =
@@ -13,6 +14,16 @@ describe('hostagent/storage/ceph/ceph-tools', () => {
   it('knows a complaint that lines of the log have torn apart', async () => {
     const said = `rbd: clone error: ${logged}${logged}(2) No such file or directory\n`;
     assert.equal(await unlessSaid(absence, fail(said)), undefined);
+  });
+
+  it('says what a member needs that has no configuration of Ceph', async () => {
+    const explained = (said: string) =>
+      fail(said).catch((error: unknown) => explainLogin({ user: 'muster' }, error));
+    await assert.rejects(
+      explained('global_init: unable to open config file from search list /etc/ceph/ceph.conf'),
+      /cannot read \/etc\/ceph\/ceph\.conf; .* keyring of client\.muster/,
+    );
+    await assert.rejects(explained('rbd: timed out'), /running rbd/);
   });
 
   it('passes on any other', async () => {

@@ -1,6 +1,7 @@
 import { basename, dirname, join, relative } from 'node:path';
 import type { PoolRef } from '../../driver.ts';
 import type { PoolFiles } from '../../pool-files.ts';
+import { explainLogin } from '../ceph-login.ts';
 import { describeCephFuse, describeSnapshotFuse, locateInCephfs } from './ceph-fuse.ts';
 
 // A member mounts each pool twice. What tenants have named is written and removed only where ".snap" is a name like any other.
@@ -36,11 +37,9 @@ export function createPoolMounts(files: PoolFiles, directory: string) {
       const servers = { [filesMount]: describeCephFuse, [snapshotsMount]: describeSnapshotFuse };
       for (const [mount, describe] of Object.entries(servers)) {
         const server = describe(pool.settings?.cephfs, dirname(pathOf(pool)));
-        await files.run(
-          'sh',
-          ['-c', mountScript, 'mount', join(directory, pool.name, mount), ...server],
-          signal,
-        );
+        await files
+          .run('sh', ['-c', mountScript, 'mount', join(directory, pool.name, mount), ...server], signal)
+          .catch((error: unknown) => explainLogin(pool.settings?.cephfs, error));
       }
     },
     unmount: async (pool: PoolRef, signal: AbortSignal): Promise<void> => {
