@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { imageType } from '../../api/defaults.ts';
+import { imageType, wantsRunning } from '../../api/defaults.ts';
 import { expandInstance } from '../../api/expand-instance.ts';
-import type { InstanceDevice } from '../../api/generated/instance.ts';
+import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
 import {
   clusterGroups,
   images,
@@ -48,13 +48,18 @@ export async function launchInstance(
   const { apiVersion, kind } = instances;
   const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };
   const created = await clusterApi.create(instances, wanted, signal);
-  console.error(`Launching ${name}`);
-  if (wishes.wait === false) return;
-  const launched = await waitForInstance(connection, created, { judge: judgeProgress, done: 'runs' });
+  console.error(`${wishes.start === false ? 'Making' : 'Launching'} ${name}`);
+  if (wishes.wait !== false) await awaitLaunch(connection, created);
+}
+
+async function awaitLaunch(connection: ClusterConnection, created: Instance): Promise<void> {
+  const { name } = created.metadata;
+  const done = wantsRunning(created.spec) ? 'runs' : 'is made';
+  const launched = await waitForInstance(connection, created, { judge: judgeProgress, done });
   if (launched === undefined) throw new Error(`${name} was deleted meanwhile`);
   const { status } = launched;
   const address = status?.addresses?.[0]?.address;
-  console.error(`${name} runs on ${status?.member ?? ''}${address === undefined ? '' : ` at ${address}`}`);
+  console.error(`${name} ${done} on ${status?.member ?? ''}${address === undefined ? '' : ` at ${address}`}`);
 }
 
 async function findImage(

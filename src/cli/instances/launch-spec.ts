@@ -17,6 +17,8 @@ export interface LaunchWishes {
   readonly target?: string;
   readonly empty?: boolean;
   readonly vm?: boolean;
+  /** `--no-start` makes it false. */
+  readonly start?: boolean;
 }
 
 /** `findDevice` knows the devices that the profiles bring: one that is only changed here keeps the rest of itself. */
@@ -30,6 +32,7 @@ export function buildLaunchSpec(
   return {
     image,
     ...(wishes.vm === true ? { type: 'virtual-machine' } : {}),
+    ...(wishes.start === false ? { running: false } : {}),
     ...(profiles === undefined ? {} : { profiles: [...profiles] }),
     ...readPlacement(wishes),
     ...(wishes.config.length === 0 ? {} : configChangeFor(readKeyValues(wishes.config))),
@@ -63,13 +66,16 @@ function readDevices(
     ...(storage === undefined ? [] : [`root,type=disk,path=/,pool=${storage}`]),
     ...device,
   ];
-  return asked.map((text) => {
+  // Several flags may speak of one device, as --storage and --device root,size=... do.
+  const fields = new Map<string, Readonly<Record<string, string>>>();
+  for (const text of asked) {
     const [name = '', ...words] = text.split(',');
     if (name === '' || name.includes('=') || words.length === 0) {
       throw new UsageError(`--device "${text}": write a name and its settings, such as root,pool=fast`);
     }
-    return [name, readDevice(name, Object.fromEntries(readKeyValues(words)), findDevice(name))] as const;
-  });
+    fields.set(name, { ...fields.get(name), ...Object.fromEntries(readKeyValues(words)) });
+  }
+  return [...fields].map(([name, given]) => [name, readDevice(name, given, findDevice(name))] as const);
 }
 
 function readDevice(

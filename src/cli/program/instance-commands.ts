@@ -68,6 +68,7 @@ function addLaunchCommand(program: Command): void {
     .option('--network <network>', 'where its eth0 is')
     .option('--target <member>', 'where it goes; @GROUP is one of a group of members')
     .option('--placement-group <name>', 'the PlacementGroup that keeps it apart from others, or with them')
+    .option('--no-start', 'only make it, as "lxc init" does')
     .option('--vm', 'a virtual machine')
     .option('--empty', 'a virtual machine without an image, to be installed from an ISO: give only its name')
     .addOption(namespaceOption())
