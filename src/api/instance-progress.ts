@@ -55,8 +55,14 @@ export function judgeChange(instance: Instance): Progress {
   if (progress.kind === 'waiting') {
     return progress.isStalled ? { kind: 'done', lacks: progress.message } : progress;
   }
-  const prepared = findCondition(instance.status, 'Prepared');
-  return prepared?.reason === 'RestartNeeded' ? { kind: 'done', lacks: prepared.message } : progress;
+  const lacks = findDeferred(instance);
+  return lacks === undefined ? progress : { kind: 'done', lacks };
+}
+
+/** What was changed and takes a restart, or a move. */
+export function findDeferred({ status }: Instance): string | undefined {
+  const { reason = '', message } = findCondition(status, 'Prepared') ?? {};
+  return ['MoveNeeded', 'RestartNeeded'].includes(reason) ? message : undefined;
 }
 
 export function judgeFrozen(instance: Instance): Progress {

@@ -2,7 +2,7 @@ import { findCondition } from '../../api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import { describeHealed } from '../../api/describe-healed.ts';
 import type { Instance, InstanceResources } from '../../api/generated/instance.ts';
-import { judgeProgress } from '../../api/instance-progress.ts';
+import { findDeferred, judgeProgress } from '../../api/instance-progress.ts';
 
 /** The same as `lxc info` in its order, and what is missing when something is. The resources are those with the profiles'. */
 export function describeInstance(instance: Instance, resources: InstanceResources = {}): string {
@@ -22,17 +22,11 @@ export function describeInstance(instance: Instance, resources: InstanceResource
     ['Started', status?.startedAt],
     ...(status?.addresses ?? []).map((one) => ['Address', `${one.address} (${one.interface})`] as const),
     ...Object.entries(resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
-    ['Changed', whatWaits(instance)],
+    ['Changed', findDeferred(instance)],
     ...describeHealing(instance),
     ['Description', spec.description],
   ];
   return lines.map(([title, value]) => (value === undefined ? '' : `${title}: ${value}\n`)).join('');
-}
-
-/** What was changed and takes a restart. */
-function whatWaits({ status }: Instance): string | undefined {
-  const prepared = findCondition(status, 'Prepared');
-  return prepared?.reason === 'RestartNeeded' ? prepared.message : undefined;
 }
 
 function describeHealing({ status }: Instance): readonly (readonly [string, string | undefined])[] {

@@ -120,10 +120,12 @@ const reasonsForPeople: ReadonlySet<string> = new Set([
   ...['NameTaken', 'ProtectedFromDeletion', 'ProtectedFromStart', 'RootDiskGone', 'SnapshotNotFound'],
 ]);
 
-function sayPrepared({ resolution, observed, progress, stored }: Pass, failure: string | undefined): Saying {
+function sayPrepared(pass: Pass, failure: string | undefined): Saying {
+  const { resolution, observed, progress, stored, disk } = pass;
   if (resolution.kind === 'blocked') return sayBlocked(resolution, observed, stored);
   if (progress !== undefined) return { status: 'False', reason: 'Preparing', message: progress };
-  if (observed !== undefined) return sayWaiting(observed);
+  if (observed !== undefined)
+    return sayWaiting(observed) ?? sayPool(disk?.pool, resolution.parts.pool.metadata.name);
   return failure === undefined
     ? { status: 'False', reason: 'Preparing', message: '' }
     : { status: 'False', reason: 'Failed', message: failure };
@@ -144,9 +146,16 @@ function sayBlocked(
 }
 
 /** What was changed and does not hold yet. */
-function sayWaiting({ runsWith, spec, state }: InstanceObservation): Saying {
+function sayWaiting({ runsWith, spec, state }: InstanceObservation): Saying | undefined {
   const changes = state === 'Running' && runsWith && spec ? findChanges(runsWith, spec).atNextStart : [];
-  if (changes.length === 0) return { status: 'True', reason: 'Prepared', message: '' };
+  if (changes.length === 0) return undefined;
   const message = `takes effect at the next start: ${changes.join(', ')}`;
   return { status: 'True', reason: 'RestartNeeded', message };
+}
+
+/** A disk stays in the pool where it was made, whichever is named by now. */
+function sayPool(actual: string | undefined, named: string): Saying {
+  if (actual === undefined || actual === named) return { status: 'True', reason: 'Prepared', message: '' };
+  const message = `its root disk is in pool ${actual}, and comes to pool ${named} only by a move to another member`;
+  return { status: 'True', reason: 'MoveNeeded', message };
 }

@@ -150,4 +150,21 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     assert.deepEqual([code === 0, complaint.includes('holds no root disks')], [false, true], complaint);
     assert.doesNotMatch(await succeed('list'), /rootless/);
   });
+
+  it('says that a root disk stays in its pool when another one is named', async () => {
+    await succeed('storage create second btrfs');
+    assert.match(await succeed('launch busybox stay --no-start'), /stay is made on n1/);
+    await succeed('device override stay root pool=second');
+    await eventually(
+      'a word about the pool',
+      async () => {
+        assert.match(
+          await succeed('info stay'),
+          /^Changed: its root disk is in pool local, and comes to pool second only by a move/m,
+        );
+        return true;
+      },
+      30_000,
+    );
+  });
 });
