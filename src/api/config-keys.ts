@@ -63,4 +63,6 @@ export const fieldOfConfigKey: ReadonlyMap<string, string> = new Map([
   ['security.protection.delete', 'spec.security.protectedFromDeletion'],
   ['security.protection.start', 'spec.security.protectedFromStart'],
   ['security.secureboot', 'spec.security.secureBoot'],
+  ['snapshots.expiry', 'spec.snapshots.expiry of an Instance'],
+  ['snapshots.schedule', 'spec.snapshots.schedule of an Instance'],
 ]);

@@ -1,10 +1,13 @@
 import { randomBytes } from 'node:crypto';
-import { storagePools, storageVolumes } from '../api/generated/resources.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
+import { members, storagePools, storageVolumes } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { isSharedDriver } from '../api/is-shared-driver.ts';
 import { nameInPool } from '../api/name-in-pool.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
+import { requireExisting } from './instances/require-existing.ts';
 import { UsageError } from './usage-error.ts';
+import { waitUntilMade } from './wait-until-ready.ts';
 
 export interface TargetFlags {
   /** The member whose volume of that name is meant. */
@@ -77,6 +80,34 @@ export async function getVolumeFor(
     if (found === undefined || !isSharedDriver(found.spec.driver)) throw error;
     return getVolume(connection, pool, name, {});
   }
+}
+
+/** A snapshot of a volume without a disk would stay, and keep some later moment. One that is being made is waited for. */
+export function requireMade(volume: StorageVolume): void {
+  const { status } = volume;
+  if (status?.path !== undefined || (status?.member !== undefined && !isTrue(status, 'Stalled'))) return;
+  const why =
+    status?.member === undefined ? 'no instance has used it' : findCondition(status, 'Ready')?.message;
+  throw new UsageError(
+    `volume "${nameInPool(volume)}" is not made yet${why === undefined ? '' : `: ${why}`}`,
+  );
+}
+
+export function requirePlace(
+  connection: ClusterConnection,
+  pool: string,
+  member: string | undefined,
+): Promise<void> {
+  return requireExisting(connection, connection.namespace, [
+    ['storage pool', storagePools, [pool]],
+    ['member', members, member === undefined ? [] : [member]],
+  ]);
+}
+
+/** Until a new one is ready. */
+export function waitForVolume(connection: ClusterConnection, created: StorageVolume): Promise<StorageVolume> {
+  const wayOut = `muster volume delete ${created.spec.pool} ${created.metadata.name}`;
+  return waitUntilMade(connection, storageVolumes, created, wayOut);
 }
 
 function memberOf({ spec, status }: StorageVolume): string | undefined {

@@ -21,6 +21,25 @@ export function waitUntilReady<T extends HasConditions>(
   return waitUntil(connection, resource, object, (seen) => isTrue(seen.status, 'Ready') && isDone(seen));
 }
 
+/** The same for what was just created, and stays also where it fails. `wayOut` is the command that deletes it. */
+export async function waitUntilMade<T extends HasConditions>(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  resource: Resource<T>,
+  created: T,
+  wayOut: string,
+): Promise<T> {
+  const seen = await waitUntil(
+    connection,
+    resource,
+    created,
+    (one) => isTrue(one.status, 'Ready') || isStalled(one),
+  );
+  if (isTrue(seen.status, 'Ready')) return seen;
+  throw new Error(
+    `${resource.kind} ${seen.metadata.name}: ${explainUnready(seen)}; it goes on once that is mended, "${wayOut}" gives up`,
+  );
+}
+
 /** The same for what need not be ready. */
 export async function waitUntil<T extends HasConditions>(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,

@@ -60,9 +60,17 @@ async function pushFile(
   try {
     (await ask(connection, remote, 'PUT', query, body)).resume();
   } catch (error) {
-    if (flags.createDirs === true || !isApiError(error, 'NotFound')) throw error;
-    throw new Error(`${error.message}; --create-dirs makes the folders that are missing`);
+    throw explainPush(error, remote, flags);
   }
+}
+
+function explainPush(error: unknown, { instance, path: place }: RemotePath, flags: FileFlags): unknown {
+  if (isApiError(error, 'BadRequest') && error.message.endsWith('on a directory'))
+    return new UsageError(
+      `${place} is a directory; write ${instance}${path.posix.join(place, 'NAME')}, or end it with a slash`,
+    );
+  if (flags.createDirs === true || !isApiError(error, 'NotFound')) return error;
+  return new Error(`${error.message}; --create-dirs makes the folders that are missing`);
 }
 
 async function pushTree(

@@ -4,7 +4,7 @@ import { profiles } from '../../api/generated/resources.ts';
 import { isRecord } from '../../base/is-record.ts';
 import { formatYaml } from '../yaml.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { translateDevice } from '../init/translate-device.ts';
+import { translateDevice, translateUnset } from '../init/translate-device.ts';
 import { openConfigured, type Configured } from '../instances/configured.ts';
 import { getInstance } from '../instances/instance-access.ts';
 import { readKeyValues } from '../key-values.ts';
@@ -36,6 +36,15 @@ export async function changeDevice(
   const remedy = `an instance changes one of a profile by "muster config device override"`;
   const { type } = requireDevice(owner, device, remedy);
   await owner.change({ devices: { [device]: readDevice(device, type, settings) } });
+}
+
+export async function unsetDeviceKey(owner: Configured, device: string, key: string): Promise<void> {
+  const { type } = requireDevice(
+    owner,
+    device,
+    'one of a profile is changed by "muster profile device unset"',
+  );
+  await owner.change({ devices: { [device]: translateUnset(type, key, device) } });
 }
 
 export async function removeDevice(owner: Configured, device: string): Promise<void> {

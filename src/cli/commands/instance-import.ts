@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { images, instances, snapshots } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import { exportedAnnotation } from '../../api/snapshot-content.ts';
 import { nameSnapshot } from '../../api/snapshot-names.ts';
+import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { openArchive, type ArchiveReader } from '../export/archive.ts';
 import {
@@ -22,6 +24,7 @@ import { choosePlace, type PlaceFlags } from '../instances/choose-place.ts';
 import { judgeProgress } from '../../api/instance-progress.ts';
 import { waitForSnapshot } from '../instances/snapshot-access.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
+import type { SizeFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** Makes an instance with its snapshots from what `muster export` has written; each disk is checked by its digest. */
@@ -29,7 +32,7 @@ export async function importInstance(
   connection: ClusterConnection,
   file: string,
   given: string | undefined,
-  flags: PlaceFlags,
+  flags: PlaceFlags & SizeFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   await using archive = await openExport(file);
@@ -53,9 +56,12 @@ export async function importInstance(
       member: where.placement?.member,
     },
     async (image) => {
-      const wanted = { ...head, spec: { ...specForImport(instance.spec, image), ...where } };
+      const spec = { ...specForImport(instance.spec, image), ...where };
+      const wanted = { ...head, spec: flags.size === false ? withoutRootSize(spec) : spec };
       const made = await clusterApi.create(instances, wanted, signal);
-      return waitForInstance(connection, made, { judge: judgeProgress, done: 'is made' });
+      return waitForInstance(connection, made, { judge: judgeProgress, done: 'is made' }).catch(
+        (error: unknown) => explainHalfImport(error, index.snapshots),
+      );
     },
   );
   if (created === undefined) throw new Error(`${name} was deleted meanwhile`);
@@ -68,6 +74,20 @@ export async function importInstance(
     await bringSnapshot(connection, archive, place, one);
   }
   console.error(`${name} is here with ${index.snapshots.length} snapshots; "muster start ${name}" starts it`);
+}
+
+function withoutRootSize(spec: InstanceSpec): InstanceSpec {
+  const changed = structuredClone(spec);
+  for (const { disk } of Object.values(changed.devices ?? {})) if (disk?.path === '/') delete disk.size;
+  return changed;
+}
+
+/** What was made goes on by itself once it can, but only this program brings its snapshots. */
+export function explainHalfImport(error: unknown, known: readonly ExportedSnapshot[]): never {
+  if (known.length === 0) throw error;
+  throw new Error(
+    `${describeError(error)}; its snapshots are not imported: for them, delete it and import it again`,
+  );
 }
 
 export function openExport(file: string): Promise<ArchiveReader> {

@@ -121,11 +121,14 @@ export async function removeSnapshot(
 /** Waits until it is taken. */
 export async function takeOne(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
-  { metadata: { name, namespace = '' } }: Instance,
+  { metadata: { name, namespace = '' }, status }: Instance,
   snapshot: string,
   expiry: string | undefined,
   stateful?: boolean,
 ): Promise<Snapshot> {
+  // The object would stay, and keep some later moment under a name that was meant for this one.
+  if (status?.imageDigest === undefined)
+    throw new UsageError(`${name} has no disk yet; "muster info ${name}" says what it waits for`);
   const of = { kind: 'Instance', name } as const;
   const order = { of, name: nameSnapshot({ instance: name, snapshot }), expiry, stateful };
   return takeSnapshotOf({ ...connection, namespace }, order);

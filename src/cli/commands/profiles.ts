@@ -4,7 +4,12 @@ import { instances, profiles } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getProfile, openConfigured, type Configured } from '../instances/configured.ts';
 import { getInstance } from '../instances/instance-access.ts';
-import { configChangeFor, configPatchFor, readConfigKey } from '../instances/instance-config.ts';
+import {
+  configChangeFor,
+  configPatchFor,
+  readConfigKey,
+  requireProfileKeys,
+} from '../instances/instance-config.ts';
 import { requireExisting } from '../instances/require-existing.ts';
 import { readKeyValues } from '../key-values.ts';
 import { formatObjects, type Column } from '../output.ts';
@@ -35,7 +40,9 @@ export async function createProfile(
   name: string,
   settings: readonly string[],
 ): Promise<void> {
-  await create(connection, name, configChangeFor(readKeyValues(settings)));
+  const values = readKeyValues(settings);
+  requireProfileKeys(values.keys());
+  await create(connection, name, configChangeFor(values));
 }
 
 export async function copyProfile(
@@ -66,10 +73,13 @@ export function printProfileKey({ spec }: Configured, key: string): void {
 }
 
 export async function setProfileKeys({ change }: Configured, settings: readonly string[]): Promise<void> {
-  await change(configPatchFor(readKeyValues(settings)));
+  const values = readKeyValues(settings);
+  requireProfileKeys(values.keys());
+  await change(configPatchFor(values));
 }
 
 export async function unsetProfileKey({ change }: Configured, key: string): Promise<void> {
+  requireProfileKeys([key]);
   await change(configChangeFor([[key, undefined]]));
 }
 

@@ -8,7 +8,7 @@ import { readKeyValues } from '../key-values.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
-import { waitUntilReady } from '../wait-until-ready.ts';
+import { waitUntilMade } from '../wait-until-ready.ts';
 import { readPoolSettings } from './pool-settings.ts';
 
 const columns: readonly Column<StoragePool>[] = [
@@ -30,11 +30,15 @@ export async function listPools(
   process.stdout.write(formatObjects(items, columns, output));
 }
 
-/** What each member has of it. */
-export async function printPool({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
+async function getPool({ clusterApi, signal }: ClusterConnection, name: string): Promise<StoragePool> {
   const pool = await clusterApi.get(storagePools, { name }, signal);
-  if (pool === undefined)
-    throw new UsageError(`there is no storage pool "${name}"; "muster storage list" shows them`);
+  if (pool !== undefined) return pool;
+  throw new UsageError(`there is no storage pool "${name}"; "muster storage list" shows them`);
+}
+
+/** What each member has of it. */
+export async function printPool(connection: ClusterConnection, name: string): Promise<void> {
+  const pool = await getPool(connection, name);
   const inGibibytes = (bytes: number | undefined): string =>
     bytes === undefined ? '' : `${(bytes / gibibyte).toFixed(2)}GiB`;
   const rows = (pool.status?.members ?? []).map((part) => [
@@ -69,12 +73,30 @@ export async function createPool(
   }; // the API refuses others
   const pool = { apiVersion, kind, metadata: { name }, spec };
   const created = await connection.clusterApi.create(storagePools, pool, connection.signal);
-  await waitUntilReady(connection, storagePools, created);
+  await waitUntilMade(connection, storagePools, created, `muster storage delete ${name}`);
   console.error(`Storage pool ${name} is there on every member that is online`);
+}
+
+/** The API says which settings can be changed. */
+export async function changePool(
+  connection: ClusterConnection,
+  name: string,
+  words: readonly string[],
+): Promise<void> {
+  const { source, ...others } = Object.fromEntries(readKeyValues(words));
+  if (source !== undefined)
+    throw new UsageError(`a source is one member's: see spec.members in "kubectl edit storagepool ${name}"`);
+  const spec = readPoolSettings(others);
+  await getPool(connection, name);
+  await connection.clusterApi.mergePatch(storagePools, { name }, { spec }, {}, connection.signal);
+  console.error(
+    `Storage pool ${name} is changed; "muster storage info ${name}" says what each member has made of it`,
+  );
 }
 
 export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {
   const { clusterApi, signal } = connection;
+  await getPool(connection, name);
   // The API would accept the deletion, which cannot be taken back.
   const users = await listUsers(connection, name);
   if (users.length > 0) {

@@ -11,15 +11,23 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 import { expandSpec } from '../instances/expand-spec.ts';
 import { tellHindrance } from '../instances/find-hindrance.ts';
 import { getInstance } from '../instances/instance-access.ts';
-import { getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
-import { readKeyValues } from '../key-values.ts';
+import { describeSnapshots, getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';
 import { UsageError } from '../usage-error.ts';
-import { getVolume, getVolumeFor, makeVolume, type TargetFlags } from '../volume-access.ts';
+import {
+  getVolume,
+  getVolumeFor,
+  makeVolume,
+  requireMade,
+  requirePlace,
+  waitForVolume,
+  type TargetFlags,
+} from '../volume-access.ts';
 import { waitUntilReady } from '../wait-until-ready.ts';
 import { removeSnapshot } from './instance-snapshots.ts';
+import { readVolumePatch, readVolumeSettings } from './volume-settings.ts';
 
 const columns: readonly Column<StorageVolume>[] = [
   { title: 'POOL', cell: ({ spec }) => spec.pool },
@@ -42,6 +50,29 @@ export async function listVolumes(
   process.stdout.write(formatObjects(chosen, columns, output));
 }
 
+export async function printVolume(
+  connection: ClusterConnection,
+  pool: string,
+  name: string,
+  flags: TargetFlags,
+): Promise<void> {
+  const volume = await getVolume(connection, pool, name, flags);
+  const { spec, status } = volume;
+  const ready = findCondition(status, 'Ready');
+  const lines = Object.entries({
+    Name: nameInPool(volume),
+    Pool: spec.pool,
+    Member: status?.member,
+    Waiting: ready?.status === 'False' ? ready.message : undefined,
+    Content: spec.contentType ?? 'filesystem',
+    Size: spec.size,
+    'Used by': (await listUsers(connection, volume)).join(', ') || 'none',
+    Schedule: spec.snapshots?.schedule,
+    Description: spec.description,
+  }).map(([title, value]) => (value === undefined ? '' : `${title}: ${value}\n`));
+  process.stdout.write(lines.join('') + describeSnapshots(await listSnapshots(connection, volume)));
+}
+
 export async function createVolume(
   connection: ClusterConnection,
   pool: string,
@@ -49,18 +80,19 @@ export async function createVolume(
   words: readonly string[],
   { target, type }: TargetFlags & { readonly type?: 'block' | 'filesystem' },
 ): Promise<void> {
-  const { size = type === 'block' ? '10GiB' : undefined, shared } = readSettings(words);
+  const { size = type === 'block' ? '10GiB' : undefined, ...settings } = readVolumeSettings(words);
+  await requirePlace(connection, pool, target);
   const spec = {
-    ...{ pool, size, shared, contentType: type },
+    ...{ pool, size, ...settings, contentType: type },
     ...(target === undefined ? {} : { member: target }),
   };
   const created = await makeVolume(connection, name, spec);
-  if (target !== undefined) await waitUntilReady(connection, storageVolumes, created);
+  if (target !== undefined) await waitForVolume(connection, created);
   const where = target ?? 'the member of the first instance that uses it';
   console.error(`Volume ${name} is made on ${where}`);
 }
 
-export async function resizeVolume(
+export async function changeVolume(
   connection: ClusterConnection,
   pool: string,
   volume: string,
@@ -68,7 +100,7 @@ export async function resizeVolume(
   flags: TargetFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const spec = readSettings(words);
+  const spec = readVolumePatch(words);
   const { name } = (await getVolume(connection, pool, volume, flags)).metadata;
   const changed = await clusterApi.mergePatch(storageVolumes, { namespace, name }, { spec }, {}, signal);
   if (changed.status?.member === undefined) return;
@@ -80,14 +112,14 @@ export async function resizeVolume(
   );
 }
 
-function readSettings(words: readonly string[]): Pick<StorageVolume['spec'], 'shared' | 'size'> {
-  const { size, 'security.shared': shared, ...others } = Object.fromEntries(readKeyValues(words));
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined)
-    throw new UsageError(`a volume has no setting "${unknown}"; there is size, and security.shared`);
-  if (![undefined, 'true', 'false'].includes(shared))
-    throw new UsageError('security.shared is true or false');
-  return { size, shared: shared === undefined ? undefined : shared === 'true' };
+export function unsetVolumeKey(
+  connection: ClusterConnection,
+  pool: string,
+  volume: string,
+  key: string,
+  flags: TargetFlags,
+): Promise<void> {
+  return changeVolume(connection, pool, volume, [`${key}=`], flags);
 }
 
 export async function deleteVolume(
@@ -188,6 +220,7 @@ export async function snapshotVolume(
   { expiry, target }: TargetFlags & { readonly expiry?: string },
 ): Promise<void> {
   const found = await getVolume(connection, pool, volume, { target });
+  requireMade(found);
   const { metadata } = found;
   const snapshot = given ?? chooseName(await listSnapshots(connection, found));
   const name = nameVolumeSnapshot(metadata.name, snapshot);

@@ -1,19 +1,24 @@
 import { randomBytes } from 'node:crypto';
-import { members, storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { diskEntry } from '../export/export-index.ts';
-import { requireExisting } from '../instances/require-existing.ts';
 import { getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
+import type { SizeFlags } from '../program/flags.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';
 import { namesLink, transferVolume, type TransferFlags } from '../replication/transfer.ts';
 import { UsageError } from '../usage-error.ts';
-import { getVolume, makeVolume, type TargetFlags } from '../volume-access.ts';
-import { waitUntilReady } from '../wait-until-ready.ts';
+import {
+  getVolume,
+  makeVolume,
+  requireMade,
+  requirePlace,
+  waitForVolume,
+  type TargetFlags,
+} from '../volume-access.ts';
 import { writeExport } from './instance-export.ts';
-import { bringSnapshot, openExport, readIndex, withImage } from './instance-import.ts';
+import { bringSnapshot, explainHalfImport, openExport, readIndex, withImage } from './instance-import.ts';
 import { removeSnapshot } from './instance-snapshots.ts';
 import { indexIso, openIso } from '../export/iso-export.ts';
 
@@ -22,8 +27,10 @@ export async function copyVolume(
   connection: ClusterConnection,
   source: string,
   target: string,
-  flags: TargetFlags & TransferFlags & { readonly destinationTarget?: string },
+  flags: SizeFlags & TargetFlags & TransferFlags & { readonly destinationTarget?: string },
 ): Promise<void> {
+  if (namesLink(source, target) && flags.size === false)
+    throw new UsageError('--no-size is served only within a cluster');
   if (namesLink(source, target)) return transferVolume(connection, 'Copy', [source, target], flags);
   if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
   const { fromPool, fromVolume, snapshot, pool, name } = parseWords(source, target);
@@ -35,11 +42,12 @@ export async function copyVolume(
     ? takePassing(connection, volume, 'copy')
     : getSnapshot(connection, volume, snapshot.join('/')));
   const from = { kind: 'Snapshot', name: taken.metadata.name } as const;
-  const { contentType, size } = volume.spec;
+  const { contentType } = volume.spec;
+  const size = flags.size === false ? undefined : volume.spec.size;
   // It goes to its snapshot by itself, and a Restriction may forbid naming a member.
   const spec = { pool, member: flags.destinationTarget, from, contentType, size };
   const created = await makeVolume(connection, name, spec, member);
-  await waitUntilReady(connection, storageVolumes, created);
+  await waitForVolume(connection, created);
   if (isPassing) await removeSnapshot(connection, taken);
   console.error(`${target} holds what ${source} does`);
 }
@@ -74,7 +82,11 @@ export async function importVolume(
   pool: string,
   file: string,
   given: string | undefined,
-  { target, type = /\.iso$/i.test(file) ? 'iso' : 'backup' }: TargetFlags & { readonly type?: string },
+  {
+    target,
+    type = /\.iso$/i.test(file) ? 'iso' : 'backup',
+    ...flags
+  }: SizeFlags & TargetFlags & { readonly type?: string },
 ): Promise<void> {
   await using archive = await (type === 'iso' ? openIso(file) : openExport(file));
   const { volume, disk, snapshots } = await (type === 'iso'
@@ -94,13 +106,13 @@ export async function importVolume(
         pool,
         member,
         from,
-        size,
+        size: flags.size === false ? undefined : size,
         contentType,
         shared,
         description,
         snapshots: schedule,
       });
-      return waitUntilReady(connection, storageVolumes, made);
+      return waitForVolume(connection, made).catch((error: unknown) => explainHalfImport(error, snapshots));
     },
   );
   const { member } = spec;
@@ -118,22 +130,11 @@ export async function importVolume(
 /** It expires, in case this program does not live to delete it. */
 function takePassing(
   connection: ClusterConnection,
-  { metadata: { name }, status }: StorageVolume,
+  volume: StorageVolume,
   purpose: string,
 ): Promise<Snapshot> {
-  if (status?.member === undefined)
-    throw new UsageError(`volume "${name}" is not made yet: no instance has used it`);
+  requireMade(volume);
+  const { name } = volume.metadata;
   const passing = nameVolumeSnapshot(name, `${purpose}-${randomBytes(3).toString('hex')}`);
   return takeSnapshotOf(connection, { of: { kind: 'StorageVolume', name }, name: passing, expiry: '1d' });
-}
-
-function requirePlace(
-  connection: ClusterConnection,
-  pool: string,
-  member: string | undefined,
-): Promise<void> {
-  return requireExisting(connection, connection.namespace, [
-    ['storage pool', storagePools, [pool]],
-    ['member', members, member === undefined ? [] : [member]],
-  ]);
 }

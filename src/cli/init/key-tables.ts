@@ -26,7 +26,7 @@ export function readKey(
   return rule.or === undefined ? undefined : readKey(rule.or, text);
 }
 
-const text = (...path: string[]): KeyRule => ({ path, read: (value) => value, expects: 'text' });
+export const text = (...path: string[]): KeyRule => ({ path, read: (value) => value, expects: 'text' });
 export const integer = (...path: string[]): KeyRule => ({
   path,
   read: (value) => (/^-?\d+$/.test(value) ? Number(value) : undefined),
@@ -183,6 +183,19 @@ export const profileKeys: KeyTable = {
     'security.protection.start': flag('security', 'protectedFromStart'),
     'security.secureboot': flag('security', 'secureBoot'),
   },
+};
+
+/** Of instances and of volumes. */
+export const snapshotKeys: KeyTable['keys'] = {
+  'snapshots.expiry': text('snapshots', 'expiry'),
+  'snapshots.schedule': text('snapshots', 'schedule'),
+};
+
+/** Those of a profile, and what only an instance itself can say. */
+export const instanceKeys: KeyTable['keys'] = {
+  ...profileKeys.keys,
+  ...snapshotKeys,
+  'snapshots.schedule.stopped': flag('snapshots', 'whenStopped'),
 };
 
 export function setByPath(target: object, path: readonly string[], value: unknown): void {

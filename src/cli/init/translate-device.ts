@@ -91,18 +91,8 @@ const parentHint =
   'a card names a network, such as one of "muster network create lan --type macvlan parent=eth0"';
 
 export function translateDevice(device: Values, where: string): object {
-  const { type, ...fields } = expandMaximum(device);
-  const known = fieldsOf.get(type ?? '');
-  if (type === undefined || known === undefined) {
-    throw new UsageError(
-      `${where}: the device type "${type ?? ''}" is not served by this release; there are ${[...fieldsOf.keys()].join(', ')}`,
-    );
-  }
-  const unknown = Object.keys(fields).find((field) => known[field] === undefined);
-  if (unknown !== undefined) {
-    const hint = ['nictype', 'parent'].includes(unknown) ? `; ${parentHint}` : '';
-    throw new UsageError(`${where}: the key "${unknown}" is not served by this release${hint}`);
-  }
+  const { type = '', ...fields } = expandMaximum(device);
+  const known = requireServed(type, fields, where);
   if (type === 'none') return { type };
   const translated = Object.entries(fields).map(([field, value]) => {
     const target = known[field] ?? field;
@@ -114,7 +104,36 @@ export function translateDevice(device: Values, where: string): object {
     if (typed === undefined) throw new UsageError(`${where}: ${field}: "${value}" is not ${expects}`);
     return [target, typed];
   });
-  return { type, [type.startsWith('unix-') ? 'unixDevice' : type]: Object.fromEntries(translated) as object };
+  return { type, [partOf(type)]: Object.fromEntries(translated) as object };
+}
+
+/** A merge patch of a device that takes one of LXD's keys away. */
+export function translateUnset(type: string, key: string, where: string): object {
+  if (key === 'type') throw new UsageError(`${where}: a device cannot be without its type`);
+  const { type: _type, ...fields } = expandMaximum({ type, [key]: '' });
+  const known = requireServed(type, fields, where);
+  return {
+    [partOf(type)]: Object.fromEntries(Object.keys(fields).map((field) => [known[field] ?? field, null])),
+  };
+}
+
+function partOf(type: string): string {
+  return type.startsWith('unix-') ? 'unixDevice' : type;
+}
+
+function requireServed(type: string, fields: Values, where: string): Values {
+  const known = fieldsOf.get(type);
+  if (known === undefined) {
+    throw new UsageError(
+      `${where}: the device type "${type}" is not served by this release; there are ${[...fieldsOf.keys()].join(', ')}`,
+    );
+  }
+  const unknown = Object.keys(fields).find((field) => known[field] === undefined);
+  if (unknown !== undefined) {
+    const hint = ['nictype', 'parent'].includes(unknown) ? `; ${parentHint}` : '';
+    throw new UsageError(`${where}: the key "${unknown}" is not served by this release${hint}`);
+  }
+  return known;
 }
 
 function readIds(text: string, where: string): readonly number[] {

@@ -1,6 +1,6 @@
 import { fieldOfConfigKey, findConfigProblems, instanceConfigPrefixes } from '../../api/config-keys.ts';
 import type { ProfileSpec } from '../../api/generated/profile.ts';
-import { profileKeys, readKey, setByPath } from '../init/key-tables.ts';
+import { instanceKeys, profileKeys, readKey, setByPath } from '../init/key-tables.ts';
 import { nameKnown } from '../name-known.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -13,7 +13,7 @@ type Setting = readonly [key: string, value: string | undefined];
 export function configChangeFor(settings: Iterable<Setting>): object {
   const change = {};
   for (const [key, text] of settings) {
-    const rule = profileKeys.keys[key];
+    const rule = instanceKeys[key];
     if (rule === undefined) checkKey(key);
     if (text === undefined) {
       for (const path of pathsOf(key)) setByPath(change, path, null);
@@ -33,7 +33,7 @@ export function configPatchFor(values: ReadonlyMap<string, string | undefined>):
 
 /** The instance's own value, as `lxc config get` has it: what its profiles say does not count. */
 export function readConfigKey(spec: ProfileSpec, key: string): string {
-  if (profileKeys.keys[key] === undefined) checkKey(key);
+  if (instanceKeys[key] === undefined) checkKey(key);
   const value = pathsOf(key)
     .map((path) =>
       path.reduce<unknown>(
@@ -45,8 +45,16 @@ export function readConfigKey(spec: ProfileSpec, key: string): string {
   return typeof value === 'string' ? value : JSON.stringify(value ?? '').replaceAll('"', '');
 }
 
+export function requireProfileKeys(keys: Iterable<string>): void {
+  const own = [...keys].find(
+    (key) => Object.hasOwn(instanceKeys, key) && !Object.hasOwn(profileKeys.keys, key),
+  );
+  if (own !== undefined)
+    throw new UsageError(`a profile cannot say ${own}; "muster config set" gives it to an instance`);
+}
+
 function pathsOf(key: string): readonly (readonly string[])[] {
-  const rule = profileKeys.keys[key];
+  const rule = instanceKeys[key];
   if (rule === undefined) return [['config', key]];
   return rule.or === undefined ? [rule.path] : [rule.path, rule.or.path];
 }
@@ -54,7 +62,7 @@ function pathsOf(key: string): readonly (readonly string[])[] {
 function checkKey(key: string): void {
   const isKept = instanceConfigPrefixes.some((prefix) => key.startsWith(prefix));
   if (!isKept && !fieldOfConfigKey.has(key)) {
-    const known = [...Object.keys(profileKeys.keys), ...instanceConfigPrefixes.map((prefix) => `${prefix}*`)];
+    const known = [...Object.keys(instanceKeys), ...instanceConfigPrefixes.map((prefix) => `${prefix}*`)];
     throw new UsageError(`an instance has no setting "${key}"; ${nameKnown(key, known)}`);
   }
   const [problem] = findConfigProblems({ [key]: '' }, instanceConfigPrefixes);

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { profileKeys } from '../init/key-tables.ts';
+import { instanceKeys } from '../init/key-tables.ts';
 import { addDeviceCommands } from './device-commands.ts';
 import { does, doesInCluster, longestMs, namespaceOption } from './flags.ts';
 
-const keys = [...Object.keys(profileKeys.keys), 'environment.*', 'user.*'];
+const keys = [...Object.keys(instanceKeys), 'environment.*', 'user.*'];
 const help = `
 Of an instance:
 ${keys.join(', ').replaceAll(/(.{1,100})(?: |$)/g, '  $1\n')}

@@ -27,6 +27,11 @@ export function addDeviceCommands(parent: Command, kind: ConfiguredKind): void {
     .addOption(namespaceOption())
     .action(doesWithConfigured(kind, async () => (await load()).changeDevice));
   device
+    .command(`unset <${kind}> <device> <key>`)
+    .description('take a setting of a device away')
+    .addOption(namespaceOption())
+    .action(doesWithConfigured(kind, async () => (await load()).unsetDeviceKey));
+  device
     .command(`remove <${kind}> <device>`)
     .description('take a device away')
     .addOption(namespaceOption())

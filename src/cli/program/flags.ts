@@ -16,6 +16,11 @@ export interface WaitFlags {
   readonly wait?: boolean;
 }
 
+export interface SizeFlags {
+  /** `--no-size` makes it false. */
+  readonly size?: boolean;
+}
+
 /** For what may take as long as it likes. Timers of Node end there. */
 export const longestMs = 2 ** 31 - 1;
 
@@ -86,6 +91,13 @@ export function namespaceOption(): Option {
 
 export function noWaitOption(): Option {
   return new Option('--no-wait', 'return as soon as the cluster has accepted it');
+}
+
+export function noSizeOption(): Option {
+  return new Option(
+    '--no-size',
+    'without the size of the original, for a dir pool that has no project quotas',
+  );
 }
 
 /** One that may be given more than once. */

@@ -24,11 +24,10 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['query', '"kubectl get --raw PATH"'],
   ['replicator rename', 'a new replicator, which goes on from the copies that are there'],
   ['storage edit', '"kubectl edit storagepool NAME"'],
-  ['storage set', '"kubectl edit storagepool NAME"'],
   ['storage show', '"muster storage info NAME", "kubectl get storagepool NAME -o yaml"'],
   ['storage volume edit', '"kubectl edit storagevolume NAME"'],
   ['storage volume rename', '"muster storage volume copy POOL/VOLUME POOL/NEW"'],
-  ['storage volume show', '"kubectl get storagevolume NAME -o yaml"'],
+  ['storage volume show', '"muster volume info POOL NAME", "kubectl get storagevolume NAME -o yaml"'],
   ['warning', '"muster doctor"'],
   ...['apply', 'describe', 'edit', 'explain', 'get', 'logs', 'patch', 'wait'].map(
     (word) => [word, `"kubectl ${word}"`] as const,
@@ -37,5 +36,5 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
 
 /** Undefined where nothing comes near. */
 export function findNearestWay(words: string): string | undefined {
-  return nearestWays.get(words);
+  return nearestWays.get(words.replace(/^volume /, 'storage volume '));
 }

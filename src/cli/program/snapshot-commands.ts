@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
-import { doesInCluster, longestMs, namespaceOption } from './flags.ts';
+import { doesInCluster, longestMs, namespaceOption, noSizeOption } from './flags.ts';
 
 /** `lxc snapshot`, `restore` and what builds on them. A snapshot is called INSTANCE/NAME, as there. */
 export function addSnapshotCommands(program: Command): void {
@@ -38,6 +38,7 @@ export function addSnapshotCommands(program: Command): void {
     .description('make an instance from such a file')
     .option('--target <member>', 'where it goes, or @GROUP')
     .option('-s, --storage <pool>', 'where its root disk is')
+    .addOption(noSizeOption())
     .addOption(namespaceOption())
     .action(
       doesInCluster(async () => (await import('../commands/instance-import.ts')).importInstance, longestMs),

@@ -1,14 +1,21 @@
 import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
 import { UsageError } from '../usage-error.ts';
-import { doesInCluster, formatOption, longestMs, namespaceOption, outputOption } from './flags.ts';
+import {
+  doesInCluster,
+  formatOption,
+  longestMs,
+  namespaceOption,
+  noSizeOption,
+  outputOption,
+} from './flags.ts';
 
 const examples = `
   muster storage create fast btrfs size=50GiB
   muster storage volume create fast data size=20GiB
   muster storage volume attach fast data web /srv
   muster storage volume snapshot fast data before
-  muster storage volume copy fast/data/before local/data2`;
+  muster storage volume copy fast/data/before fast/data2`;
 
 /** `lxc storage …`. `muster volume` is short for `muster storage volume`. */
 export function addStorageCommands(program: Command): void {
@@ -33,6 +40,10 @@ export function addStorageCommands(program: Command): void {
     .description('make a pool on every member, with a driver such as dir, btrfs or lvm')
     .option('--target <member>', 'whose source=... it is')
     .action(doesInCluster(async () => (await load()).createPool, instanceCommandMs));
+  storage
+    .command('set <pool> <settings...>')
+    .description('change a pool; one in a file grows with size=100GiB')
+    .action(doesInCluster(async () => (await load()).changePool));
   storage
     .command('delete <pool>')
     .description('delete a pool that nothing uses')
@@ -62,6 +73,12 @@ function addVolumeCommands(parent: Command): void {
     .addOption(formatOption())
     .action(doesInCluster(async () => (await load()).listVolumes));
   volume
+    .command('info <pool> <volume>')
+    .description('say how a volume is, who uses it, and which snapshots it has')
+    .addOption(whoseOption())
+    .addOption(namespaceOption())
+    .action(doesInCluster(async () => (await load()).printVolume));
+  volume
     .command('create <pool> <volume> [settings...]')
     .description('make a volume, such as with size=20GiB')
     .addOption(
@@ -72,10 +89,16 @@ function addVolumeCommands(parent: Command): void {
     .action(doesInCluster(async () => (await load()).createVolume, instanceCommandMs));
   volume
     .command('set <pool> <volume> <settings...>')
-    .description('resize a volume, also while it is used: size=30GiB')
+    .description('change a volume, also while it is used: size=30GiB, snapshots.schedule=@daily')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).resizeVolume, instanceCommandMs));
+    .action(doesInCluster(async () => (await load()).changeVolume, instanceCommandMs));
+  volume
+    .command('unset <pool> <volume> <key>')
+    .description('take a setting away, such as its size')
+    .addOption(whoseOption())
+    .addOption(namespaceOption())
+    .action(doesInCluster(async () => (await load()).unsetVolumeKey, instanceCommandMs));
   volume
     .command('delete <pool> <volume>')
     .description('delete a volume that no instance names, or its snapshot: VOLUME/SNAPSHOT')
@@ -94,6 +117,12 @@ function addVolumeCommands(parent: Command): void {
     .description('take a volume away from an instance')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).detachVolume));
+  addVolumeSnapshotCommands(volume);
+  addVolumeCopyCommands(volume);
+}
+
+function addVolumeSnapshotCommands(volume: Command): void {
+  const load = () => import('../commands/storage-volumes.ts');
   volume
     .command('snapshot <pool> <volume> [name]')
     .description('keep a volume as it is now, also while it is used')
@@ -107,7 +136,6 @@ function addVolumeCommands(parent: Command): void {
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).restoreVolume, instanceCommandMs));
-  addVolumeCopyCommands(volume);
 }
 
 function addVolumeCopyCommands(volume: Command): void {
@@ -122,6 +150,7 @@ function addVolumeCopyCommands(volume: Command): void {
     .option('--volume-only', 'between clusters: without its snapshots')
     .addOption(whoseOption())
     .option('--destination-target <member>', 'where the copy goes; by default to the same member')
+    .addOption(noSizeOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).copyVolume, longestMs));
   volume
@@ -145,6 +174,7 @@ function addVolumeCopyCommands(volume: Command): void {
       new Option('--type <type>', 'by default iso for a name that ends with .iso').choices(['backup', 'iso']),
     )
     .option('--target <member>', 'where; by default on any member')
+    .addOption(noSizeOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).importVolume, longestMs));
 }

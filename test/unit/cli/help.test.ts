@@ -37,6 +37,7 @@ describe('cli: help', () => {
     ['nonsense', /^muster: unknown command "muster nonsense"; there are init, join, cluster, /],
     ['get instances -o wide', /^muster: there is no "muster get" yet; nearest to it: "kubectl get"/],
     ['storage edit local', /^muster: there is no "muster storage edit" yet; nearest to it: "kubectl edit /],
+    ['volume show p v', /^muster: there is no "muster volume show" yet; nearest to it: "muster volume info /],
     ['nonsense --help', /^muster: unknown command "muster nonsense"/],
     ['help nonsense', /^muster: unknown command "muster nonsense"/],
     ['cluster nonsense n1', /^muster: unknown command "muster cluster nonsense"; there are list, show, /],

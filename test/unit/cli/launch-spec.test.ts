@@ -30,6 +30,27 @@ describe('cli: muster launch', () => {
       { devices: { root: { type: 'disk', disk: { path: '/', pool: 'fast' } } } },
     ],
     [
+      { config: ['snapshots.schedule=@daily', 'snapshots.expiry=7d'] },
+      { snapshots: { schedule: '@daily', expiry: '7d' } },
+    ],
+    [{ start: false }, { running: false }],
+    [
+      { storage: 'fast', device: ['root,size=1GiB', 'root,limits.read=1MB'] },
+      {
+        devices: {
+          root: { type: 'disk', disk: { path: '/', pool: 'fast', size: '1GiB', readLimit: '1MB' } },
+        },
+      },
+    ],
+    [
+      { network: 'inner', device: ['eth0,mtu=1400'] },
+      { devices: { eth0: { type: 'nic', nic: { network: 'inner', mtu: 1400 } } } },
+    ],
+    [
+      { device: ['t,type=proxy,listen=tcp:0.0.0.0:80', 't,connect=tcp:127.0.0.1:80'] },
+      { devices: { t: { type: 'proxy', proxy: { listen: 'tcp:0.0.0.0:80', connect: 'tcp:127.0.0.1:80' } } } },
+    ],
+    [
       { storage: 'fast', network: 'inner' },
       {
         devices: {

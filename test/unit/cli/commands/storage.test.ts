@@ -2,11 +2,21 @@ import assert from 'node:assert/strict';
 import {
   instances,
   profiles,
+  snapshots,
   storagePools,
   storageVolumes,
 } from '../../../../src/api/generated/resources.ts';
 import type { ClusterConnection } from '../../../../src/cli/cluster-connection.ts';
-import { deletePool } from '../../../../src/cli/commands/storage-pools.ts';
+import { takeSnapshot } from '../../../../src/cli/commands/instance-snapshots.ts';
+import { changePool, deletePool } from '../../../../src/cli/commands/storage-pools.ts';
+import {
+  changeVolume,
+  createVolume,
+  snapshotVolume,
+  unsetVolumeKey,
+} from '../../../../src/cli/commands/storage-volumes.ts';
+import { translateUnset } from '../../../../src/cli/init/translate-device.ts';
+import { requireProfileKeys } from '../../../../src/cli/instances/instance-config.ts';
 import { getVolumeFor } from '../../../../src/cli/volume-access.ts';
 import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
 
@@ -39,6 +49,49 @@ describe('cli: pools and their volumes', () => {
     for (const driver of ['ceph', 'cephfs'] as const)
       assert.equal((await getVolumeFor(await open(driver), 'p', 'data', 'n2')).metadata.name, 'data');
     await assert.rejects(getVolumeFor(await open('dir'), 'p', 'data', 'n2'), /it is on member n1/);
+  });
+
+  it('refuses a pool that does not exist', async () => {
+    const connection = await open('dir');
+    await assert.rejects(deletePool(connection, 'q'), /there is no storage pool "q"/);
+    await assert.rejects(changePool(connection, 'q', ['size=1GiB']), /there is no storage pool "q"/);
+    await assert.rejects(createVolume(connection, 'q', 'v', [], {}), /"q" does not exist; there are: p/);
+  });
+
+  it('leaves no snapshot behind of what has no disk yet', async () => {
+    const connection = await open('dir');
+    const { clusterApi, signal } = connection;
+    const metadata = { namespace: 'default', name: 'web' };
+    await clusterApi.create(instances, { apiVersion, kind: 'Instance', metadata, spec: {} }, signal);
+    await assert.rejects(takeSnapshot(connection, 'web', 'a', {}), /web has no disk yet; "muster info web"/);
+    await assert.rejects(snapshotVolume(connection, 'p', 'data', 'a', {}), /"data" is not made yet/);
+    assert.deepEqual((await clusterApi.list(snapshots, {}, signal)).items, []);
+  });
+
+  it('sets keys of a volume, and takes them away', async () => {
+    const connection = await open('dir');
+    const { clusterApi, namespace, signal } = connection;
+    await changeVolume(connection, 'p', 'data', ['size=1GiB', 'snapshots.schedule=@daily'], {});
+    await unsetVolumeKey(connection, 'p', 'data', 'size', {});
+    const changed = await clusterApi.get(storageVolumes, { namespace, name: 'data' }, signal);
+    assert.deepEqual(changed?.spec, { pool: 'p', member: 'n1', snapshots: { schedule: '@daily' } });
+    await assert.rejects(unsetVolumeKey(connection, 'p', 'data', 'sise', {}), /did you mean size/);
+  });
+
+  it('takes keys of a disk away', () => {
+    assert.deepEqual(translateUnset('disk', 'size', 'root'), { disk: { size: null } });
+    assert.deepEqual(translateUnset('disk', 'limits.max', 'root'), {
+      disk: { readLimit: null, writeLimit: null },
+    });
+    assert.throws(() => translateUnset('disk', 'mtu', 'root'), /"mtu" is not served/);
+  });
+
+  it('refuses a schedule of snapshots in a profile', () => {
+    requireProfileKeys(['limits.cpu', 'user.a']);
+    assert.throws(
+      () => requireProfileKeys(['snapshots.schedule']),
+      /a profile cannot say snapshots\.schedule/,
+    );
   });
 
   it('refuses to delete a pool that is used in any namespace', async () => {
