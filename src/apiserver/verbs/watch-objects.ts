@@ -104,6 +104,8 @@ function feed({ store }: ReadDeps, { stream, options, selection, prefix, context
     if (options.allowsBookmarks) stream.pushBookmark(revision, true);
     from = revision;
   }
+  // Where nothing is ever written, as without a quorum, bookmarks still have to show that the watch is alive.
+  stream.reached(from);
   try {
     const handle = store.watch(
       prefix,
