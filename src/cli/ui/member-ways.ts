@@ -61,7 +61,7 @@ export class MemberWays {
       leave(this.#current);
       [this.#current, fit] = [other, otherFit];
     } else if (other !== undefined) leave(other);
-    if (fit === fitness.ready) await this.#learn();
+    if (fit > fitness.silent) await this.#learn();
     return fit > fitness.silent;
   }
 
