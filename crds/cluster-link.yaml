@@ -164,6 +164,11 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 253
+                liveMoves:
+                  description: >-
+                    Lets virtual machines move live over this link, if the other side says so too. The other cluster then sees their
+                    memory, and a QEMU here reads what that cluster sends. Default false.
+                  type: boolean
                 failover:
                   description: >-
                     Lets this cluster switch off every member of the other one when that has fallen silent, by FenceDevices

@@ -162,6 +162,32 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 64
+                live:
+                  description: >-
+                    Set by a Transfer that moves it live, and only of meaning with hold. The original then runs on until it is ended,
+                    and the copy stays frozen.
+                  type: object
+                  required: [step]
+                  properties:
+                    step:
+                      description: >-
+                        Send: the other cluster may fetch it. End: that has it, so it is ended here if it has not run since. Receive: it
+                        is fetched from there.
+                      type: string
+                      enum: [Send, End, Receive]
+                    cluster:
+                      description: The ClusterLink to the other cluster.
+                      type: string
+                      maxLength: 253
+                    name:
+                      description: For Receive, the name of the original.
+                      type: string
+                      maxLength: 63
+                      pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
+                    uid:
+                      description: For Receive, the uid of the original.
+                      type: string
+                      maxLength: 64
                 statefulStop:
                   description: >-
                     Whether a virtual machine that is stopped keeps its memory on its disk, and goes on from there at its next
@@ -1399,6 +1425,30 @@ spec:
                     What spec.placement.clusterGroup said when it was last met. The instance stays when its member leaves
                     that group.
                   type: string
+                live:
+                  description: What its member has done in the last live move between clusters.
+                  type: object
+                  required: [run, state]
+                  properties:
+                    run:
+                      description: The spec.hold of that move.
+                      type: string
+                    state:
+                      description: >-
+                        Of the original: Offered, then Ended in the pause in which it was sent. Of the copy: Receiving, then Received and
+                        frozen. Failed is the last word of either.
+                      type: string
+                      enum: [Offered, Ended, Receiving, Received, Failed]
+                    message:
+                      description: How far it is, or what has gone wrong.
+                      type: string
+                    bandwidth:
+                      description: The migration.bandwidth with which it is offered.
+                      type: string
+                    maxPauseMilliseconds:
+                      description: The migration.maxPauseMilliseconds with which it is offered.
+                      type: integer
+                      format: int32
                 lastMove:
                   description: How the last move ended.
                   type: object

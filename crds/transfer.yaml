@@ -80,6 +80,7 @@ spec:
                     self.?to == oldSelf.?to &&
                     self.?name == oldSelf.?name &&
                     self.?mode == oldSelf.?mode &&
+                    self.?live == oldSelf.?live &&
                     self.?withoutSnapshots == oldSelf.?withoutSnapshots
                   message: only request, pool, member and withoutVolumes of a transfer can be changed; make another one
                 - rule: "!has(self.name) || self.?mode.orValue('') != 'Replicate'"
@@ -88,6 +89,9 @@ spec:
                 - rule: "!has(self.withoutVolumes) || self.?mode.orValue('') == 'Replicate'"
                   fieldPath: .withoutVolumes
                   message: a copy or a move takes all volumes along
+                - rule: "!self.?live.orValue(false) || self.?mode.orValue('') == 'Move' && self.of.kind == 'Instance'"
+                  fieldPath: .live
+                  message: only the move of an instance can be live
               properties:
                 of:
                   description: >-
@@ -144,6 +148,11 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
+                live:
+                  description: >-
+                    Whether a virtual machine keeps running while it moves. It takes spec.liveMoves in the ClusterLink on both sides.
+                    Default false.
+                  type: boolean
                 withoutSnapshots:
                   description: >-
                     Whether its snapshots stay behind; after a move they are lost. Default false. LXD: --instance-only.
@@ -180,6 +189,7 @@ spec:
                   description: >-
                     Pending: it is checked. Preparing: objects are made there. Copying: disks are fetched beside those that are there.
                     Applying: they take their place. Snapshots: those are fetched. Stopping: the original of a move is shut down.
+                    MovingLive: instead, it is fetched while it runs.
                     HandingOver: it starts there, and can no longer be called off. Tidying: what only the transfer needed is removed.
                   type: string
                   enum:
@@ -190,6 +200,7 @@ spec:
                       Applying,
                       Snapshots,
                       Stopping,
+                      MovingLive,
                       HandingOver,
                       Tidying,
                       Completed,

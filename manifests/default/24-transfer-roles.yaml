@@ -16,7 +16,7 @@ rules:
     resources: [snapshots]
     verbs: [get, list, create, delete]
   - apiGroups: [muster.dev]
-    resources: [snapshots/transfer]
+    resources: [instances/transfer, snapshots/transfer]
     verbs: [update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -36,7 +36,7 @@ rules:
     resources: [snapshots]
     verbs: [get, list, create, delete]
   - apiGroups: [muster.dev]
-    resources: [snapshots/transfer]
+    resources: [instances/transfer, snapshots/transfer]
     verbs: [update]
 ---
 # The Transfers of this cluster write with no more rights than those of another one.

@@ -8,6 +8,7 @@ export function withoutHistory(spec: InstanceSpec): InstanceSpec {
     restore: _restore,
     rebuild: _rebuild,
     hold: _hold,
+    live: _live,
     ...kept
   } = spec;
   return kept;

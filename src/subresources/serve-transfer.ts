@@ -6,6 +6,7 @@ import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { linkOfUser } from '../api/link.ts';
 import { readLiveLimits, type LiveLimits } from '../api/live-move.ts';
+import { findLiveReport, findLiveWish } from '../api/live-transfer.ts';
 import { musterGroup } from '../api/meta.ts';
 import { membersGroup } from '../api/names.ts';
 import type {
@@ -16,6 +17,7 @@ import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import { uidOf } from '../hostagent/agent-tools.ts';
 import type { Host } from '../hostagent/host.ts';
+import type { LiveTarget } from '../hostagent/instance/driver.ts';
 import { instanceHostName, volumeName } from '../hostagent/instance/names.ts';
 import { locateSnapshot } from '../hostagent/snapshot/locate-snapshot.ts';
 import type { Sending } from '../hostagent/storage/driver.ts';
@@ -35,7 +37,7 @@ export interface TransferDeps {
 
 type Admit = (asked: SubresourceRequest, call: TransferCall) => Sending;
 
-/** How other members fetch disks from this one, and linked clusters snapshots. People cannot, whatever their roles say: they have `content`. */
+/** How other members fetch disks from this one, and linked clusters snapshots and machines that are offered to them. People cannot, whatever their roles say: they have `content`. */
 export function createTransferSubresources(deps: TransferDeps): readonly StreamedSubresource[] {
   const subresource = (plural: string, admit: Admit): StreamedSubresource => ({
     ...{ group: musterGroup, plural, name: 'transfer', verbs: ['update'] },
@@ -86,7 +88,12 @@ async function serve(
     const member = status?.member ?? memberName;
     const surroundings = findSurroundings();
     if (member !== memberName && surroundings !== undefined)
-      return forwardRequest(asked, member, { ...surroundings, memberName, clock, what: 'snapshot' });
+      return forwardRequest(asked, member, {
+        ...surroundings,
+        memberName,
+        clock,
+        what: admit === admitMove ? 'instance' : 'snapshot',
+      });
   }
   if (metadata.uid !== query.get('uid') || status?.member !== memberName)
     throw apiError('NotFound', `member ${memberName} does not have this ${metadata.name}`);
@@ -103,23 +110,41 @@ async function serve(
 
 /** Calls that only read the one snapshot: no others are named to it, and nothing is kept or dropped for it. */
 function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): void {
-  if (linkOfUser(user.name) === undefined || admit !== admitCopy)
+  const isMachine = admit === admitMove && query.has('machine');
+  if (linkOfUser(user.name) === undefined || (admit !== admitCopy && !isMachine))
     throw apiError('Forbidden', 'only members transfer disks; "muster export" writes one into a file');
+  if (isMachine) return; // Its own member decides.
   if (query.has('machine') || !['blocks', 'files', 'state'].includes(readCall(query).kind))
     throw apiError('Forbidden', 'a linked cluster fetches the files of a snapshot and nothing else');
 }
 
 async function sendMachine(asked: SubresourceRequest, { instances: { memory } }: Host): Promise<void> {
   const { object, request, signal, user } = asked;
-  const {
-    metadata: { name, namespace = 'default' },
-    status,
-  } = object as unknown as Instance; // a Snapshot has no move
-  const { live, phase, to = '' } = status?.move ?? {};
-  if (memory === undefined || live !== true || phase !== 'Finishing' || user.name !== `system:member:${to}`)
+  const instance = object as unknown as Instance; // a Snapshot has no move
+  const { name, namespace = 'default' } = instance.metadata;
+  const link = linkOfUser(user.name);
+  const terms = link === undefined ? findMove(instance, asked) : findOffer(instance, link);
+  if (memory === undefined || terms === undefined)
     throw apiError('Forbidden', `instance ${name} is not moving live to ${user.name}`);
-  const target = { answers: request, limits: parseLimits(asked.query) };
-  await answer(asked, () => memory.send(instanceHostName(namespace, name), target, signal));
+  await answer(asked, () =>
+    memory.send(instanceHostName(namespace, name), { ...terms, answers: request }, signal),
+  );
+}
+
+type Terms = Omit<LiveTarget, 'answers'>;
+
+function findMove({ status }: Instance, { query, user }: SubresourceRequest): Terms | undefined {
+  const { live, phase, to = '' } = status?.move ?? {};
+  const isMeant = live === true && phase === 'Finishing' && user.name === `system:member:${to}`;
+  return isMeant ? { limits: parseLimits(query) } : undefined;
+}
+
+/** Another cluster does not choose how long a machine stands still here. */
+function findOffer(instance: Instance, link: string): Terms | undefined {
+  const { step, cluster } = findLiveWish(instance) ?? {};
+  const report = findLiveReport(instance, instance.spec.hold);
+  const isMeant = step === 'Send' && cluster === link && report?.state === 'Offered';
+  return isMeant ? { limits: readLiveLimits(report), run: report.run } : undefined;
 }
 
 function parseLimits(query: URLSearchParams): LiveLimits {

@@ -21,15 +21,16 @@ cat /run/complaints; dmesg | grep -E 'EXT4-fs error|I/O error|BUG:|segfault|Oops
 
 /** Launches "vm", which moves live and keeps writing to its disk and its memory. Answers a check that it has lost nothing since. */
 export async function launchBusyMachine(
-  cluster: TestCluster,
+  cluster: TestCluster | (() => TestCluster),
   {
     member,
     pool,
     restSeconds,
   }: { readonly member: string; readonly pool: string; readonly restSeconds: number },
 ): Promise<() => Promise<void>> {
-  const { sh, untilReady } = driveMachine(() => cluster, 'vm');
-  await cluster.apply(
+  const find = typeof cluster === 'function' ? cluster : () => cluster;
+  const { sh, untilReady } = driveMachine(find, 'vm');
+  await find().apply(
     buildInstance('vm', {
       type: 'virtual-machine',
       image: 'guest',

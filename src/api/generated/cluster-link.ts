@@ -48,6 +48,10 @@ export interface ClusterLinkSpec {
    * @maxItems 64
    */
   groups?: string[] | undefined;
+  /**
+   * Lets virtual machines move live over this link, if the other side says so too. The other cluster then sees their memory, and a QEMU here reads what that cluster sends. Default false.
+   */
+  liveMoves?: boolean | undefined;
   failover?: ClusterLinkFailover | undefined;
   /**
    * Free-form keys for your own use; each starts with "user.".

@@ -37,6 +37,7 @@ export interface InstanceSpec {
    * Set by a Transfer: it does not run, whatever running says, because its disk has not arrived from another cluster or is leaving for one. Take it away only when you know that it does not run there.
    */
   hold?: string | undefined;
+  live?: InstanceLive | undefined;
   /**
    * Whether a virtual machine that is stopped keeps its memory on its disk, and goes on from there at its next start. Default false. LXD: lxc stop --stateful.
    */
@@ -111,6 +112,27 @@ export interface InstanceSpec {
         [k: string]: InstanceDevice;
       }
     | undefined;
+}
+/**
+ * Set by a Transfer that moves it live, and only of meaning with hold. The original then runs on until it is ended, and the copy stays frozen.
+ */
+export interface InstanceLive {
+  /**
+   * Send: the other cluster may fetch it. End: that has it, so it is ended here if it has not run since. Receive: it is fetched from there.
+   */
+  step: 'Send' | 'End' | 'Receive';
+  /**
+   * The ClusterLink to the other cluster.
+   */
+  cluster?: string | undefined;
+  /**
+   * For Receive, the name of the original.
+   */
+  name?: string | undefined;
+  /**
+   * For Receive, the uid of the original.
+   */
+  uid?: string | undefined;
 }
 /**
  * What its root disk begins with, instead of the image: a Snapshot of the same namespace. The instance goes to the member that has it, unless placement says otherwise. With a Transfer it begins empty, and gets its disk from another cluster. Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
@@ -897,6 +919,7 @@ export interface InstanceStatus {
    * What spec.placement.clusterGroup said when it was last met. The instance stays when its member leaves that group.
    */
   clusterGroup?: string | undefined;
+  live?: InstanceStatusLive | undefined;
   lastMove?: InstanceStatusLastMove | undefined;
   /**
    * The epoch at which a move last succeeded. Members delete the copies that moves of earlier epochs have left with them.
@@ -1066,6 +1089,31 @@ export interface InstanceStatusMoveVolume {
    * Its status.epoch.
    */
   epoch: number;
+}
+/**
+ * What its member has done in the last live move between clusters.
+ */
+export interface InstanceStatusLive {
+  /**
+   * The spec.hold of that move.
+   */
+  run: string;
+  /**
+   * Of the original: Offered, then Ended in the pause in which it was sent. Of the copy: Receiving, then Received and frozen. Failed is the last word of either.
+   */
+  state: 'Offered' | 'Ended' | 'Receiving' | 'Received' | 'Failed';
+  /**
+   * How far it is, or what has gone wrong.
+   */
+  message?: string | undefined;
+  /**
+   * The migration.bandwidth with which it is offered.
+   */
+  bandwidth?: string | undefined;
+  /**
+   * The migration.maxPauseMilliseconds with which it is offered.
+   */
+  maxPauseMilliseconds?: number | undefined;
 }
 /**
  * How the last move ended.

@@ -41,6 +41,10 @@ export interface TransferSpec {
    */
   member?: string | undefined;
   /**
+   * Whether a virtual machine keeps running while it moves. It takes spec.liveMoves in the ClusterLink on both sides. Default false.
+   */
+  live?: boolean | undefined;
+  /**
    * Whether its snapshots stay behind; after a move they are lost. Default false. LXD: --instance-only.
    */
   withoutSnapshots?: boolean | undefined;
@@ -77,7 +81,7 @@ export interface TransferStatus {
    */
   observedGeneration?: number | undefined;
   /**
-   * Pending: it is checked. Preparing: objects are made there. Copying: disks are fetched beside those that are there. Applying: they take their place. Snapshots: those are fetched. Stopping: the original of a move is shut down. HandingOver: it starts there, and can no longer be called off. Tidying: what only the transfer needed is removed.
+   * Pending: it is checked. Preparing: objects are made there. Copying: disks are fetched beside those that are there. Applying: they take their place. Snapshots: those are fetched. Stopping: the original of a move is shut down. MovingLive: instead, it is fetched while it runs. HandingOver: it starts there, and can no longer be called off. Tidying: what only the transfer needed is removed.
    */
   phase?:
     | (
@@ -87,6 +91,7 @@ export interface TransferStatus {
         | 'Applying'
         | 'Snapshots'
         | 'Stopping'
+        | 'MovingLive'
         | 'HandingOver'
         | 'Tidying'
         | 'Completed'

@@ -11,6 +11,7 @@ import { admitGitRepository } from './git-repository.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
 import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
+import { admitLiveTransfer } from './live-transfer.ts';
 import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
@@ -48,6 +49,7 @@ const rules: readonly AdmissionRule[] = [
   admitReplica,
   admitLinkUse,
   admitLinkSnapshot,
+  admitLiveTransfer,
   admitProtection,
   admitRename,
   admitDefinition,

@@ -100,7 +100,7 @@ const sendingOverLink: readonly Partial<PolicyRule>[] = [
   { verbs: ['get'], apiGroups: [''], resources: ['namespaces'] },
   { verbs: ['get', 'list'], apiGroups: ['muster.dev'], resources: disks },
   { verbs: ['create', 'delete', 'get', 'list'], apiGroups: ['muster.dev'], resources: ['snapshots'] },
-  { verbs: ['update'], apiGroups: ['muster.dev'], resources: ['snapshots/transfer'] },
+  { verbs: ['update'], apiGroups: ['muster.dev'], resources: ['instances/transfer', 'snapshots/transfer'] },
 ];
 
 /**

@@ -1,4 +1,4 @@
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 import { doesInCluster, longestMs, namespaceOption, noWaitOption } from './flags.ts';
 
 /** `lxc copy`, `move`, `rename` and `rebuild`. */
@@ -26,7 +26,7 @@ export function addMoveCommands(program: Command): void {
     .option('--target <member>', 'where it goes, or @GROUP')
     .option('-s, --storage <pool>', 'where its root disk is on that member')
     .option('--instance-only', 'between clusters: without its snapshots')
-    .addOption(new Option('--live').hideHelp())
+    .option('--live', 'between clusters: a virtual machine keeps running')
     .option('--cancel', 'let it stay where it is')
     .addOption(noWaitOption())
     .addOption(namespaceOption())

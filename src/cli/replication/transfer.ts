@@ -45,11 +45,13 @@ export async function transferInstance(
     throw new UsageError(
       'a snapshot is not copied to another cluster by itself; copy it to an instance first',
     );
-  if (flags.live === true)
-    throw new UsageError('a live move to another cluster is not served; without --live it is shut down once');
   if (mode === 'Move' && to !== undefined) warnOfGit(await getInstance(connection, original), 'gone');
   const spec = { of: { kind: 'Instance', name: original }, from, to, mode, name: copy || undefined } as const;
-  return carryOut(connection, { ...spec, pool: flags.storage, member: flags.target }, flags);
+  return carryOut(
+    connection,
+    { ...spec, pool: flags.storage, member: flags.target, live: flags.live },
+    flags,
+  );
 }
 
 /** `[LINK:]POOL/VOLUME` twice. */

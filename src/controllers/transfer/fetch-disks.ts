@@ -107,7 +107,8 @@ function pointAt({ spec }: Passage, { metadata: { name, uid = '' }, status }: Sn
 export const fetchHistory: Phase = async (passage) => {
   const { spec, status, source, target } = passage;
   const isMove = spec.mode === 'Move';
-  const next = !isMove ? 'Tidying' : status.final === true ? 'HandingOver' : 'Stopping';
+  const ending = spec.live === true ? 'MovingLive' : 'Stopping';
+  const next = !isMove ? 'Tidying' : status.final === true ? 'HandingOver' : ending;
   if (spec.withoutSnapshots === true) return next;
   for (const pair of listPairs(passage)) {
     await requireCopy(passage, pair);

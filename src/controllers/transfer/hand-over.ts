@@ -1,5 +1,6 @@
 import { wantsRunning } from '../../api/defaults.ts';
 import { snapshots } from '../../api/generated/resources.ts';
+import { findLiveReport } from '../../api/live-transfer.ts';
 import { transferLabel } from '../../api/replica.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import {
@@ -10,7 +11,15 @@ import {
   type Disk,
 } from '../../reconcilers/transfer/judge-plan.ts';
 import { namePassSnapshot } from './fetch-disks.ts';
-import { listPairs, requireOriginal, TransferRefused, waitFor, type Passage, type Phase } from './passage.ts';
+import {
+  listPairs,
+  requireOriginal,
+  TransferRefused,
+  waitFor,
+  type Pair,
+  type Passage,
+  type Phase,
+} from './passage.ts';
 import { requireSameVolumes } from './plan.ts';
 import { resourceOf, type Side } from './side.ts';
 
@@ -53,7 +62,7 @@ export const handOver: Phase = async (passage) => {
   const wait = pairs.flatMap((pair, index) => {
     const copy = copies[index];
     // Another one of that name, as a manifest makes it anew, has nothing of the original.
-    if (copy?.status?.restored?.snapshot !== namePassSnapshot(passage, pair.copy))
+    if (copy === undefined || !hasArrived(passage, pair, copy))
       return [
         { waitsFor: `${pair.copy.name}, which is gone or has another disk ${target.where}`, isTrouble: true },
       ];
@@ -75,6 +84,12 @@ export const handOver: Phase = async (passage) => {
   status.copiedAt = status.passAt;
   return 'Tidying';
 };
+
+function hasArrived(passage: Passage, pair: Pair, copy: Disk): boolean {
+  return passage.spec.live === true && isInstance(copy)
+    ? findLiveReport(copy, passage.run) !== undefined
+    : copy.status?.restored?.snapshot === namePassSnapshot(passage, pair.copy);
+}
 
 function isThere(copy: Disk): boolean {
   if (copy.metadata.deletionTimestamp !== undefined || copy.spec.hold !== undefined) return false;
@@ -99,7 +114,7 @@ async function releaseAll(
 }
 
 function withHold<T extends Disk>(disk: T, hold: string | undefined): T {
-  return { ...disk, spec: { ...disk.spec, hold } };
+  return { ...disk, spec: { ...disk.spec, hold, live: undefined } };
 }
 
 /** Removes what only the transfer needed. One that has failed lets the originals run again, and deletes the copies that it still holds. */

@@ -3,12 +3,14 @@ import { isMereReplica, judgeModes } from '../../api/replica.ts';
 import { nameSource } from '../../api/snapshot-source.ts';
 import {
   isAtRest,
+  isInstance,
   judgeExisting,
   judgeOriginal,
   listVolumesAlong,
   mapUsers,
   type Origin,
 } from '../../reconcilers/transfer/judge-plan.ts';
+import { judgeLive } from '../../reconcilers/transfer/live.ts';
 import { listPairs, TransferRefused, type Passage, type Phase } from './passage.ts';
 
 const mostVolumes = 100;
@@ -57,6 +59,7 @@ async function readOriginals({ spec, source }: Passage, origin: Origin) {
     const found = await source.getDisk(disk);
     if (found === undefined) throw new TransferRefused(`there is no ${nameSource(disk)} ${source.where}`);
     refuse(judgeOriginal(spec, found, origin));
+    if (spec.live === true && isInstance(found)) refuse(judgeLive(found, origin.getProfile));
     originals.push({ ...disk, found });
   }
   return originals;

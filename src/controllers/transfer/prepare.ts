@@ -14,6 +14,7 @@ import {
   type Origin,
 } from '../../reconcilers/transfer/judge-plan.ts';
 import { digestOf, nameOwnSnapshot, overwrittenLabel } from '../../reconcilers/transfer/name-snapshots.ts';
+import { carrySpec } from './move-live.ts';
 import {
   chooseWait,
   listPairs,
@@ -53,6 +54,8 @@ export const prepare: Phase = async (passage) => {
   const wait = chooseWait(waits);
   if (wait !== undefined) return wait;
   status.passAt = formatTimestamp(passage.nowMs);
+  // Its disk comes with its memory, and a snapshot would keep it still.
+  if (spec.live === true) return 'Snapshots';
   return spec.mode === 'Move' && !isRunning ? 'Stopping' : 'Copying';
 };
 
@@ -103,7 +106,7 @@ async function ensureCopy(
   const destination = { existing: undefined, member, pool: spec.pool };
   const begun = { from: { kind: 'Transfer', name: stored.metadata.name }, hold: run } as const;
   const copy = isInstance(original)
-    ? { metadata, spec: { ...carryInstance(original, destination, await target.readProfiles()), ...begun } }
+    ? { metadata, spec: { ...(await carrySpec(passage, original, destination)), ...begun } }
     : { metadata, spec: { ...carryVolume(original, destination), ...begun } };
   return target.create(resourceOf(original), copy);
 }

@@ -20,6 +20,7 @@ import { createQueueController, type Controller, type ControllerTools } from '..
 import { apply } from './apply.ts';
 import { fetchDisks, fetchHistory } from './fetch-disks.ts';
 import { handOver, requireHeld, stop, tidy } from './hand-over.ts';
+import { moveLive } from './move-live.ts';
 import { TransferRefused, type Passage, type Phase, type PhaseName, type Waiting } from './passage.ts';
 import { plan } from './plan.ts';
 import { prepare } from './prepare.ts';
@@ -37,6 +38,7 @@ const phases: Readonly<Partial<Record<PhaseName, Phase>>> = {
   Applying: apply,
   Snapshots: fetchHistory,
   Stopping: stop,
+  MovingLive: moveLive,
   HandingOver: handOver,
   Tidying: tidy,
 };

@@ -1,6 +1,6 @@
 import { load } from 'js-yaml';
 import { healingSettings } from '../../api/defaults.ts';
-import { clusters, images, instances, members, profiles, snapshots } from '../../api/generated/resources.ts';
+import { clusters, images, instances, members, profiles } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { GitFetcher } from '../../api/git.ts';
 import { agentComponent } from '../../api/names.ts';
@@ -295,8 +295,8 @@ async function runAgent(
       ),
     openRemoteSource: (member, resource, object) =>
       openRemoteSource(findEndpoint({ endpoint, peers }, member), resource, object),
-    openLinkedSource: (link, metadata) =>
-      openRemoteSource(linkEndpoint(endpoint, link), snapshots, { metadata }),
+    openLinkedSource: (link, resource, metadata) =>
+      openRemoteSource(linkEndpoint(endpoint, link), resource, { metadata }),
     askLinked: (link, path) => askLinked(endpoint, link, path, clock),
     isReady: (until) => readiness.isReady(until),
     databaseDisk: {

@@ -84,6 +84,10 @@ export interface MachineMemory {
   send(name: string, target: LiveTarget, signal: AbortSignal): AsyncIterable<Buffer>;
   /** Whether `send` has left it frozen for longer than its limits allow. */
   isOverdue(name: string): boolean;
+  /** Whether a `send` has begun in this process, and the machine has neither been thawed since nor is overdue. */
+  isLeaving(name: string): boolean;
+  /** Kills it if the `send` with this `run` was whole, it has not run since and is not overdue. Answers whether that is how it has ended. */
+  endSent(name: string, run: string, signal: AbortSignal): Promise<boolean>;
   /** Makes a machine that is defined what the source sends, whatever its volume held. It is then frozen, and lacks its network cards. */
   receive(name: string, source: LiveSource, signal: AbortSignal): Promise<void>;
 }
@@ -91,12 +95,16 @@ export interface MachineMemory {
 export interface LiveTarget {
   readonly answers: Readable;
   readonly limits: LiveLimits;
+  /** Of the Transfer, where it goes to another cluster. */
+  readonly run?: string;
 }
 
 export interface LiveSource {
   /** The `send` of another host. */
   readonly open: (answers: Readable, signal: AbortSignal) => AsyncIterable<Buffer>;
   readonly tell: Tell;
+  /** Where it comes from another cluster: for the id of each device here, that which it has there. */
+  readonly foreignIds?: ReadonlyMap<string, string>;
 }
 
 export interface LogOptions {

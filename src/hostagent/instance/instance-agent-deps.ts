@@ -13,7 +13,7 @@ import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { DeviceDrivers } from '../device/attach-device.ts';
 import type { Arrivals } from '../move/arrivals.ts';
-import type { OpenRemoteSource } from '../transfer/remote-source.ts';
+import type { OpenLinkedSource, OpenRemoteSource } from '../transfer/remote-source.ts';
 import type { Guard } from '../lease/guard.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
 import type { BootOrder } from './boot-order.ts';
@@ -60,6 +60,7 @@ export interface InstanceAgentDeps extends AgentTools {
   readonly arrivals: Arrivals;
   readonly volumeCopies: Pick<VolumeCopies, 'receive'>;
   readonly openRemoteSource: OpenRemoteSource;
+  readonly openLinkedSource: OpenLinkedSource;
   readonly findHeirObstacle: FindHeirObstacle;
   readonly strays: StrayList;
   readonly restarts: RestartPolicy;

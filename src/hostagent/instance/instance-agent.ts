@@ -1,4 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
+import { findLiveWish } from '../../api/live-transfer.ts';
 import { isHeldStill } from '../../api/move.ts';
 import { instanceFinalizer } from '../../api/names.ts';
 import { parseKey } from '../../api/resource.ts';
@@ -12,6 +13,7 @@ import { awaitsVolumes } from '../move/carried-volumes.ts';
 import { giveBack } from '../move/give-back.ts';
 import { holdStill } from '../move/hold-still.ts';
 import { leave } from '../move/leave.ts';
+import { receiveFromLink, sendToLink } from '../move/linked-live.ts';
 import { settleCopy } from '../move/settle-copy.ts';
 import { endStaleNat } from './end-stale-nat.ts';
 import { takeUpDisk } from '../move/take-up-disk.ts';
@@ -41,7 +43,7 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
     const stored = deps.informers.instances.get(key);
     const arriving = deps.informers.arriving.get(key);
     if (stored === undefined && isWanted(arriving)) return arrive(deps, arriving, signal);
-    await deps.arrivals.drop(key);
+    if (!isComingLive(stored)) await deps.arrivals.drop(key);
     if (stored === undefined) {
       const leaving = deps.informers.leaving.get(key);
       return leaving === undefined
@@ -63,7 +65,13 @@ async function keep(
   if (wait !== undefined) return wait;
   if (isHeldStill(stored)) return holdStill(deps, stored, signal);
   if (awaitsVolumes(deps, stored)) return undefined;
-  return (await settleCopy(deps, stored, signal)) ?? converge(deps, stored, signal);
+  const wish = findLiveWish(stored);
+  const moveLive = wish?.step === 'Receive' ? receiveFromLink : sendToLink;
+  return (
+    (await settleCopy(deps, stored, signal)) ??
+    (wish && (await moveLive(deps, stored, wish, signal))) ??
+    converge(deps, stored, signal)
+  );
 }
 
 async function remove(
@@ -80,6 +88,11 @@ async function remove(
     (await giveBack(deps, stored, signal)) ??
     removeDeleted(deps, stored, signal)
   );
+}
+
+/** From another cluster. */
+function isComingLive(instance: Instance | undefined): boolean {
+  return isWanted(instance) && findLiveWish(instance)?.step === 'Receive' && !isHeldStill(instance);
 }
 
 function isWanted(instance: Instance | undefined): instance is Instance {

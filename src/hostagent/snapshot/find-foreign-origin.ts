@@ -1,3 +1,4 @@
+import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { keyBeside } from '../../api/resource.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
@@ -25,7 +26,7 @@ export async function findForeignOrigin(
   const { cluster = '', name, uid } = from;
   const { namespace = 'default' } = snapshot.metadata;
   const source: VolumeSource = async function* (call, signal, input) {
-    using remote = deps.openLinkedSource(cluster, { namespace, name, uid });
+    using remote = deps.openLinkedSource(cluster, snapshots, { namespace, name, uid });
     yield* remote.source(call, signal, input);
   };
   return { kind: 'foreign', source, ...(await findShape(deps, snapshot, volume)) };

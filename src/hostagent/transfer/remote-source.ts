@@ -20,8 +20,12 @@ export type OpenRemoteSource = (
   object: KubernetesObject,
 ) => RemoteSource;
 
-/** A Snapshot of a linked cluster, through whichever of its members answers. */
-export type OpenLinkedSource = (link: string, snapshot: ObjectMeta) => Omit<RemoteSource, 'machine'>;
+/** The same of a linked cluster, through whichever of its members answers. */
+export type OpenLinkedSource = (
+  link: string,
+  resource: Resource<KubernetesObject>,
+  of: ObjectMeta,
+) => RemoteSource;
 
 export interface RemoteSource extends Disposable {
   readonly source: VolumeSource;

@@ -82,6 +82,20 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     await server.close();
   });
 
+  it('lets only a link that is allowed to ask for a live move, and only with itself', async () => {
+    const spec = { image: 'a', hold: 'x', live: { step: 'Receive', cluster: 'rome' } };
+    const ask = (headers = {}) => create(admin, 'instances', 'live', spec, { headers });
+    const link = { apiVersion: 'muster.dev/v1alpha1', kind: 'ClusterLink', metadata: { name: 'paris' } };
+    assert.match(await ask(asLink('paris')), /^403 .*takes spec.liveMoves in the ClusterLink paris/);
+    await admin.send('POST', '/apis/muster.dev/v1alpha1/clusterlinks', {
+      ...link,
+      spec: { liveMoves: true },
+    });
+    assert.match(await ask(), /^403 .*by a Transfer alone/);
+    assert.match(await ask(asLink('paris')), /^201 .*"cluster":"paris"/);
+    await admin.send('DELETE', `${root}/instances/live`);
+  });
+
   const overLink = (link: string, name: string) =>
     Promise.all([
       create(tenant.api, 'transfers', name, { of, from: link }),

@@ -87,6 +87,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       findHeirObstacle: () => Promise.resolve(undefined),
       wake: () => undefined,
       arrivals: new Arrivals(clock, signal),
+      openLinkedSource: () => assert.fail('nothing moves here'),
       openRemoteSource: () => assert.fail('nothing moves here'),
       informers: {
         arriving: cacheOf<never>(() => undefined),

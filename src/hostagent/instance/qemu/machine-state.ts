@@ -24,6 +24,8 @@ export interface MachineStart {
   readonly oldLeases: readonly string[];
   /** Network cards that came with a live move, and are yet to be plugged into their networks here. */
   readonly unconnected?: readonly string[];
+  /** It has come from another cluster, where it may have gone on. Nothing but a thaw lets it run. */
+  readonly isTwin?: boolean;
   readonly stopRequestedAtMs?: number;
 }
 

@@ -52,6 +52,8 @@ export class Machine {
   #sending = new AbortController();
   /** When a machine that a move has paused has waited long enough for the hand-over. */
   #dueMs = Infinity;
+  /** The last `send`. Whatever lets the guest run, if only for a moment, forgets it. */
+  #sent: { readonly run: string | undefined; isWhole: boolean; isEnded: boolean } | undefined;
 
   constructor(deps: QemuDriverDeps, name: string) {
     const home = join(deps.directory, name);
@@ -155,6 +157,7 @@ export class Machine {
   async withMemorySaved(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     if (this.#isMemoryInUse) throw new HostError('Busy', 'saving its memory: that is being done already');
     this.#isMemoryInUse = true;
+    this.#sent = undefined;
     using _ = { [Symbol.dispose]: () => (this.#isMemoryInUse = false) };
     await this.#changed;
     const run = await this.#requireRun('saving its memory');
@@ -175,12 +178,29 @@ export class Machine {
     const { signal: resumed } = (this.#sending = new AbortController());
     const run = await this.#requireRun('sending it');
     refuseTies(run.start.spec, 'moving it live');
+    const sent = (this.#sent = { run: target.run, isWhole: false as boolean, isEnded: false });
     yield* sendMachine(
       this.tools,
       run,
       { ...target, onPaused: (dueMs) => (this.#dueMs = Math.min(this.#dueMs, dueMs)) },
       AbortSignal.any([signal, resumed]),
     );
+    sent.isWhole = true;
+  }
+
+  isLeaving(): boolean {
+    return this.#sent !== undefined && !this.isOverdue();
+  }
+
+  /** See `MachineMemory`. */
+  async endSent(run: string, signal: AbortSignal): Promise<boolean> {
+    await this.pauses.withoutChange(async () => {
+      const sent = this.#sent;
+      if (sent?.run !== run || !sent.isWhole || sent.isEnded || this.isOverdue()) return;
+      await endMachine(this.tools, signal);
+      sent.isEnded = true;
+    });
+    return this.#sent?.run === run && this.#sent.isEnded;
   }
 
   isOverdue(): boolean {
@@ -199,6 +219,7 @@ export class Machine {
   }
 
   async #beforeRun(signal: AbortSignal): Promise<void> {
+    this.#sent = undefined;
     const { spec, unconnected = [] } = (await this.#requireRun('resuming it')).start;
     // It has just arrived, and its people are waiting.
     if (unconnected.length > 0 && (await this.pauses.readStatus(signal)) === 'paused') return;
@@ -248,6 +269,7 @@ export class Machine {
 
   async #beginStart(signal: AbortSignal): Promise<MachineState> {
     this.#savingFailure = undefined;
+    this.#sent = undefined;
     const before = await this.load();
     if (before === undefined)
       throw new HostError('NotFound', `starting virtual machine ${this.#name}: it is not defined`);
@@ -274,6 +296,7 @@ export class Machine {
     const { cgroups, spec } = run.start;
     const { limits } = findReachable(spec, run.spec).spec;
     await enterSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
+    this.#sent = undefined;
     // The mirror of a move that ended with an earlier musterd would keep the disk from growing.
     await giveUpSending(this.tools);
     // QEMU crashes when it is to grow a disk that it has let go of.
@@ -326,12 +349,18 @@ export class Machine {
   }
 
   async #setFrozen(isWanted: boolean, signal: AbortSignal): Promise<void> {
-    if ((await this.findRun()) !== undefined) await this.pauses.setFrozen(isWanted, signal);
+    const run = await this.findRun();
+    if (run?.start.isTwin === true && !isWanted) await this.#note(run, { isTwin: false });
+    if (run !== undefined) await this.pauses.setFrozen(isWanted, signal);
   }
 
   async #requestStop(signal: AbortSignal): Promise<void> {
     const run = await this.findRun();
     if (run === undefined) return;
+    if (run.start.isTwin === true) {
+      await this.#note(run, { stopRequestedAtMs: this.tools.clock.now() });
+      return endMachine(this.tools, signal);
+    }
     if (run.spec.keepsMemory === true) {
       refuseTies(run.start.spec, 'stopping it');
       this.#beginSaving(run);

@@ -63,6 +63,11 @@ export class Pauses {
     });
   }
 
+  /** Nothing lets it run meanwhile. */
+  withoutChange(work: () => Promise<void>): Promise<void> {
+    return this.#inTurn(work);
+  }
+
   /** See `InstanceDriver`. It holds also for a machine that is started meanwhile. */
   async whileStill(mostMs: number, work: () => Promise<void>): Promise<boolean> {
     const { signal } = new AbortController();

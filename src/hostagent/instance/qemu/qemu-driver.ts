@@ -55,6 +55,8 @@ class QemuDriver implements MachineDriver {
     withSaved: async (name, ...rest) => this.#find(name).withMemorySaved(...rest),
     send: (name, ...rest) => this.#send(name, ...rest),
     isOverdue: (name) => this.#machines.get(name)?.isOverdue() ?? false,
+    isLeaving: (name) => this.#machines.get(name)?.isLeaving() ?? false,
+    endSent: async (name, ...rest) => (await this.#machines.get(name)?.endSent(...rest)) ?? false,
     receive: async (name, ...rest) => this.#find(name).receive(...rest),
   };
 

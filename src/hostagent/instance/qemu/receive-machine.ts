@@ -19,7 +19,7 @@ const lastMs = 30_000;
 export async function receiveMachine(
   tools: MachineTools,
   spec: InstanceSpec,
-  { open, tell }: LiveSource,
+  { open, tell, foreignIds }: LiveSource,
   parent: AbortSignal,
 ): Promise<Required<MachineState>> {
   const { clock, commands, monitor } = tools;
@@ -28,7 +28,7 @@ export async function receiveMachine(
   const signal = AbortSignal.any([parent, over.signal]);
   const answers = new PassThrough();
   const frames = readFrames(open(answers, signal));
-  const layout = await checkLayout(tools, spec, (await frames.next()).value);
+  const layout = await checkLayout(tools, spec, (await frames.next()).value, foreignIds);
 
   // What an earlier try has left is of no use.
   const script = `find . -mindepth 1 -delete && truncate --size=${layout.diskBytes} ${machineDiskFile} && sync .`;
@@ -48,20 +48,26 @@ export async function receiveMachine(
   const unconnected = spec.devices
     .filter(({ type }) => type === 'nic' || type === 'proxy')
     .map(({ id }) => id);
-  return { ...state, start: { ...start, unconnected } };
+  return { ...state, start: { ...start, unconnected, ...(foreignIds && { isTwin: true }) } };
 }
 
 async function checkLayout(
   tools: MachineTools,
   spec: InstanceSpec,
   first: Frame | undefined,
+  foreignIds: ReadonlyMap<string, string> | undefined,
 ): Promise<Layout> {
   const layout = parseLayout(first?.bytes.toString() ?? '');
-  const misfit = layout && findMisfit(layout, spec, await readFeatures(tools));
-  if (layout !== undefined && misfit === undefined) return layout;
+  // The guest sees no id, only the slot in which a card is.
+  const devices = spec.devices.map((one) => ({ ...one, id: foreignIds?.get(one.id) ?? one.id }));
+  const ownIds = new Map([...(foreignIds ?? [])].map(([own, foreign]) => [foreign, own]));
+  const misfit = layout && findMisfit(layout, { ...spec, devices }, await readFeatures(tools));
+  if (layout !== undefined && misfit === undefined)
+    return { ...layout, slots: layout.slots.map((id) => ownIds.get(id) ?? id) };
+  const wish = foreignIds === undefined ? 'migration.stateful' : '--live';
   throw new HostError(
     'NotSupported',
-    `${misfit ?? 'the source has not described the machine'}; without migration.stateful it moves by a restart`,
+    `${misfit ?? 'the source has not described the machine'}; without ${wish} it moves by a restart`,
   );
 }
 

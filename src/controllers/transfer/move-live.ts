@@ -1,0 +1,86 @@
+import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import { findLiveReport, type LiveReport, type LiveWish } from '../../api/live-transfer.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { carryInstance, type Destination } from '../../reconcilers/transfer/carry-over.ts';
+import { isInstance, judgeOriginal, sayDisk } from '../../reconcilers/transfer/judge-plan.ts';
+import { judgeLive, withHwaddrs } from '../../reconcilers/transfer/live.ts';
+import {
+  listPairs,
+  requireCopy,
+  requireOriginal,
+  TransferRefused,
+  type Passage,
+  type Phase,
+} from './passage.ts';
+import type { Side } from './side.ts';
+
+/**
+ * In the place of `stop`: the machine is fetched while it runs, which leaves it frozen on both sides. The copy is let go only when the
+ * original's member has said that it has ended its own in that very pause.
+ */
+export const moveLive: Phase = async (passage) => {
+  const { spec, status, source, target } = passage;
+  const { original, copy } = await requireMachines(passage);
+  if (original.spec.hold !== passage.run) await offer(passage, original);
+  const [sent, got] = [readReport(passage, original, source), readReport(passage, copy, target)];
+  if (sent === undefined) return { waitsFor: `${sayDisk(original)} to be offered ${source.where}` };
+  if (got?.state === 'Received' && sent.state === 'Ended') {
+    Object.assign(status, { final: true, passAt: formatTimestamp(passage.nowMs) });
+    return 'Snapshots';
+  }
+  const isToEnd = got?.state === 'Received' && original.spec.live?.step !== 'End';
+  // Twice, so that it arrives with what its owner has changed meanwhile.
+  if (copy.spec.live === undefined || isToEnd) {
+    const { name, uid } = original.metadata;
+    const live: LiveWish = copy.spec.live ?? { step: 'Receive', cluster: spec.from, name, uid };
+    const carried = await carrySpec(passage, original, { existing: copy });
+    await target.changeDisk(copy, { ...copy, spec: { ...carried, live } });
+  }
+  if (isToEnd) await wish(passage, original, { ...original.spec.live, step: 'End' });
+  return { waitsFor: `the running machine ${target.where}: ${got?.message ?? got?.state ?? 'beginning'}` };
+};
+
+/** The settings of the copy, where the original's are read afresh. */
+export async function carrySpec(
+  { spec, source, target }: Passage,
+  original: Instance,
+  destination: Destination<Instance>,
+): Promise<InstanceSpec> {
+  const there = await target.readProfiles();
+  const carried = carryInstance(original, destination, there);
+  return spec.live === true
+    ? withHwaddrs(carried, original, { here: await source.readProfiles(), there })
+    : carried;
+}
+
+async function requireMachines(passage: Passage): Promise<Record<'copy' | 'original', Instance>> {
+  const [pair] = listPairs(passage);
+  const [original, copy] = pair
+    ? await Promise.all([requireOriginal(passage, pair), requireCopy(passage, pair)])
+    : [];
+  if (!original || !copy || !isInstance(original) || !isInstance(copy))
+    throw new TransferRefused('only an instance moves live');
+  if (copy.spec.hold !== passage.run)
+    throw new TransferRefused(`somebody has taken the hold off ${sayDisk(copy)} ${passage.target.where}`);
+  return { original, copy };
+}
+
+async function offer(passage: Passage, original: Instance): Promise<void> {
+  const { spec, run, source } = passage;
+  if (findLiveReport(original, run) !== undefined)
+    throw new TransferRefused(`somebody has taken the hold off ${sayDisk(original)} ${source.where}`);
+  const origin = await source.readOriginOf(original, spec);
+  const problem = judgeOriginal(spec, original, origin) ?? judgeLive(original, origin.getProfile);
+  if (problem !== undefined) throw new TransferRefused(problem);
+  await wish(passage, original, { step: 'Send', cluster: spec.to });
+}
+
+function wish({ run, source }: Passage, original: Instance, live: LiveWish): Promise<void> {
+  return source.changeDisk(original, { ...original, spec: { ...original.spec, hold: run, live } });
+}
+
+function readReport({ run }: Passage, machine: Instance, { where }: Side): LiveReport | undefined {
+  const report = findLiveReport(machine, run);
+  if (report?.state === 'Failed') throw new TransferRefused(`${where}: ${report.message ?? 'it has failed'}`);
+  return report;
+}

@@ -1,0 +1,33 @@
+import { nicHwaddr } from '../../api/device-names.ts';
+import { instanceType } from '../../api/defaults.ts';
+import { expandPresent } from '../../api/expand-instance.ts';
+import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import { volumesOf } from '../instance/devices.ts';
+import { findBurden } from '../instance/move.ts';
+import { sayDisk, type Origin } from './judge-plan.ts';
+
+type GetProfile = Origin['getProfile'];
+
+/** Why it cannot move live. */
+export function judgeLive(original: Instance, getProfile: GetProfile): string | undefined {
+  const what = sayDisk(original);
+  if (instanceType(original.spec) !== 'virtual-machine')
+    return `${what} is a container, and cannot move live`;
+  if (original.status?.state !== 'Running') return `${what} does not run, and so cannot move live`;
+  const burden = findBurden(original, volumesOf(expandPresent(original, getProfile).devices));
+  return burden && `${what} cannot move live: ${burden} cannot go with its memory`;
+}
+
+/** A guest that runs on keeps its MAC addresses, and those that nobody has set follow from a uid that stays behind. */
+export function withHwaddrs(
+  carried: InstanceSpec,
+  original: Instance,
+  profiles: { readonly here: GetProfile; readonly there: GetProfile },
+): InstanceSpec {
+  const before = expandPresent(original, profiles.here).devices;
+  const cards = [...expandPresent({ spec: carried }, profiles.there).devices].flatMap(([name, device]) => {
+    const hwaddr = before.get(name)?.nic?.hwaddr ?? nicHwaddr(original.metadata.uid ?? '', name);
+    return device.nic === undefined ? [] : [[name, { ...device, nic: { ...device.nic, hwaddr } }] as const];
+  });
+  return { ...carried, devices: { ...carried.devices, ...Object.fromEntries(cards) } };
+}
