@@ -53,7 +53,7 @@ export async function findStartObstacle(
 }
 
 /** A member that has just started does not wait for its list of namespaces, and a replica must not run even for a moment. */
-async function askNamespace(
+export async function askNamespace(
   clusterApi: InstanceAgentDeps['clusterApi'],
   name: string,
   signal: AbortSignal,

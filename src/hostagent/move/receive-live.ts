@@ -1,4 +1,3 @@
-import { namespaces } from '../../api/builtin.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { LiveSource } from '../instance/driver.ts';
@@ -6,6 +5,7 @@ import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import { buildSpec } from '../instance/plan-with-restarts.ts';
 import type { InstanceParts } from '../instance/resolve-instance.ts';
 import { rootSizeOf } from '../instance/root-size.ts';
+import { askNamespace } from '../instance/start-obstacle.ts';
 
 const volumeRecheckMs = 100;
 
@@ -26,11 +26,7 @@ export async function receiveLive(
   const { driver } = deps;
   if (driver.memory === undefined) throw new HostError('NotSupported', 'it runs no virtual machines');
   // It will run here without a start.
-  const home = await deps.clusterApi.get(
-    namespaces,
-    { name: arriving.stored.metadata.namespace ?? '' },
-    signal,
-  );
+  const home = await askNamespace(deps.clusterApi, arriving.stored.metadata.namespace ?? '', signal);
   const obstacle = await deps.findHeirObstacle(home);
   if (obstacle !== undefined) throw new HostError('Unavailable', obstacle);
   const spec = buildSpec({ ...arriving, rootfs: await makeVolume(deps, arriving, signal) });
