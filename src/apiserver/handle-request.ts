@@ -26,7 +26,6 @@ import type { ResourceContext } from './verbs/resource-context.ts';
 import { showAnswer } from './verbs/show-answer.ts';
 import { isFrontDoor, refuseCrossSite } from './web/cross-site.ts';
 import { identify, type IdentifyDeps } from './web/identify.ts';
-import { redirectTo } from './web/serve-page.ts';
 
 export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authenticate' | 'sessions'> {
   readonly flow: FlowControl;
@@ -47,10 +46,7 @@ export async function handleRequest(exchange: Exchange, deps: RequestDeps): Prom
   const { info, log, body } = exchange;
   if (info === undefined) return unknownPath;
   refuseCrossSite(exchange);
-  if (isFrontDoor(exchange)) return redirectTo(webPaths.page);
-  const route = deps.extraRoutes.find(
-    ({ prefix }) => info.path === prefix || info.path.startsWith(`${prefix}/`),
-  );
+  const route = findRoute(exchange, info, deps);
   if (route?.isPublic === true) {
     log.leave = deps.flow.enterAsStranger(log.address ?? '');
     return route.handle(exchange);
@@ -73,6 +69,15 @@ export async function handleRequest(exchange: Exchange, deps: RequestDeps): Prom
   if (route !== undefined) return route.handle(exchange);
   if (!info.isResource) return answerPath(exchange, deps);
   return answerResource(exchange, { info, user, deps });
+}
+
+function findRoute(
+  exchange: Exchange,
+  info: RequestInfo,
+  { extraRoutes }: RequestDeps,
+): ExtraRoute | undefined {
+  const path = isFrontDoor(exchange) ? webPaths.page : info.path;
+  return extraRoutes.find(({ prefix }) => path === prefix || path.startsWith(`${prefix}/`));
 }
 
 /** Health, version and metrics are told also by a member that knows nothing of the cluster yet. */

@@ -3,12 +3,15 @@ import { isTrue } from '../apiserver/http/request-info.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import { toSamples, type UsageReader } from './read-usage.ts';
 
-/** What this member and its instances use now; with `history=true` the member's last hour instead. */
+/** What this member and its instances use now; with `history=true` the member's last hour instead, with `samples=true` only the rates. */
 export async function serveMemberState(
   asked: SubresourceRequest,
   { history, readOwn }: UsageReader,
 ): Promise<void> {
-  if (wantsHistory(asked)) return sendState(asked, { history: history.ofHost() });
+  if (wantsHistory(asked)) {
+    sendState(asked, { history: history.ofHost() });
+    return;
+  }
   const usage = await readOwn();
   sendState(asked, usage !== undefined && isTrue(asked.query.get('samples')) ? toSamples(usage) : usage);
 }

@@ -5,10 +5,13 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
+import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
 import { useKubectlInside } from '../support/use-kubectl-inside.ts';
+import { waitUntil } from '../support/wait-until.ts';
+import { musterPath, openShellSocket } from '../support/web-bench.ts';
 
 describe('cluster: shells in an instance, through another member', function () {
   this.timeout(clusterTimeoutMs);
@@ -49,6 +52,26 @@ describe('cluster: shells in an instance, through another member', function () {
         ...{ stdout: 'far\nin', stderr: 'so\n', code: 9 },
       },
     );
+  });
+
+  it('lets a kept shell work on while nobody is there, and ends it when it is closed in order', async () => {
+    const {
+      server,
+      caPem: ca,
+      certPem: cert,
+      keyPem: key,
+    } = readKubeconfig(path.join(cluster().directory, 'kubeconfig'));
+    const exec = `${server}${musterPath}/namespaces/default/instances/far/exec`;
+    const open = () =>
+      openShellSocket(`${exec}?command=sh&stdin=true&stdout=true&tty=true&keep=abcdefgh`, { ca, cert, key });
+    const first = await open();
+    await first.type('a=6; sleep 1; seq 50000; echo $((a * 7))!; sleep 876');
+    first.socket.send(Buffer.from('\0\n'), () => first.socket.terminate());
+    await waitUntil(async () => assert.equal(await count('sleep 876'), 1), 60_000);
+    const second = await open();
+    await waitUntil(() => assert.match(second.shown().slice(-100), /50000\r\n42!/));
+    second.socket.close(1000);
+    await waitUntil(async () => assert.equal(await count('sleep 876'), 0), 60_000);
   });
 
   it('copies files both ways, and trees', async () => {

@@ -50,7 +50,7 @@ export async function send(exchange: Exchange, answer: Answer): Promise<void> {
   const isEarly = method !== 'HEAD' && isStillSending(request);
   const isIndented = answer.contentType === 'application/json' && wantsIndented(exchange);
   const plain = bytesOf(isIndented ? indentJson(bytesOf(answer.body).toString()) : answer.body);
-  const isCompressed = answer.isFinal !== true && plain.length > gzipThresholdBytes && acceptsGzip(exchange);
+  const isCompressed = isWorthPacking(answer, plain) && acceptsGzip(exchange);
   const body = isCompressed ? await compress(plain, { level: 1 }) : plain;
   sendHead(response, answer.code, {
     'content-type': answer.contentType,
@@ -117,6 +117,10 @@ function limitWarnings(texts: readonly string[]): readonly string[] {
 function escapeQuoted(text: string): string {
   // Header values are Latin-1 without control characters; anything else would fail the whole answer.
   return text.replace(/[^\x20-\x7e]/g, '?').replace(/["\\]/g, String.raw`\$&`);
+}
+
+function isWorthPacking({ isFinal }: Answer, { length }: Buffer): boolean {
+  return isFinal !== true && length > gzipThresholdBytes;
 }
 
 function acceptsGzip({ request }: Exchange): boolean {

@@ -6,11 +6,11 @@ import type { TokenKeys } from '../authn/service-account-tokens.ts';
 /** Texts that only members can read or make. Each is good for one `purpose`, and until a time. */
 export interface Seals {
   close(purpose: string, content: object, untilMs: number): Promise<string>;
-  /** Undefined where it is not ours, for another purpose, or over. The type is that of what was closed for the purpose. */
-  open<T>(
+  /** Undefined where it is not ours, for another purpose, or over. */
+  open(
     purpose: string,
     seal: string,
-  ): Promise<{ readonly content: T; readonly untilMs: number } | undefined>;
+  ): Promise<{ readonly content: unknown; readonly untilMs: number } | undefined>;
 }
 
 export function createSeals(keys: TokenKeys, clock: Clock): Seals {
@@ -29,7 +29,7 @@ export function createSeals(keys: TokenKeys, clock: Clock): Seals {
             ...{ keyManagementAlgorithms: ['dir'], contentEncryptionAlgorithms: ['A256GCM'] },
             ...{ audience: purpose, currentDate: new Date(clock.now()) },
           });
-          return { content: payload['content'] as never, untilMs: (payload.exp ?? 0) * 1_000 }; // we have closed it
+          return { content: payload['content'], untilMs: (payload.exp ?? 0) * 1_000 };
         } catch {
           // Another key may have closed it.
         }

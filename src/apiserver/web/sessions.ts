@@ -106,9 +106,9 @@ export class Sessions {
 
   async #open({ metadata, spec }: Session) {
     const { clock, seals } = this.#deps;
-    return Date.parse(spec.expiresAt) > clock.now()
-      ? seals.open<Credential>(metadata.name, spec.seal)
-      : undefined;
+    const opened =
+      Date.parse(spec.expiresAt) > clock.now() ? await seals.open(metadata.name, spec.seal) : undefined;
+    return opened && { ...opened, content: opened.content as Credential }; // nothing else is sealed for a name
   }
 }
 

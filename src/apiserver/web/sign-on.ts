@@ -96,8 +96,8 @@ async function readAttempt(
   { issuerURL }: OidcSettings,
   { seals }: SignOnDeps,
 ): Promise<Attempt> {
-  const opened = await seals.open<Attempt>(purpose, readCookie(request.headers, signOnCookie.name) ?? '');
-  const attempt = opened?.content;
+  const opened = await seals.open(purpose, readCookie(request.headers, signOnCookie.name) ?? '');
+  const attempt = opened?.content as Attempt | undefined; // nothing else is sealed for this purpose
   if (attempt?.issuer === issuerURL && isSameSecret(attempt.state, url.searchParams.get('state') ?? ''))
     return attempt;
   throw apiError(

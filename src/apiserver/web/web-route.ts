@@ -37,7 +37,7 @@ export function createWebRoute(deps: WebDeps): ExtraRoute {
     async handle(exchange) {
       const { method } = exchange;
       const { pathname } = exchange.url;
-      if (isPagePath(pathname) && (method === 'GET' || method === 'HEAD'))
+      if ((pathname === '/' || isPagePath(pathname)) && (method === 'GET' || method === 'HEAD'))
         return servePage(exchange, deps.webFolder);
       if (method === 'DELETE' && pathname.startsWith(`${webPaths.sessions}/`))
         return jsonAnswer(200, await deleteOwn(exchange, deps, pathname.slice(webPaths.sessions.length + 1)));

@@ -1,6 +1,7 @@
+import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
+import { TLSSocket } from 'node:tls';
 import { webPaths, type SignInCode } from '../../api/web-session.ts';
 import { systemClock } from '../../base/clock.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
@@ -78,7 +79,9 @@ async function printLink({ endpoint, signal }: ClusterConnection): Promise<void>
   const answer = await connection
     .send({ method: 'POST', path: webPaths.codes, headers: {}, body: '' }, signal)
     .catch((error: unknown) => Promise.reject(unreachable(doing, error)));
-  const { fingerprint256 } = (answer.socket as TLSSocket).getPeerCertificate(); // members speak nothing else
+  const { socket } = answer;
+  assert(socket instanceof TLSSocket);
+  const { fingerprint256 } = socket.getPeerCertificate();
   const text = await readText(answer, 65_536);
   if (answer.statusCode !== 200) throw refusalFrom(answer.statusCode ?? 0, text, doing);
   const { code } = JSON.parse(text) as SignInCode; // a member has said it

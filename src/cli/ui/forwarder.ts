@@ -75,7 +75,10 @@ export class Forwarder {
   async #route(asked: Asked, path: string): Promise<void> {
     const { request, response } = asked;
     const { ways } = this.#deps;
-    if (path === webPaths.session) return sendJson(response, 200, await this.#serveSession(asked));
+    if (path === webPaths.session) {
+      sendJson(response, 200, await this.#serveSession(asked));
+      return;
+    }
     if (path === '/') return void response.writeHead(302, { location: webPaths.page }).end();
     if (isPage(request, path)) return passRequest(asked, ways);
     if (!this.#login.isOf(request)) throw apiError('Unauthorized', 'Unauthorized');

@@ -12,8 +12,8 @@ import { connect as connectTls } from 'node:tls';
 import { promisify } from 'node:util';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import type { SessionState } from '../../../src/api/web-session.ts';
-import { eventually } from '../../support/eventually.ts';
 import { writeKubeconfig } from '../../support/run-kubectl.ts';
+import { waitUntil } from '../../support/wait-until.ts';
 import { musterPath, openSocket, readState, startWebBench, type WebBench } from '../../support/web-bench.ts';
 
 const maps = '/api/v1/namespaces/default/configmaps';
@@ -136,9 +136,7 @@ describe('cli: muster ui', function () {
       { metadata: { name: 'a' } },
     );
     assert.equal(created.code, 201, created.text);
-    await eventually('an event', 5_000, () =>
-      Promise.resolve(assert.match(String(seen.messages), /"ADDED".*"name":"a"/)),
-    );
+    await waitUntil(() => assert.match(String(seen.messages), /"ADDED".*"name":"a"/));
     seen.socket.close();
     assert.equal((await ask('POST', '/ui/codes')).code, 403);
   });
