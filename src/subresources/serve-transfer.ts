@@ -92,7 +92,7 @@ async function serve(
         ...surroundings,
         memberName,
         clock,
-        what: admit === admitMove ? 'instance' : 'snapshot',
+        what: 'original',
       });
   }
   if (metadata.uid !== query.get('uid') || status?.member !== memberName)

@@ -101,7 +101,7 @@ describe('long: a standby takes over when it has switched the leader off', funct
   it('nor while the host stays on, and stands by again when the link is back', async () => {
     const stuck = new AbortController();
     const holding = (async () => {
-      for (; !stuck.signal.aborted; await sleep(200))
+      while (await sleep(200, !stuck.signal.aborted))
         if ((await readFile(plug(), 'utf8')) === 'off') await writeFile(plug(), 'on');
     })();
     try {

@@ -41,9 +41,7 @@ export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }
   const { plural } = kind.served;
   const apiVersion = object?.['apiVersion'];
   for (const [level, resource, ...path] of novelties) {
-    if (resource.plural !== plural || resource.apiVersion !== apiVersion) continue;
-    const [before, after] = [stored, object].map((one) => readAt(one, path));
-    if (after === undefined || (path.length === 0 ? before !== undefined : isDeepStrictEqual(before, after)))
+    if (resource.plural !== plural || resource.apiVersion !== apiVersion || !isNew(stored, object, path))
       continue;
     // It never falls, so a stale one errs on the safe side. A cluster that has just been founded has none yet.
     const present = viewStore(store).get(clusters, { name: clusterName })?.status?.featureLevel ?? level;
@@ -57,6 +55,11 @@ export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }
   }
   return undefined;
 };
+
+function isNew(stored: unknown, object: unknown, path: readonly string[]): boolean {
+  const [before, after] = [stored, object].map((one) => readAt(one, path));
+  return path.length === 0 ? before === undefined : after !== undefined && !isDeepStrictEqual(before, after);
+}
 
 function readAt(object: unknown, path: readonly string[]): unknown {
   return path.reduce((value, key) => (isRecord(value) ? value[key] : undefined), object);

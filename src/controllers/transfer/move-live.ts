@@ -14,12 +14,14 @@ import {
 } from './passage.ts';
 import type { Side } from './side.ts';
 
+type Machines = Readonly<Record<'copy' | 'original', Instance>>;
+
 /**
  * In the place of `stop`: the machine is fetched while it runs, which leaves it frozen on both sides. The copy is let go only when the
  * original's member has said that it has ended its own in that very pause.
  */
 export const moveLive: Phase = async (passage) => {
-  const { spec, status, source, target } = passage;
+  const { status, source, target } = passage;
   const { original, copy } = await requireMachines(passage);
   if (original.spec.hold !== passage.run) await offer(passage, original);
   const [sent, got] = [readReport(passage, original, source), readReport(passage, copy, target)];
@@ -28,17 +30,26 @@ export const moveLive: Phase = async (passage) => {
     Object.assign(status, { final: true, passAt: formatTimestamp(passage.nowMs) });
     return 'Snapshots';
   }
+  await proceed(passage, { original, copy }, got);
+  return { waitsFor: `the running machine ${target.where}: ${got?.message ?? got?.state ?? 'beginning'}` };
+};
+
+/** Has the copy fetch it, and then the original ended. */
+async function proceed(
+  passage: Passage,
+  { original, copy }: Machines,
+  got: LiveReport | undefined,
+): Promise<void> {
   const isToEnd = got?.state === 'Received' && original.spec.live?.step !== 'End';
   // Twice, so that it arrives with what its owner has changed meanwhile.
   if (copy.spec.live === undefined || isToEnd) {
     const { name, uid } = original.metadata;
-    const live: LiveWish = copy.spec.live ?? { step: 'Receive', cluster: spec.from, name, uid };
+    const live: LiveWish = copy.spec.live ?? { step: 'Receive', cluster: passage.spec.from, name, uid };
     const carried = await carrySpec(passage, original, { existing: copy });
-    await target.changeDisk(copy, { ...copy, spec: { ...carried, live } });
+    await passage.target.changeDisk(copy, { ...copy, spec: { ...carried, live } });
   }
   if (isToEnd) await wish(passage, original, { ...original.spec.live, step: 'End' });
-  return { waitsFor: `the running machine ${target.where}: ${got?.message ?? got?.state ?? 'beginning'}` };
-};
+}
 
 /** The settings of the copy, where the original's are read afresh. */
 export async function carrySpec(
@@ -53,7 +64,7 @@ export async function carrySpec(
     : carried;
 }
 
-async function requireMachines(passage: Passage): Promise<Record<'copy' | 'original', Instance>> {
+async function requireMachines(passage: Passage): Promise<Machines> {
   const [pair] = listPairs(passage);
   const [original, copy] = pair
     ? await Promise.all([requireOriginal(passage, pair), requireCopy(passage, pair)])

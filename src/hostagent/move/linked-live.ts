@@ -13,10 +13,11 @@ import { HostError } from '../exec/host-error.ts';
 import { commitReport } from '../instance/commit-report.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
-import { resolveInstance } from '../instance/resolve-instance.ts';
+import { resolveInstance, type InstanceParts, type InstanceWorld } from '../instance/resolve-instance.ts';
 import { unplugWithdrawnCards } from '../instance/withdrawn-cards.ts';
 import { worldOf } from '../instance/world-of.ts';
 import type { Tell } from '../jobs.ts';
+import { judgeOffer, type Offer } from './judge-offer.ts';
 import { dropEarlierMachine, receiveLive } from './receive-live.ts';
 
 type Said = Omit<LiveReport, 'run'>;
@@ -41,21 +42,43 @@ export async function sendToLink(
   if (state === 'Ended') return undefined;
   if (step === 'End' && state === 'Offered' && (await driver.memory?.endSent(name, run, signal)) === true)
     return tell(deps, stored, { state: 'Ended' }, signal);
+  return keepOffered(deps, stored, { step, state }, signal);
+}
+
+async function keepOffered(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  said: Pick<Offer, 'state' | 'step'>,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { driver } = deps;
+  const name = hostNameOf(stored);
   const observed = await driver.observe(name, signal);
+  const { isFrozen = false, state } = observed ?? {};
   const world = worldOf(deps, stored.metadata);
-  const isToStop = stored.spec.running === false || isHeld(stored) || world.isStandby === true;
-  if (isToStop || observed?.state !== 'Running')
-    return state === 'Failed' ? undefined : tell(deps, stored, fail('it was stopped meanwhile'), signal);
+  const { action, failure } = judgeOffer({
+    ...said,
+    staysUp: state === 'Running' && !isToStop(stored, world),
+    isLeftFrozen: isFrozen && driver.memory?.isLeaving(name) !== true,
+  });
+  if (action === 'stop') return undefined;
   await unplugWithdrawnCards(deps, stored, observed, signal);
-  const isOver =
-    state === 'Failed' || step === 'End' || (observed.isFrozen && driver.memory?.isLeaving(name) !== true);
-  if (!isOver) {
-    const { bandwidth, maxPauseMilliseconds } = expandPresent(stored, world.getProfile).migration ?? {};
-    return tell(deps, stored, { state: 'Offered', bandwidth, maxPauseMilliseconds }, signal);
-  }
-  if (observed.isFrozen && stored.spec.frozen !== true) await driver.apply({ action: 'thaw', name }, signal);
-  const late = fail('it has gone on here: it was not taken over within migration.maxPauseMilliseconds');
-  return state === 'Failed' ? { recheckMs } : tell(deps, stored, late, signal);
+  if (action === 'offer') return tell(deps, stored, describeOffer(stored, world), signal);
+  if (action === 'goOn' && isFrozen) await thaw(deps, stored, signal);
+  return failure === undefined ? { recheckMs } : tell(deps, stored, fail(failure), signal);
+}
+
+function isToStop(stored: Instance, { isStandby }: InstanceWorld): boolean {
+  return stored.spec.running === false || isHeld(stored) || isStandby === true;
+}
+
+function describeOffer(stored: Instance, { getProfile }: InstanceWorld): Said {
+  const { bandwidth, maxPauseMilliseconds } = expandPresent(stored, getProfile).migration ?? {};
+  return { state: 'Offered', bandwidth, maxPauseMilliseconds };
+}
+
+async function thaw({ driver }: InstanceAgentDeps, stored: Instance, signal: AbortSignal): Promise<void> {
+  if (stored.spec.frozen !== true) await driver.apply({ action: 'thaw', name: hostNameOf(stored) }, signal);
 }
 
 /** The target: fetches the machine once, and keeps it frozen until its hold is taken away. */
@@ -96,24 +119,12 @@ async function fetchMachine(
   const { cluster = '', name = '', uid = '' } = wish;
   const hostName = hostNameOf(stored);
   const volume = volumeName(hostName, uidOf(stored));
-  // The cache may be older than an earlier musterd's word, on which the original has been ended.
-  const current = await deps.clusterApi.get(instances, { namespace, name: stored.metadata.name }, signal);
-  if (
-    current?.spec.hold !== stored.spec.hold ||
-    (current && findLiveReport(current, current.spec.hold)?.state === 'Received')
-  )
-    throw new HostError('NotSupported', 'it has arrived already, or is no longer expected');
+  await requireExpected(deps, stored, signal);
   const world = worldOf(deps, stored.metadata);
   const resolution = resolveInstance(stored, world);
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);
   const { parts } = resolution;
-  const [pool, record] = [parts.pool.metadata.name, await deps.records.get(volume)];
-  const isMade = typeof record === 'object' && record.disk?.isMade === true && record.disk.pool === pool;
-  if (!isMade || parts.machine === undefined || (await deps.disks.isShared(pool)))
-    throw new HostError(
-      'NotSupported',
-      `it is no virtual machine with a disk of its own member in pool ${pool}`,
-    );
+  await requireOwnDisk(deps, volume, parts);
   await dropEarlierMachine(deps, hostName, signal);
   const devices = [...expandPresent(stored, world.getProfile).devices.keys()];
   const foreignIds = new Map(
@@ -122,6 +133,36 @@ async function fetchMachine(
   using remote = deps.openLinkedSource(cluster, instances, { namespace, name, uid });
   const source = { open: remote.machine(readLiveLimits()), tell, foreignIds };
   await receiveLive(deps, { stored, hostName, volume, parts }, source, signal);
+}
+
+/** The cache may be older than an earlier musterd's word, on which the original has been ended. */
+async function requireExpected(
+  { clusterApi }: InstanceAgentDeps,
+  { metadata, spec }: Instance,
+  signal: AbortSignal,
+): Promise<void> {
+  const { name, namespace = 'default' } = metadata;
+  const current = await clusterApi.get(instances, { namespace, name }, signal);
+  if (
+    current === undefined ||
+    current.spec.hold !== spec.hold ||
+    findLiveReport(current, spec.hold)?.state === 'Received'
+  )
+    throw new HostError('NotSupported', 'it has arrived already, or is no longer expected');
+}
+
+async function requireOwnDisk(
+  { disks, records }: InstanceAgentDeps,
+  volume: string,
+  parts: InstanceParts,
+): Promise<void> {
+  const [pool, record] = [parts.pool.metadata.name, await records.get(volume)];
+  const isMade = typeof record === 'object' && record.disk?.isMade === true && record.disk.pool === pool;
+  if (!isMade || parts.machine === undefined || (await disks.isShared(pool)))
+    throw new HostError(
+      'NotSupported',
+      `only a virtual machine arrives live, and only with its disk in a local pool, which ${pool} has to be`,
+    );
 }
 
 function hostNameOf({ metadata: { name, namespace = 'default' } }: Instance): string {

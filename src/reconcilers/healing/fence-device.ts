@@ -27,14 +27,12 @@ const good: Outcome = {
 export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
   condition: 'Ready',
   async run(device, deps, signal) {
-    const { getLink, getMember, readPower } = deps;
+    const { getLink, readPower } = deps;
     const { remote, member = remote?.member ?? '' } = device.spec;
     const isAlive = (): boolean =>
       remote === undefined ? deps.isAlive(member) : listAnswering(getLink(remote.cluster)).includes(member);
-    if (remote !== undefined && getLink(remote.cluster) === undefined)
-      return blocked('LinkNotFound', `link "${remote.cluster}" does not exist`, true);
-    if (remote === undefined && getMember(member) === undefined)
-      return blocked('MemberNotFound', `member "${member}" does not exist`, true);
+    const missing = findMissing(device, deps);
+    if (missing !== undefined) return missing;
     const untried = isConfirmed(device)
       ? good
       : wait('MemberOffline', `it is tried when member ${member} is online`);
@@ -49,6 +47,19 @@ export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
     return isAlive() ? outcome : untried;
   },
 };
+
+function findMissing(
+  { spec: { member = '', remote } }: FenceDevice,
+  deps: ConfirmedDeps,
+): Outcome | undefined {
+  if (remote === undefined)
+    return deps.getMember(member)
+      ? undefined
+      : blocked('MemberNotFound', `member "${member}" does not exist`, true);
+  return deps.getLink(remote.cluster)
+    ? undefined
+    : blocked('LinkNotFound', `link "${remote.cluster}" does not exist`, true);
+}
 
 export function listAnswering(link: ClusterLink | undefined): readonly string[] {
   return (link?.status?.members ?? []).flatMap(({ name, state }) => (state === 'Active' ? (name ?? []) : []));
