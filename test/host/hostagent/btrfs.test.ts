@@ -9,6 +9,7 @@ import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
+import { eventually } from '../../support/eventually.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
@@ -92,9 +93,49 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
 
   it('finishes a file that is half made', async () => {
     const pool = build('half');
-    writeFileSync(`${pool.source}.new`, 'cut off');
+    const draft = `${pool.source}.new-${pool.uid}`;
+    for (const steps of [[create, remove], [remove]]) {
+      writeFileSync(draft, 'cut off');
+      await apply(pool, ...steps);
+      assert.deepEqual([existsSync(pool.source), existsSync(draft)], [false, false]);
+    }
+  });
+
+  it('leaves a file beside its own alone', async () => {
+    const pool = build('beside');
+    writeFileSync(`${pool.source}.new`, 'not ours');
     await apply(pool, create, remove);
-    assert.deepEqual([existsSync(pool.source), existsSync(`${pool.source}.new`)], [false, false]);
+    assert.equal(readFileSync(`${pool.source}.new`, 'utf8'), 'not ours');
+  });
+
+  it('deletes a volume that is a plain folder, as one from a backup is', async () => {
+    const pool = build('plain');
+    await apply(pool, create);
+    mkdirSync(join(pools, 'plain/instances/default_web_1/rootfs'), { recursive: true });
+    await apply(pool, { action: 'deleteVolume', name: 'default_web_1' });
+    assert.equal((await observe(pool)).hasLeftovers, false);
+    await apply(pool, remove);
+  });
+
+  it('does not call a volume deleted that the kernel holds on to', async () => {
+    const pool = build('held');
+    await apply(pool, create, createVolume('default_web_1'));
+    run('btrfs', 'subvolume', 'set-default', join(pools, 'held/instances/default_web_1'));
+    await assert.rejects(apply(pool, { action: 'deleteVolume', name: 'default_web_1' }), /cannot remove/);
+    run('btrfs', 'subvolume', 'set-default', '5', join(pools, 'held'));
+    await apply(pool, remove);
+  });
+
+  // Debian 13's kernel sees to that by itself, Debian 12's does not.
+  it('leaves no quota group of a volume that is deleted', async () => {
+    const [pool, place, name] = [build('groups'), join(pools, 'groups'), 'default_web_1'];
+    await apply(pool, create, createVolume(name), { action: 'limitVolume', name, sizeBytes });
+    const group = `0/${run('btrfs', 'inspect-internal', 'rootid', join(place, 'instances', name))} `;
+    const hasGroup = () => run('btrfs', 'qgroup', 'show', '--sync', place).includes(group);
+    assert(hasGroup());
+    await apply(pool, { action: 'deleteVolume', name });
+    await eventually('its group to go', 40_000, () => Promise.resolve(assert(!hasGroup())));
+    await apply(pool, remove);
   });
 
   it('unpacks an image once, and volumes are there without it', async () => {

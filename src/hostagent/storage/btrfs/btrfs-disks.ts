@@ -35,12 +35,12 @@ const makeFileScript = `
 set -e
 umask 077
 mkdir -p -- "$(dirname -- "$1")"
-rm -f -- "$1.new"
-trap 'rm -f -- "$1.new"' EXIT
-truncate --size="$2" -- "$1.new"
-mkfs.btrfs --quiet --uuid "$3" --label "$4" -- "$1.new"
-sync -- "$1.new"
-mv -T -- "$1.new" "$1"
+rm -f -- "$5"
+trap 'rm -f -- "$5"' EXIT
+truncate --size="$2" -- "$5"
+mkfs.btrfs --quiet --uuid "$3" --label "$4" -- "$5"
+sync -- "$5"
+mv -T -- "$5" "$1"
 `;
 
 // The file may be attached already, as when a container still has it mounted: two devices of one file would spoil it.
@@ -96,7 +96,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
         `creating pool ${name}: btrfs needs a size of ${leastMebibytes}MiB at least`,
       );
     const uuid = uid.slice(0, ownChars) + crypto.randomUUID().slice(ownChars);
-    await script(makeFileScript, [source, `${size}`, uuid, name], signal, formatMs);
+    await script(makeFileScript, [source, `${size}`, uuid, name, draftOf(pool)], signal, formatMs);
   }
 
   async function formatDisk(pool: PoolRef, signal: AbortSignal): Promise<void> {
@@ -136,6 +136,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       const ground = lieOn(pool.source);
       if (ground === 'folder') return;
       const isDisk = ground === 'disk';
+      if (!isDisk) await files.run('rm', ['-f', '--', draftOf(pool)], signal);
       const place = isDisk ? (await script(findDiskScript, [pool.uid], signal)).trim() : pool.source;
       if (place === '' || !(await isOurs({ ...pool, source: place }, signal))) return;
       // A disk that has turned up only now would pass for empty.
@@ -152,6 +153,11 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       if (isDisk) await blankDisk(files, place, signal);
     },
   };
+}
+
+/** With the uid, which says that it is ours: the folder may be anybody's. */
+function draftOf({ source, uid }: PoolRef): string {
+  return `${source}.new-${uid}`;
 }
 
 function sayNoBtrfs({ name, source }: PoolRef, type: string): string {
