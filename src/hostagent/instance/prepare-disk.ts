@@ -64,7 +64,8 @@ export async function prepareDisk(
   }
   const restore = findRestore(stored, known);
   if (restore !== undefined && known !== undefined) {
-    const order = { stored, hostName, volume, pool: poolName, restore };
+    const forgetLimit = (): Promise<void> => remember({ ...known, sizeBytes: undefined });
+    const order = { stored, hostName, volume, pool: poolName, restore, forgetLimit };
     const rememberRestored = async (): Promise<void> => {
       // It has the limit that the snapshot had. Where today's does not fit, the next pass tries that again, and not the restore.
       await remember({ ...known, restored: restore, sizeBytes: undefined });

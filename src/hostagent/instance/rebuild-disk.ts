@@ -48,6 +48,8 @@ export async function rebuildDisk(
   if (!(await killFor(deps, order, 'Rebuilding', doing, signal)))
     return { kind: 'preparing', progress: `${doing}: stopping it` };
   const { digest, file } = image;
+  // The new disk has no limit yet, and may be in its place also if the job fails.
+  await remember({ ...known, sizeBytes: undefined });
   const progress = disks.changeSnapshot(
     known.pool,
     { action: 'rebuildVolume', volume, from: { kind: 'image', digest, image: file } },
@@ -55,7 +57,6 @@ export async function rebuildDisk(
       doing,
       wake: () => wake(hostName),
       async after() {
-        // The new disk has no limit yet.
         await remember({ ...known, imageDigest: digest, sizeBytes: undefined, rebuilt: rebuild });
         events.record(stored, 'Normal', 'Rebuilt', `made its root disk anew from image ${name}`);
       },

@@ -35,6 +35,8 @@ export interface RestoreOrder {
   readonly volume: string;
   readonly pool: string;
   readonly restore: InstanceRestore;
+  /** The disk may be without it from the first step on, also if that fails and the wish is taken back. */
+  readonly forgetLimit: () => Promise<void>;
   /** Writes down that it is done, before anything is started on it. */
   readonly remember: () => Promise<void>;
 }
@@ -42,7 +44,7 @@ export interface RestoreOrder {
 /** Stops the instance, since what it does now is lost anyway, and gives it the disk of the snapshot. */
 export async function restoreDisk(
   { disks, driver, events, informers, wake }: RestoreDeps,
-  { stored, hostName, volume, pool, restore, remember }: RestoreOrder,
+  { stored, hostName, volume, pool, restore, forgetLimit, remember }: RestoreOrder,
   signal: AbortSignal,
 ): Promise<
   Extract<Resolution, { kind: 'blocked' }> | { readonly kind: 'preparing'; readonly progress: string }
@@ -58,6 +60,7 @@ export async function restoreDisk(
   if (!(await killFor({ driver, events }, { stored, hostName }, 'Restoring', doing, signal))) {
     return { kind: 'preparing', progress: `${doing}: stopping it` };
   }
+  await forgetLimit();
   const progress = disks.changeSnapshot(
     pool,
     { action: 'restoreSnapshot', ...place },

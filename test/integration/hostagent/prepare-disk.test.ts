@@ -59,10 +59,11 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
     } as unknown as PrepareDiskDeps; // all that these passes use
     return {
       disks,
+      driver,
       jobs,
-      async pass(spec: Partial<InstanceSpec>, name = 'one'): Promise<string> {
+      pass: async (spec: Partial<InstanceSpec>, name = 'one', rootBytes?: number): Promise<string> => {
         const built = buildInstance('web', { uid: 'u1' });
-        const parts = { pool: { metadata: { name } }, imageDigest: image.digest } as InstanceParts; // likewise
+        const parts = { pool: { metadata: { name } }, imageDigest: image.digest, rootBytes } as InstanceParts; // likewise
         const stored = { ...built, spec: { ...built.spec, ...spec } };
         return (await prepareDisk(deps, stored, 'default_web', parts, signal)).kind;
       },
@@ -89,6 +90,24 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
       assert.equal(await member.pass({}), 'preparing');
       await letGo();
       assert.equal(await member.pass({}), 'ready');
+    });
+
+    it(`limits a disk again whose replacement failed halfway and was taken back: ${JSON.stringify(wish)}`, async () => {
+      const { driver, jobs, pass } = await openMember();
+      const disk: { limit?: number | undefined } = {};
+      const apply = driver.apply.bind(driver);
+      driver.apply = (pool, step, until) => {
+        if (step.action === 'limitVolume') disk.limit = step.sizeBytes;
+        if (step.action !== 'restoreSnapshot' && step.action !== 'rebuildVolume')
+          return apply(pool, step, until);
+        disk.limit = undefined;
+        return Promise.reject(new Error('the former disk cannot be removed'));
+      };
+      for (const spec of [{}, {}, wish, {}]) {
+        await pass(spec, 'one', 4096);
+        await jobs.ended();
+      }
+      assert.equal(disk.limit, 4096);
     });
   }
 
