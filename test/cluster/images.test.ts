@@ -114,11 +114,21 @@ describe('cluster: the life of an image', function () {
   it('follows its remote by itself, on every member, and removes the old version', async () => {
     await waitForCopies([server.digest]);
     await writeFile(inTree('rootfs/etc/version'), 'two');
+    await writeFile(inTree('templates/config.tpl'), 'of version two');
     const digest = server.republish();
     await patchStatus({ checkedAt: longAgo });
     await waitForCopies([digest]);
     await muster('launch ours:small newer');
     assert.deepEqual([(await readFiles('newer')).at(-1), (await readFiles('web')).at(-1)], ['two', 'one']);
+  });
+
+  it('writes the templates of the version that a disk was made from', async () => {
+    await muster('config set web user.mood=calm');
+    await muster('restart web');
+    assert.deepEqual(
+      [(await readFiles('newer'))[2], (await readFiles('web'))[2]],
+      ['of version two', 'calm'],
+    );
   });
 
   it('stays as it is when an update fails', async () => {

@@ -11,13 +11,15 @@ import type { InstanceRecords } from '../instance/instance-records.ts';
 import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import { describeMetadata } from './describe-metadata.ts';
 import type { ImageSource } from './import-image.ts';
+import type { KeptTemplates } from './template/kept-templates.ts';
 
 export interface PublishDeps {
   readonly snapshots: Pick<Informer<Snapshot>, 'get'>;
   readonly instances: Pick<Informer<Instance>, 'get'>;
   readonly images: Pick<Informer<Image>, 'get'>;
   readonly records: Pick<InstanceRecords, 'get'>;
-  readonly disks: Pick<InstanceDisks, 'findImage' | 'packSnapshot'>;
+  readonly disks: Pick<InstanceDisks, 'packSnapshot'>;
+  readonly templates: Pick<KeptTemplates, 'find'>;
 }
 
 /** An image with the disk of a snapshot on this host, as two files: what is said of it, and its root file system. */
@@ -48,13 +50,13 @@ export async function publishSnapshot(
       `making an image of snapshot ${name}: it is not taken, or not on this member`,
     );
   }
-  const { pool } = record.disk;
+  const { imageDigest, pool } = record.disk;
   const { digest, properties } = findOrigin(deps, namespace, snapshot) ?? {};
   const metadata = describeMetadata({
     architecture: machine(),
     createdAtMs: Date.parse(takenAt),
     properties: { ...properties, description: `Made from ${name}` },
-    templates: digest === undefined ? undefined : (await deps.disks.findImage(digest))?.templates,
+    templates: (await deps.templates.find(imageDigest)) ?? (await deps.templates.find(digest)),
   });
   return {
     description: `snapshot ${name}`,

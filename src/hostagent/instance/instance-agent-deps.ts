@@ -12,6 +12,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { DeviceDrivers } from '../device/attach-device.ts';
+import type { KeptTemplates } from '../image/template/kept-templates.ts';
 import type { Arrivals } from '../move/arrivals.ts';
 import type { OpenLinkedSource, OpenRemoteSource } from '../transfer/remote-source.ts';
 import type { Guard } from '../lease/guard.ts';
@@ -56,6 +57,7 @@ export interface InstanceAgentDeps extends AgentTools {
   readonly guard: Pick<Guard, 'list' | 'nowMs'>;
   readonly disks: InstanceDisks;
   readonly records: InstanceRecords;
+  readonly templates: Pick<KeptTemplates, 'find'>;
   readonly ownReports: OwnReports;
   readonly arrivals: Arrivals;
   readonly volumeCopies: Pick<VolumeCopies, 'receive'>;

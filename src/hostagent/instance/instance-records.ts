@@ -43,6 +43,8 @@ export interface InstanceRecords {
   /** Ids of all instances of this name that are or were here. */
   listOf(hostName: string): Promise<readonly string[]>;
   listHostNames(): Promise<readonly string[]>;
+  /** Of the images that the disks here were made from. It reads every record. */
+  listImageDigests(): Promise<ReadonlySet<string>>;
   /** Writes nothing when it says nothing new. */
   put(record: InstanceRecord, hostName: string): Promise<void>;
   remove(id: string): Promise<void>;
@@ -71,6 +73,15 @@ export function createInstanceRecords(directory: string, logger: Pick<Logger, 'w
     },
     async listHostNames() {
       return [...new Set([...(await listIds())].map(ownerOfVolume))];
+    },
+    async listImageDigests() {
+      const digests = new Set<string>();
+      for (const id of [...(await listIds())]) {
+        const record = await get(id);
+        if (typeof record === 'object' && record.disk?.imageDigest !== undefined)
+          digests.add(record.disk.imageDigest);
+      }
+      return digests;
     },
     async put(record, hostName) {
       const id = volumeName(hostName, record.uid);

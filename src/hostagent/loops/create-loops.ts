@@ -114,7 +114,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       wake: (hostName) => addInstance(instanceQueue, hostName),
     }),
     standbys: createStandbyLoop(deps, informers, disks, ofInstances.records),
-    images: createImageLoop(deps, informers, { disks, records: ofInstances.records }, importJobs),
+    images: createImageLoop(deps, informers, { ...ofInstances, disks }, importJobs),
     snapshots: { queue: snapshotQueue, keys: ownKeys(informers.snapshots) },
     volumes: { ...ofVolumes, keys: volumeKeys },
     pools: {

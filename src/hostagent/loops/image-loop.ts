@@ -5,6 +5,7 @@ import { ownKeys } from '../../runtime/key-stream.ts';
 import { createImageAgent } from '../image/image-agent.ts';
 import { createSourceOpener } from '../image/open-source.ts';
 import { publishSnapshot } from '../image/publish-snapshot.ts';
+import type { KeptTemplates } from '../image/template/kept-templates.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
@@ -15,14 +16,24 @@ import { queueOf } from './loop.ts';
 export function createImageLoop(
   deps: HostAgentDeps,
   informers: AgentInformers,
-  ofInstances: { readonly disks: InstanceDisks; readonly records: InstanceRecords },
+  ofInstances: {
+    readonly disks: InstanceDisks;
+    readonly records: InstanceRecords;
+    readonly templates: KeptTemplates;
+  },
   importJobs: Jobs,
 ) {
   const { clock, host, uploads } = deps;
   const reconcile = createImageAgent({
     ...deps,
     images: informers.images,
-    store: host.imageStore,
+    store: {
+      ...host.imageStore,
+      async remove(digest) {
+        await ofInstances.templates.keep(digest, await ofInstances.records.listImageDigests());
+        await host.imageStore.remove(digest);
+      },
+    },
     jobs: importJobs,
     updateIntervalMs: () =>
       clusterSettings(informers.clusters.get(clusterName)).imagesAutoUpdateHours * 3_600_000,

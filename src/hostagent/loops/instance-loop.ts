@@ -7,6 +7,7 @@ import { createDiskDriver } from '../device/disk.ts';
 import { createNicDriver } from '../device/nic-driver.ts';
 import { createNodeDriver } from '../device/node.ts';
 import { createProxyDriver } from '../device/proxy.ts';
+import { createKeptTemplates } from '../image/template/kept-templates.ts';
 import type { AgentInformers } from '../informers.ts';
 import { createBootOrder, listBootEntries } from '../instance/boot-order.ts';
 import { createHeirCheck } from '../instance/heirs.ts';
@@ -30,6 +31,7 @@ export function createInstanceLoop(
 ) {
   const { clock, host, logger, memberName } = deps;
   const records = createInstanceRecords(host.places.records, logger);
+  const templates = createKeptTemplates(host.imageStore, host.places.records);
   const told = informers.members.get(memberName)?.status?.strays ?? [];
   const strays = createStrayList(
     told.map((stray) => [instanceHostName(stray.namespace, stray.name), stray] as const),
@@ -37,7 +39,7 @@ export function createInstanceLoop(
   const nic = createNicDriver(host.networks, memberName, createPolicyKeeper(deps, informers, host.networks));
   const ownReports = new OwnReports();
   const reconcile = createInstanceAgent({
-    ...{ ...deps, informers, disks, records, ownReports, strays, volumeCopies },
+    ...{ ...deps, informers, disks, records, ownReports, strays, templates, volumeCopies },
     driver: host.instances,
     guard: host.guard,
     findHeirObstacle: createHeirCheck(deps.askLinked, memberName, clock),
@@ -56,7 +58,7 @@ export function createInstanceLoop(
   });
   // A guest decides how long some passes take, such as by holding on to a device.
   const queue = queueOf(deps, 'instances', 4, reconcile, 4);
-  return { queue, records, strays, keys: ownKeys(informers.instances, ownReports.isNews) };
+  return { queue, records, strays, templates, keys: ownKeys(informers.instances, ownReports.isNews) };
 }
 
 export function addInstance(queue: WorkQueue, hostName: string): void {

@@ -8,6 +8,7 @@ import type { Host } from '../host.ts';
 import { describeMetadata } from '../image/describe-metadata.ts';
 import type { ImageSource } from '../image/import-image.ts';
 import { publishSnapshot } from '../image/publish-snapshot.ts';
+import { createKeptTemplates } from '../image/template/kept-templates.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
 import { findVolumePool } from '../storage/find-volume-pool.ts';
@@ -32,7 +33,6 @@ export async function openSnapshotContent(
       ? undefined
       : await clusterApi.get(images, { namespace, name: instance.spec.image }, signal);
   const disks = {
-    findImage: (digest: string) => imageStore.find(digest),
     async packSnapshot(pool: string, place: Parameters<PackSnapshot>[1], until: AbortSignal) {
       const record = await pools.get(pool);
       const found = record && locatePool(storage, pool, record);
@@ -47,6 +47,7 @@ export async function openSnapshotContent(
     images: { get: () => image },
     records,
     disks,
+    templates: createKeptTemplates(imageStore, places.records),
   };
   return publishSnapshot(deps, namespace, name);
 }

@@ -35,19 +35,20 @@ const longestWritingMs = 60_000;
  * Warning and no reason to stay down: the instance has to run to be repaired.
  */
 export async function writeTemplates(
-  { clock, disks, driver, events, informers }: InstanceAgentDeps,
-  { stored, hostName }: Pass,
+  { clock, driver, events, informers, templates }: InstanceAgentDeps,
+  { stored, hostName, disk: record }: Pass,
   signal: AbortSignal,
 ): Promise<DeviceTrouble | undefined> {
   const {
     metadata: { namespace = defaultNamespace },
     spec,
   } = stored;
-  const origin = informers.images.get(formatKey({ namespace, name: spec.image ?? '' }));
-  const { digest, templates: paths } = origin?.status ?? {};
-  if (digest === undefined || paths === undefined || driver.files === undefined) return undefined;
   // The host never opens the file system of a guest.
-  if (spec.type === 'virtual-machine') return undefined;
+  if (spec.type === 'virtual-machine' || driver.files === undefined) return undefined;
+  const origin = informers.images.get(formatKey({ namespace, name: spec.image ?? '' }));
+  // A disk may have come here after its Image was updated. Then the present version is the closest to be had.
+  const known = (await templates.find(record?.imageDigest)) ?? (await findPresent(templates, origin));
+  if (known?.length === 0) return undefined;
   const expansion = expandInstance(stored, (name) => informers.profiles.get(formatKey({ namespace, name })));
   if (expansion.kind === 'missing')
     return { reason: 'ProfileNotFound', message: 'one of its profiles is gone' };
@@ -56,8 +57,7 @@ export async function writeTemplates(
   const disk = openDisk(driver.files, hostName, deadline.signal);
   const mark = `${uidOf(stored)}\n`;
   const found = await disk.read(markPath);
-  const image = await disks.findImage(digest);
-  if (image === undefined && found !== mark) {
+  if (known === undefined && found !== mark) {
     return {
       reason: 'ImageNotHere',
       message: `image ${spec.image ?? ''}, which has its templates, is on its way to this member`,
@@ -70,10 +70,18 @@ export async function writeTemplates(
   const triggers =
     found === mark ? ['start'] : ['start', ...listFirstTriggers(stored, origin, found !== undefined)];
   const about = describeInstance(stored, expansion.instance);
-  for (const template of image?.templates ?? [])
+  for (const template of known ?? [])
     await writeOne(disk, template, triggers, about).catch(warn(template.path));
   if (found !== mark) await disk.write(markPath, mark).catch(warn(markPath));
   return undefined;
+}
+
+/** Undefined while they are on their way. */
+async function findPresent(
+  templates: InstanceAgentDeps['templates'],
+  origin: Image | undefined,
+): Promise<readonly ImageTemplate[] | undefined> {
+  return origin?.status?.templates === undefined ? [] : templates.find(origin.status.digest);
 }
 
 /** The copy of an instance that never ran has not had those for `create` either. */

@@ -1,0 +1,32 @@
+import { join } from 'node:path';
+import { createRecordStore } from '../../record-store.ts';
+import type { ImageTemplate } from '../image-metadata.ts';
+import type { ImageStore } from '../image-store.ts';
+
+/** The templates of a version of an image, which disks that were made from it need for longer than its content is kept. */
+export interface KeptTemplates {
+  /** Undefined where this member does not know that version. */
+  find(digest: string | undefined): Promise<readonly ImageTemplate[] | undefined>;
+  /** Before its content is removed. `used`: the versions of which there are disks here; all others are forgotten. */
+  keep(digest: string, used: ReadonlySet<string>): Promise<void>;
+}
+
+export function createKeptTemplates(
+  store: Pick<ImageStore, 'find'>,
+  recordsDirectory: string,
+): KeptTemplates {
+  const kept = createRecordStore<readonly ImageTemplate[]>(join(recordsDirectory, 'templates'));
+  return {
+    async find(digest) {
+      // A disk that began empty has a word in its place.
+      if (digest === undefined || !/^sha256:[0-9a-f]{64}$/.test(digest)) return undefined;
+      const image = await store.find(digest);
+      return image === undefined ? kept.get(digest) : (image.templates ?? []);
+    },
+    async keep(digest, used) {
+      const image = used.has(digest) ? await store.find(digest) : undefined;
+      if (image !== undefined) await kept.put(digest, image.templates ?? []);
+      for (const known of await kept.list()) if (!used.has(known)) await kept.remove(known);
+    },
+  };
+}
