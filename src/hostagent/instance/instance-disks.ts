@@ -26,9 +26,11 @@ import {
   type VolumeSource,
 } from '../transfer/volume-transfer.ts';
 import { ownerOfVolume } from './names.ts';
+import { StartGate } from './start-gate.ts';
 
 /** Root disks of instances, in the pools of this host. A volume's name is the instance's id on it: see `volumeName`. */
 export interface InstanceDisks {
+  readonly gate: StartGate;
   /** The path of the root file system, which is attached for that; undefined when there is none. */
   find(pool: string, volume: string, signal: AbortSignal): Promise<string | undefined>;
   /** Attaches it although another member has it, which must have been fenced. */
@@ -60,6 +62,8 @@ export interface InstanceDisks {
     scope?: RemovalScope,
   ): Promise<DiskRemoval>;
   isShared(pool: string): Promise<boolean>;
+  /** Whether this host has made its part, which may be missing all the same. */
+  isPoolMade(pool: string): Promise<boolean>;
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
   /** Takes, restores or deletes one, or rebuilds or renames the volume, which takes its time; answers how far it is. */
   changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;
@@ -92,7 +96,7 @@ export interface SnapshotRequest extends Omit<JobRequest, 'on'> {
   /** Belongs to it: who looks when it has ended finds this done as well. */
   readonly after?: () => Promise<void>;
   /** Does what is handed to it, with what that needs before and afterwards. */
-  readonly around?: (work: () => Promise<void>) => Promise<void>;
+  readonly around?: (work: () => Promise<void>, signal: AbortSignal) => Promise<void>;
 }
 
 export type SnapshotStep = Extract<StorageStep, { volume: string }>;
@@ -229,6 +233,7 @@ export function createInstanceDisks({
   }
 
   return {
+    gate: new StartGate(),
     find,
     takeOver: (pool, name, signal) => apply(pool, { action: 'attachVolume', name, isTakeover: true }, signal),
     detach: (pool, name, signal) => apply(pool, { action: 'detachVolume', name }, signal),
@@ -285,7 +290,7 @@ export function createInstanceDisks({
       if (isReplacement && !jobs.isBusy(step.volume)) replacements.set(step.volume, request.doing);
       return jobs.ensure({ on: step.volume, ...request }, async (tell, signal) => {
         const place = await requirePlace(pool);
-        await around(() => place.driver.apply(place.pool, step, signal, tell));
+        await around(() => place.driver.apply(place.pool, step, signal, tell), signal);
         await after?.();
       });
     },
@@ -309,6 +314,11 @@ export function createInstanceDisks({
     },
 
     isShared: async (pool) => isSharedDriver((await records.get(pool))?.driver ?? 'dir'),
+
+    async isPoolMade(pool) {
+      const record = await records.get(pool);
+      return record !== undefined && record.isBeingMade !== true;
+    },
 
     async remove(volume, poolName, signal, { isForAll, isForsaken } = { isForAll: false }) {
       const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };

@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { uidOf } from '../agent-tools.ts';
-import type { DeviceTrouble } from '../device/driver.ts';
+import type { DeviceSpec, DeviceTrouble } from '../device/driver.ts';
 import type { InstanceStep } from './driver.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import type { Pass } from './pass.ts';
@@ -23,6 +23,12 @@ export async function takeSteps(deps: InstanceAgentDeps, pass: Pass, signal: Abo
     // It could not be taken out, to be plugged in as it is now.
     if (failedDevices.has(device)) continue;
     try {
+      const entry = deps.disks.gate.enter(listDisks(pass, planned));
+      if ('waitsFor' in entry) {
+        troubles.push({ reason: 'DiskBusy', message: `waits for the end of ${entry.waitsFor}` });
+        continue;
+      }
+      using _entry = entry;
       const step = await prepareStep(deps, pass, planned, signal);
       if (step === undefined) return false;
       if ('reason' in step) troubles.push(step);
@@ -38,6 +44,14 @@ export async function takeSteps(deps: InstanceAgentDeps, pass: Pass, signal: Abo
   if (trouble !== undefined) pass.resolution = { kind: 'blocked', ...trouble };
   if (failures.length > 0) throw failures[0];
   return trouble === undefined;
+}
+
+/** Those that the instance begins to use with this step, as `StartGate` calls them. */
+function listDisks({ hostName, resolution }: Pass, planned: PlannedStep): readonly string[] {
+  const pathsOf = (device: DeviceSpec): readonly string[] => ('base' in device ? [device.base] : []);
+  if (planned.action === 'plug') return pathsOf(planned.device);
+  if (planned.action !== 'start' || resolution.kind === 'blocked') return [];
+  return [hostName, ...resolution.parts.devices.flatMap(({ spec }) => pathsOf(spec))];
 }
 
 async function take(

@@ -17,15 +17,14 @@ import type { InstanceDriver } from '../instance/driver.ts';
 import type { InstanceDisks } from '../instance/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { ownerOfVolume } from '../instance/names.ts';
-import { findStillLimitMs } from '../instance/still-limit.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
-import { listVolumeUsers } from '../volume/volume-users.ts';
+import { copyAtRest } from './copy-at-rest.ts';
 import { findForeignOrigin, type ForeignDeps } from './find-foreign-origin.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
-import { HostError, isHostError } from '../exec/host-error.ts';
+import { isHostError } from '../exec/host-error.ts';
 
 export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDeps {
   /** Those that are on this member. */
@@ -34,7 +33,7 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDe
   readonly store: Pick<ImageStore, 'find'>;
   readonly disks: Pick<
     InstanceDisks,
-    'changeSnapshot' | 'find' | 'giveUp' | 'hasSnapshot' | 'isAtWork' | 'isBusy'
+    'changeSnapshot' | 'find' | 'gate' | 'giveUp' | 'hasSnapshot' | 'isAtWork' | 'isBusy'
   >;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
@@ -111,9 +110,9 @@ async function keep(
     await tell(deps, stored, { status: 'False', reason: 'ImageNotHere', message }, signal);
     return { recheckMs: progressRecheckMs };
   }
-  const isCopy = image === undefined;
-  const users = isCopy ? await listUsers(deps, stored, { pool, volume: place.volume }, signal) : [];
-  const around = (copy: () => Promise<void>): Promise<void> => copyAtRest(deps, stored, users, copy);
+  const disk = image === undefined ? await nameDisk(deps, stored, pool, place.volume, signal) : undefined;
+  const around = (copy: () => Promise<void>, until: AbortSignal): Promise<void> =>
+    copyAtRest(deps, { stored, disk, doing }, copy, until);
   const step = { action: 'createSnapshot', ...place, from: image } as const;
   // Once more, with no wait before the job: whoever holds the instance still waits for jobs that have begun.
   if (isHeld(deps, stored)) return { recheckMs: progressRecheckMs };
@@ -196,48 +195,15 @@ function isBeingTakenUp({ placed, volumes }: SnapshotAgentDeps, snapshot: Snapsh
   );
 }
 
-/** Those that may write to it now. */
-async function listUsers(
-  { disks, instances }: SnapshotAgentDeps,
+/** As `StartGate` calls it. */
+async function nameDisk(
+  { disks }: SnapshotAgentDeps,
   { spec }: Snapshot,
-  { pool, volume }: { readonly pool: string; readonly volume: string },
+  pool: string,
+  volume: string,
   signal: AbortSignal,
-): Promise<readonly string[]> {
-  if (spec.of.kind === 'Instance') return [ownerOfVolume(volume)];
-  const path = await disks.find(pool, volume, signal);
-  return path === undefined ? [] : listVolumeUsers(instances, path, signal);
-}
-
-/** So that its files are all of one moment. Who is asked for something meanwhile must not be away for long. */
-async function copyAtRest(
-  { events, instances, placed, volumes }: SnapshotAgentDeps,
-  stored: Snapshot,
-  users: readonly string[],
-  copy: () => Promise<void>,
-): Promise<void> {
-  if (stored.spec.stateful === true && stored.spec.from === undefined) {
-    const [user] = users;
-    const { namespace = 'default' } = stored.metadata;
-    const owner = placed.get(formatKey({ namespace, name: stored.spec.of.name }));
-    const isMachine =
-      stored.spec.of.kind === 'Instance' && (owner === undefined || owner.spec.type === 'virtual-machine');
-    if (instances.memory === undefined || user === undefined || !isMachine)
-      throw new HostError('NotSupported', 'only a snapshot of a virtual machine can be stateful');
-    return instances.memory.withSaved(user, copy, new AbortController().signal);
-  }
-  const { kind, name } = stored.spec.of;
-  const stillMs = findStillLimitMs((kind === 'Instance' ? placed : volumes).get(keyBeside(stored, name)));
-  const late: string[] = [];
-  const copyAll = users.reduce(
-    (work, user) => async () => {
-      if (!(await instances.whileStill(user, stillMs, work))) late.push(user);
-    },
-    copy,
-  );
-  await copyAll();
-  if (late.length === 0) return;
-  const message = `what writes to ${stored.spec.of.name} was frozen for ${stillMs / 1_000} s, which was too short for the copy: what was written since may be in it in part`;
-  events.record(stored, 'Warning', 'NotOneMoment', message);
+): Promise<string | undefined> {
+  return spec.of.kind === 'Instance' ? ownerOfVolume(volume) : disks.find(pool, volume, signal);
 }
 
 /** Undefined when there is nothing that could be kept. */

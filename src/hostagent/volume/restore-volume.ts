@@ -3,6 +3,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume, StorageVolumeRestore } from '../../api/generated/storage-volume.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
+import { orAborted } from '../../base/or-aborted.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
@@ -18,7 +19,7 @@ import { listUsersEverywhere, listVolumeUsers } from './volume-users.ts';
 export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clusterApi' | 'events'> {
   /** Those on this member. */
   readonly snapshots: Informer<Snapshot>;
-  readonly disks: Pick<InstanceDisks, 'changeSnapshot'>;
+  readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'gate'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'observe'>;
   readonly records: RecordStore<VolumeRecord>;
 }
@@ -76,7 +77,7 @@ export async function restoreVolume(
     const names = users.map((user) => parseInstanceHostName(user)?.name ?? user).join(', ');
     return { status: 'False', reason: 'InUse', message: `${doing}: waits until ${names} is stopped` };
   }
-  // Who starts with it at this moment has seen it ready: now nobody does any more.
+  // From then on no start with it is planned. Those that were planned before meet the gate.
   if (findCondition(stored.status, readyCondition)?.status !== 'False')
     return { status: 'False', reason: 'Restoring', message: doing };
   if (!(await isVolumeStillOwn(deps, stored, signal)) || isVolumeHeld(deps, keyOf(stored)))
@@ -86,13 +87,15 @@ export async function restoreVolume(
     { action: 'restoreSnapshot', ...place },
     {
       ...{ doing, wake },
-      async around(work) {
+      async around(work, until) {
+        using closure = deps.disks.gate.close(path, doing);
+        await orAborted(closure.settled, until);
+        // One was just starting, which the next pass says.
+        if ((await listVolumeUsers(deps.instances, path, until)).length > 0) return;
         // One that fails or is cut off may have lifted the limit, and may be taken back at any time.
         const forgetLimit = () => deps.records.put(id, { ...record, sizeBytes: undefined });
         await forgetLimit();
         await work().finally(forgetLimit);
-      },
-      async after() {
         // It has the limit that the snapshot had.
         await deps.records.put(id, { ...record, sizeBytes: undefined, restored: restore });
         deps.events.record(stored, 'Normal', 'Restored', `is as it was in snapshot ${restore.snapshot}`);

@@ -33,8 +33,10 @@ export interface VolumeAgentDeps extends AgentTools, RestoreVolumeDeps, Snapshot
     | 'find'
     | 'findImage'
     | 'findReplacement'
+    | 'gate'
     | 'grow'
     | 'isBusy'
+    | 'isPoolMade'
     | 'isShared'
     | 'limit'
     | 'remove'
@@ -87,6 +89,12 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const id = volumeIdOf(stored);
   const record = await records.get(id);
   const pool = record?.pool ?? stored.spec.pool;
+  const wasMade = record?.isMade === true || stored.status?.path !== undefined;
+  if (!wasMade && !(await disks.isPoolMade(pool))) {
+    const message = `pool ${pool} is not ready on this member; "muster storage list" shows the pools`;
+    await tell(deps, stored, { status: 'False', reason: 'PoolNotReady', message }, signal);
+    return { recheckMs: takeUpRecheckMs };
+  }
   const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
   const restore = findVolumeRestore(stored, record);
   if (path !== undefined && restore !== undefined && record !== undefined) {
@@ -108,7 +116,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     });
     return { recheckMs: resyncMs };
   }
-  if (record?.isMade === true || stored.status?.path !== undefined) {
+  if (wasMade) {
     const message = `it was made here and is not in pool ${pool} now; none is made anew: it would be empty`;
     await tell(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: unreachableRecheckMs };

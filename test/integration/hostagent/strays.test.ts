@@ -16,6 +16,7 @@ import { volumeName } from '../../../src/hostagent/instance/names.ts';
 import { OwnReports } from '../../../src/hostagent/instance/own-reports.ts';
 import { createRestartPolicy } from '../../../src/hostagent/instance/restart-policy.ts';
 import { createSimInstanceDriver } from '../../../src/hostagent/instance/sim/sim-instance-driver.ts';
+import { StartGate } from '../../../src/hostagent/instance/start-gate.ts';
 import { createStrayList } from '../../../src/hostagent/instance/stray-list.ts';
 import { Arrivals } from '../../../src/hostagent/move/arrivals.ts';
 import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
@@ -43,6 +44,8 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
     const pool = { isThere: true, volumes: new Set([id]) };
     const list = (): string[] => (pool.isThere ? [...pool.volumes] : []);
     const disks: InstanceDisks = {
+      gate: new StartGate(),
+      isPoolMade: () => Promise.resolve(true),
       find: (_pool, volume) => Promise.resolve(list().find((one) => one === volume)),
       giveUp: () => Promise.resolve(),
       isAtWork: () => false,
@@ -75,6 +78,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
     const cache: { instance?: Instance; member?: Member } = {};
     const clusterApi = new MemoryClusterApi();
     const reconcile = createInstanceAgent({
+      templates: { find: () => Promise.resolve(undefined) },
       volumeCopies: { receive: () => assert.fail('nothing moves here') },
       ...{ memberName: 'm1', clusterApi, clock, disks, records, strays, logger: silentLogger },
       ...{ random: () => 0, events: { record: () => undefined }, restarts: createRestartPolicy() },

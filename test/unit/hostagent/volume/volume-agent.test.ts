@@ -9,14 +9,15 @@ import { buildCondition, buildVolume, neverAborted } from '../../../support/buil
 function buildMember(reason: string, status: StorageVolume['status'], known?: VolumeRecord) {
   const conditions = [buildCondition('Ready', { status: 'False', reason })];
   const volume = buildVolume('data', { ...status, conditions });
-  const host = { record: known, isBusy: false, resizes: 0 };
+  const host = { record: known, isBusy: false, isPoolMade: true, resizes: 0 };
   const deps = {
     volumes: { get: () => structuredClone(volume) },
     clock: { now: () => 0 },
     events: { record: () => undefined },
     records: { get: () => host.record, put: (_id: string, record: VolumeRecord) => (host.record = record) },
     disks: {
-      find: () => Promise.resolve('/pool/data'),
+      find: () => (host.isPoolMade ? '/pool/data' : assert.fail('is its disk mounted?')),
+      isPoolMade: () => host.isPoolMade,
       isShared: () => true,
       isBusy: () => host.isBusy,
       findReplacement: () => (host.isBusy ? 'going back' : undefined),
@@ -37,6 +38,14 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
 
 describe('hostagent/volume/volume-agent', () => {
   const made = { pool: 'local', isMade: true };
+
+  it('waits for a pool that is being made, and calls that no failure', async () => {
+    const { host, pass } = buildMember('Placed', { path: undefined });
+    host.isPoolMade = false;
+    assert.equal(await pass(), 'PoolNotReady');
+    host.isPoolMade = true;
+    assert.equal(await pass(), 'Made');
+  });
 
   // The second: another snapshot was named in between, which does not exist.
   for (const reason of ['Restoring', 'SnapshotNotFound']) {

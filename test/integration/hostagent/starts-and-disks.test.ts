@@ -1,0 +1,193 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
+import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
+import type { InstanceAgentDeps } from '../../../src/hostagent/instance/instance-agent-deps.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/instance-disks.ts';
+import type { Pass } from '../../../src/hostagent/instance/pass.ts';
+import { takeSteps } from '../../../src/hostagent/instance/take-steps.ts';
+import { createJobs } from '../../../src/hostagent/jobs.ts';
+import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { locateSnapshot } from '../../../src/hostagent/snapshot/locate-snapshot.ts';
+import {
+  createSnapshotAgent,
+  type SnapshotAgentDeps,
+} from '../../../src/hostagent/snapshot/snapshot-agent.ts';
+import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
+import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
+import { restoreVolume, type RestoreVolumeDeps } from '../../../src/hostagent/volume/restore-volume.ts';
+import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
+import {
+  buildCondition,
+  buildInstance,
+  buildVolume,
+  neverAborted as signal,
+} from '../../support/build-objects.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
+import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
+
+const ignore = () => undefined;
+const name = 'default_web';
+const path = '/pool/data';
+const volume = buildVolume('data', { conditions: [buildCondition('Ready', { status: 'False' })] });
+const web = { ...buildInstance('web', { uid: 'uid-web' }), status: { member: 'a', epoch: 1 } };
+const device = { type: 'directory', id: 'd', base: path };
+const sources = [
+  { kind: 'Instance', name: 'web' },
+  { kind: 'StorageVolume', name: 'data' },
+] as const;
+
+function buildSnapshot(of: Snapshot['spec']['of'], status: Snapshot['status']): Snapshot {
+  const ownerReferences = [{ apiVersion, ...of, uid: `uid-${of.name}` }];
+  const metadata = { namespace: 'default', name: 'one', uid: 's1', ownerReferences };
+  return { apiVersion, kind: 'Snapshot', metadata, spec: { of }, status: { member: 'a', ...status } };
+}
+
+/** Work that the test lets end. */
+function createHold() {
+  const [begun, ended] = [Promise.withResolvers<undefined>(), Promise.withResolvers<undefined>()];
+  return {
+    begun: begun.promise,
+    end: () => ended.resolve(undefined),
+    run() {
+      begun.resolve(undefined);
+      return ended.promise;
+    },
+  };
+}
+
+describe('hostagent: a start, and work that needs a disk at rest', () => {
+  let folder = '';
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'muster-starts-'));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  /** It has the container `web`, which is stopped and mounts the volume `data`. */
+  async function openMember(snapshot: Snapshot) {
+    const [work, starting, clock] = [createHold(), createHold(), new FakeClock(0)];
+    const told: string[] = [];
+    const storage = {
+      observe: () => ({ exists: true, volumes: [{ name: volumeIdOf(volume), rootfs: path }], snapshots: [] }),
+      apply: (_pool: unknown, { action }: StorageStep) => work.run().then(() => told.push(action)),
+    } as unknown as StorageDriver; // all that is asked of it
+    const pools = createRecordStore<PoolRecord>(folder);
+    await pools.put('local', { uid: 'p1', source: folder, driver: 'dir' });
+    const jobs = createJobs({ mostAtOnce: 1, signal });
+    const store = { find: () => Promise.resolve(undefined) };
+    const record = { pool: 'local', isMade: true };
+    const driver = {
+      list: () => [name],
+      observe: () => ({
+        name,
+        state: told.includes('start') ? 'Running' : 'Stopped',
+        runsWith: { devices: [device] },
+      }),
+      apply: () => starting.run().then(() => told.push('start')),
+      async whileStill(_name: string, _ms: number, copy: () => Promise<void>) {
+        if (told.includes('start')) told.push('freeze');
+        return copy().then(() => true);
+      },
+    };
+    const deps = {
+      ...{ clock, driver, instances: driver, memberName: 'a', wake: ignore, findHeirObstacle: ignore },
+      disks: createInstanceDisks({ drivers: { dir: storage, btrfs: storage }, records: pools, store, jobs }),
+      clusterApi: new MemoryClusterApi([volume, snapshot, web]),
+      events: {
+        record: (_about: unknown, type: string, why: string) => type === 'Warning' && told.push(why),
+      },
+      ...{ snapshots: { get: () => snapshot }, volumes: { get: () => volume }, placed: { get: () => web } },
+      ...{ informers: { images: { get: ignore } }, templates: { find: ignore } },
+      records: { get: () => ({ disk: record }), put: () => Promise.resolve() },
+      guard: { list: () => new Map(), nowMs: () => 0 },
+      volumeRecords: { get: () => record },
+      bootOrder: { waitMs: () => 0, note: ignore },
+      devices: { disk: { attach: () => [] } },
+    } as unknown as InstanceAgentDeps & RestoreVolumeDeps & SnapshotAgentDeps; // likewise
+    const id = locateSnapshot(snapshot)?.volume ?? '';
+    return {
+      ...{ clock, jobs, starting, told, work },
+      snapshot: () => createSnapshotAgent(deps)('default/one', signal),
+      restore: () =>
+        restoreVolume(
+          deps,
+          { stored: volume, id, path, record, restore: { snapshot: 'one' }, wake: ignore },
+          signal,
+        ),
+      /** Answers why it has not started. */
+      async start(): Promise<string | undefined> {
+        const resolution = { kind: 'resolved', parts: { devices: [{ type: 'disk', spec: device }] } };
+        const plan = { steps: [{ action: 'start', name }] };
+        const pass = { stored: web, hostName: name, resolution, plan } as unknown as Pass; // likewise
+        await takeSteps(deps, pass, signal);
+        return pass.resolution.kind === 'blocked' ? pass.resolution.message : undefined;
+      },
+    };
+  }
+
+  for (const of of sources) {
+    it(`lets a container start after a snapshot of its ${of.kind}`, async () => {
+      const member = await openMember(buildSnapshot(of, {}));
+      member.starting.end();
+      await member.snapshot();
+      await member.work.begun;
+      assert.equal(await member.start(), 'waits for the end of taking snapshot one');
+      member.work.end();
+      await member.jobs.ended();
+      await member.start();
+      assert.deepEqual(member.told, ['createSnapshot', 'start']);
+    });
+
+    it(`freezes one that was just starting for a snapshot of its ${of.kind}`, async () => {
+      const member = await openMember(buildSnapshot(of, {}));
+      member.work.end();
+      const started = member.start();
+      await member.starting.begun;
+      await member.snapshot();
+      await delay(20);
+      member.starting.end();
+      await Promise.all([started, member.jobs.ended()]);
+      assert.deepEqual(member.told, ['start', 'freeze', 'createSnapshot']);
+    });
+
+    it(`lets it wait no longer than it would be frozen, and warns of the snapshot of its ${of.kind}`, async () => {
+      const member = await openMember(buildSnapshot(of, {}));
+      member.starting.end();
+      await member.snapshot();
+      await member.work.begun;
+      await member.clock.advance(30_000);
+      await member.start();
+      member.work.end();
+      await member.jobs.ended();
+      assert.deepEqual(member.told, ['start', 'createSnapshot', 'NotOneMoment']);
+    });
+  }
+
+  const taken = buildSnapshot(sources[1], { takenAt: '2026-01-01T00:00:00Z' });
+
+  it('restores no volume under a container that was just starting', async () => {
+    const member = await openMember(taken);
+    member.work.end();
+    const started = member.start();
+    await member.starting.begun;
+    await member.restore();
+    await delay(20);
+    member.starting.end();
+    await Promise.all([started, member.jobs.ended()]);
+    assert.deepEqual([member.told, (await member.restore()).reason], [['start'], 'InUse']);
+  });
+
+  it('starts none that has seen the volume ready before its restore began', async () => {
+    const member = await openMember(taken);
+    member.starting.end();
+    await member.restore();
+    await member.work.begun;
+    assert.equal(await member.start(), 'waits for the end of going back to snapshot one');
+    member.work.end();
+    await member.jobs.ended();
+    assert.deepEqual(member.told, ['restoreSnapshot']);
+  });
+});
