@@ -1,6 +1,6 @@
 import { parseBytes } from '../../../api/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { chooseFileSize, identify, lieOn, occupied, requireBlank } from '../pool-ground.ts';
+import { blankDisk, chooseFileSize, identify, lieOn, occupied, requireBlank } from '../pool-ground.ts';
 import { change, report, type Group } from './lvm-commands.ts';
 import { madeTag, parseReport, poolTag, readTag } from './lvm-report.ts';
 
@@ -18,7 +18,6 @@ losetup --find --nooverlap --direct-io=on --show -- "$1" 2>/dev/null || exec los
 const removeFileScript = `
 losetup --noheadings --output NAME --associated "$1" | xargs -r losetup --detach && exec rm -- "$1"
 `;
-const blankScript = 'exec dd if=/dev/zero of="$1" bs=4M count=1 conv=fsync,nocreat status=none';
 
 /** The tag comes last: a group that has it is ready. */
 export async function createPool(group: Group, sizeBytes: number | undefined): Promise<void> {
@@ -131,7 +130,7 @@ async function freeGround(group: Group): Promise<void> {
       'InUse',
       `deleting pool ${pool.name}: ${pool.source} belongs to volume group ${user} now`,
     );
-  if (lieOn(pool.source) === 'disk') await script(group, blankScript, device);
+  if (lieOn(pool.source) === 'disk') await blankDisk(files, device, signal);
   else if (await isOurs(group)) await script(group, removeFileScript, pool.source);
 }
 
