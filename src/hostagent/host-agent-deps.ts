@@ -1,7 +1,7 @@
 import type { FeatureLevels } from '../api/feature-level.ts';
 import type { AgentTools } from './agent-tools.ts';
 import type { Host } from './host.ts';
-import type { FetchContent } from './image/image-agent.ts';
+import type { FetchContent } from './image/peer-source.ts';
 import type { Uploads } from './image/uploads.ts';
 import type { AgentInformers, InformerFactory } from './informers.ts';
 import type { AskLinked } from './instance/heirs.ts';

@@ -1,3 +1,4 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { apiError, isApiError } from '../api/api-error.ts';
 import type { Image } from '../api/generated/image.ts';
@@ -41,17 +42,26 @@ export function createImageContent(deps: ImageContentDeps): StreamedSubresource 
 async function send(
   { imageStore, memberName }: ImageContentDeps,
   { metadata, status }: Image,
-  { response, signal }: SubresourceRequest,
+  { request, response, signal }: SubresourceRequest,
 ): Promise<void> {
   const digest = status?.digest;
-  const content = digest === undefined ? undefined : await imageStore.open(digest);
+  const fromBytes = readRangeStart(request.headers, status?.sizeBytes);
+  const content = digest === undefined ? undefined : await imageStore.open(digest, fromBytes);
   if (content === undefined) {
     throw apiError('NotFound', `member ${memberName} does not have the content of image ${metadata.name}`);
   }
-  response.statusCode = 200;
+  const { sizeBytes } = content;
+  response.statusCode = fromBytes === 0 ? 200 : 206;
+  if (fromBytes > 0) response.setHeader('content-range', `bytes ${fromBytes}-${sizeBytes - 1}/${sizeBytes}`);
   response.setHeader('content-type', 'application/octet-stream');
-  response.setHeader('content-length', String(content.sizeBytes));
+  response.setHeader('content-length', String(sizeBytes - fromBytes));
   await pipeline(content.stream, response, { signal });
+}
+
+/** For who goes on after a cut. To any other range HTTP lets a server answer with the whole. */
+function readRangeStart({ range = '', 'if-range': mark }: IncomingHttpHeaders, sizeBytes = 0): number {
+  const start = Number(/^bytes=(\d{1,15})-$/.exec(range)?.[1] ?? 0);
+  return mark === undefined && start < sizeBytes ? start : 0;
 }
 
 async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceRequest): Promise<void> {

@@ -19,7 +19,9 @@ export async function serveLog(
 ): Promise<void> {
   const { query } = asked;
   const isFollowed = isTrue(query.get('follow'));
-  const lineCount = readCount(query.get('tailLines'));
+  const lineCount = readCount(query, 'tailLines', 0);
+  const mostBytes = readCount(query, 'limitBytes', 1);
+  const warning = judgeUnserved(query, isFollowed);
   const over = new AbortController();
   const signal = AbortSignal.any([asked.signal, over.signal]);
   const log = { isFollowed, ...(lineCount === undefined ? {} : { lineCount }) };
@@ -34,19 +36,39 @@ export async function serveLog(
     session.ended.catch(() => undefined);
     session.stdin.end();
     session.stderr.resume();
-    const output = await beginAnswer(asked);
-    if (isTrue(query.get('timestamps'))) await pipeline(session.stdout, stampLines(clock), output);
-    else await pipeline(session.stdout, output);
+    const output = await beginAnswer(asked, warning);
+    // A silent console would otherwise be waited for after the client has gone.
+    output.once('close', () => session.stdout.destroy());
+    const lines = isTrue(query.get('timestamps')) ? stampLines(clock)(session.stdout) : session.stdout;
+    await pipeline(takeBytes(lines, mostBytes), output);
   } finally {
     over.abort(new Error('the client has all of it'));
   }
 }
 
-async function beginAnswer({ request, response }: SubresourceRequest): Promise<Writable> {
+/** Refuses what a console cannot give. Who follows is warned instead: k9s asks for a time whenever it connects again. */
+function judgeUnserved(query: URLSearchParams, isFollowed: boolean): string | undefined {
+  if (isTrue(query.get('previous')))
+    throw apiError(
+      'BadRequest',
+      'previous is not served: an instance has one log for all its runs; leave it out',
+    );
+  const since = ['sinceSeconds', 'sinceTime'].find((name) => query.has(name));
+  if (since === undefined) return undefined;
+  const problem = `${since} is not served: a console keeps no times`;
+  if (isFollowed) return `${problem}, so earlier lines come as well`;
+  throw apiError('BadRequest', `${problem}; tailLines gives its last lines`);
+}
+
+async function beginAnswer(
+  { request, response }: SubresourceRequest,
+  warning: string | undefined,
+): Promise<Writable> {
   const upgrade = asUpgrade(response);
   if (upgrade !== undefined) return openMessages({ request, response: upgrade }, 'bytes');
   response.statusCode = 200;
   response.setHeader('content-type', 'text/plain');
+  if (warning !== undefined) response.setHeader('warning', `299 - "${warning}"`);
   // Whoever follows a silent console has to hear that it is there.
   flushHead(response);
   return response;
@@ -66,8 +88,19 @@ function stampLines(clock: Clock) {
   };
 }
 
-function readCount(text: string | null): number | undefined {
+/** Ends also a log that is followed. */
+async function* takeBytes(chunks: AsyncIterable<Buffer>, mostBytes = Infinity): AsyncGenerator<Buffer> {
+  let leftBytes = mostBytes;
+  for await (const chunk of chunks) {
+    yield chunk.subarray(0, leftBytes);
+    leftBytes -= chunk.length;
+    if (leftBytes <= 0) return;
+  }
+}
+
+function readCount(query: URLSearchParams, name: string, least: number): number | undefined {
+  const text = query.get(name);
   if (text === null) return undefined;
-  if (/^\d{1,9}$/.test(text)) return Number(text);
-  throw apiError('BadRequest', `tailLines must be a number, not "${text}"`);
+  if (/^\d{1,15}$/.test(text) && Number(text) >= least) return Number(text);
+  throw apiError('BadRequest', `${name} must be a number from ${least} on, not "${text}"`);
 }

@@ -100,7 +100,12 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       const surroundings = findSurroundings();
       return (
         held.host &&
-        surroundings && { driver: held.host.instances, networks: held.host.networks, ...surroundings }
+        surroundings && {
+          driver: held.host.instances,
+          networks: held.host.networks,
+          commands: held.host.commands,
+          ...surroundings,
+        }
       );
     },
   };
@@ -111,7 +116,9 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     listPools: () => held.pools?.list() ?? [],
     subresources: [
       createImageContent({
-        imageStore: { open: (digest) => held.host?.imageStore.open(digest) ?? Promise.resolve(undefined) },
+        imageStore: {
+          open: (...asked) => held.host?.imageStore.open(...asked) ?? Promise.resolve(undefined),
+        },
         uploads,
         memberName: context.config.name,
         clock: context.clock,
@@ -288,9 +295,9 @@ async function runAgent(
         ...{ clusterApi, clock, random, logger },
         ...(scope === undefined ? {} : { scope }),
       }),
-    fetchContent: (member, name, until) =>
+    fetchContent: (member, name, fromBytes, until) =>
       fetchContent(
-        { endpoint: findEndpoint({ endpoint, peers }, member), resource: images, name, clock },
+        { endpoint: findEndpoint({ endpoint, peers }, member), resource: images, name, fromBytes, clock },
         until,
       ),
     openRemoteSource: (member, resource, object) =>

@@ -11,8 +11,8 @@ import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
 export interface Content {
   /** Ends with an error when the sender stops before the end. */
   readonly stream: Readable;
-  /** Bytes, as announced by the sender. */
-  readonly sizeBytes: number | undefined;
+  /** Where it begins: as was asked, or at 0 with a member of an earlier release. */
+  readonly fromBytes: number;
   /** Drops the connection. Call it when the stream has been read or is not wanted any more. */
   close(): Promise<void>;
 }
@@ -22,6 +22,7 @@ export interface ContentRequest {
   readonly endpoint: ApiEndpoint;
   readonly resource: Resource<KubernetesObject>;
   readonly name: ObjectName;
+  readonly fromBytes: number;
   readonly clock: Clock;
 }
 
@@ -32,7 +33,7 @@ const answerDeadlineMs = 15_000;
  * reader sets the pace; it also has to watch for a stream that stands still. The signal ends both.
  */
 export async function fetchContent(
-  { endpoint, resource, name, clock }: ContentRequest,
+  { endpoint, resource, name, fromBytes, clock }: ContentRequest,
   signal: AbortSignal,
 ): Promise<Content> {
   const connection = openApiConnection(endpoint);
@@ -40,18 +41,21 @@ export async function fetchContent(
   const doing = `GET ${endpoint.server}${path}`;
   const deadline = createDeadline(clock, answerDeadlineMs, doing, signal);
   try {
-    const headers = { accept: 'application/octet-stream' };
+    const headers = {
+      accept: 'application/octet-stream',
+      ...(fromBytes > 0 && { range: `bytes=${fromBytes}-` }),
+    };
     const response = await connection.send({ method: 'GET', path, headers }, deadline.signal);
-    if (response.statusCode !== 200) throw refusalFrom(response.statusCode ?? 0, await text(response), doing);
+    const { statusCode = 0 } = response;
+    if (statusCode !== 200 && statusCode !== 206) throw refusalFrom(statusCode, await text(response), doing);
     deadline.lift();
-    const length = Number(response.headers['content-length'] ?? Number.NaN);
     const close = (): Promise<void> => {
       deadline[Symbol.dispose]();
       response.destroy();
       connection.close();
       return Promise.resolve();
     };
-    return { stream: response, sizeBytes: Number.isSafeInteger(length) ? length : undefined, close };
+    return { stream: response, fromBytes: statusCode === 206 ? fromBytes : 0, close };
   } catch (error) {
     deadline[Symbol.dispose]();
     connection.close();

@@ -1,22 +1,18 @@
-import { Transform } from 'node:stream';
 import type { Image } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
-import { keyOf, type ObjectName } from '../../api/resource.ts';
+import { keyOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools, Reconcile } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { Content } from './fetch-content.ts';
-import type { ContentSource, ImageStore, StoredImage } from './image-store.ts';
+import type { ImageStore, StoredImage } from './image-store.ts';
 import { importImage, type ImageSource, type ImportDeps } from './import-image.ts';
+import { peerSource, type FetchContent } from './peer-source.ts';
 import { planImage } from './plan.ts';
 import { tell, tellFailure } from './report-image.ts';
 import { updateImage, type UpdateDeps } from './update-image.ts';
-
-/** Asks a member for the content of an image. */
-export type FetchContent = (member: string, image: ObjectName, signal: AbortSignal) => Promise<Content>;
 
 export interface ImageAgentDeps
   extends AgentTools, Pick<UpdateDeps, 'jobs' | 'openSource' | 'updateIntervalMs' | 'wake'> {
@@ -31,7 +27,6 @@ type Deps = ImageAgentDeps & ImportDeps;
 
 const resyncMs = 60_000;
 const progressEveryMs = 10_000;
-const stalledAfterMs = 30_000;
 
 /** Imports, fetches and removes images, as the API wants them on this member. */
 export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
@@ -105,51 +100,6 @@ async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortS
   const error = new HostError('NotFound', `fetching image ${keyOf(stored)}: ${reason}`);
   await tellFailure(deps, current, error, signal);
   throw error;
-}
-
-function peerSource(
-  { clock, fetchContent, logger }: ImageAgentDeps,
-  stored: Image,
-  member: string,
-): ContentSource {
-  const { name, namespace = 'default' } = stored.metadata;
-  return {
-    description: `member ${member}`,
-    metadataBytes: stored.status?.metadataBytes,
-    async open(signal) {
-      const content = await fetchContent(member, { name, namespace }, signal);
-      const total = content.sizeBytes;
-      let received = 0;
-      let lastMs = clock.monotonicMs();
-      let loggedMs = lastMs;
-      const watched = new Transform({
-        transform(chunk: Buffer, _encoding, done) {
-          received += chunk.length;
-          lastMs = clock.monotonicMs();
-          if (lastMs - loggedMs >= progressEveryMs) {
-            loggedMs = lastMs;
-            logger.info({ image: keyOf(stored), member, received, total }, 'fetching an image');
-          }
-          done(undefined, chunk);
-        },
-      });
-      const check = (): void => {
-        if (watched.destroyed || watched.readableEnded) return;
-        if (clock.monotonicMs() - lastMs < stalledAfterMs) cancel = clock.after(stalledAfterMs, check);
-        else
-          watched.destroy(
-            new HostError('Timeout', `reading from member ${member}: nothing came for ${stalledAfterMs} ms`),
-          );
-      };
-      let cancel = clock.after(stalledAfterMs, check);
-      watched.on('close', () => {
-        cancel();
-        void content.close();
-      });
-      content.stream.on('error', (error) => watched.destroy(error));
-      return content.stream.pipe(watched);
-    },
-  };
 }
 
 /** Copies whose last object is gone, or has no use for this member. The cache may lag: the API itself is asked. */

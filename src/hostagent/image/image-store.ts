@@ -29,14 +29,15 @@ export interface StoredImage extends ImageMetadata {
 
 export interface ImageContent {
   readonly stream: Readable;
+  /** Of all of it. */
   readonly sizeBytes: number;
 }
 
 /** Images of this member, by digest. What is under a digest's name has been checked and never changes. */
 export interface ImageStore {
   find(digest: string): Promise<StoredImage | undefined>;
-  /** The content for another member; undefined when it is not here. */
-  open(digest: string): Promise<ImageContent | undefined>;
+  /** The content for another member, from that byte on; undefined when it is not here. */
+  open(digest: string, fromBytes?: number): Promise<ImageContent | undefined>;
   list(): Promise<readonly string[]>;
   /**
    * Reads the stream to its end, checks it, and keeps it. `wantedDigest` absent takes any. What is here already never
@@ -99,14 +100,18 @@ export function createImageStore(deps: ImageStoreDeps): ImageStore {
   return {
     find,
 
-    async open(digest) {
+    async open(digest, fromBytes = 0) {
       if (!digestPattern.test(digest)) return undefined;
       const image = await find(digest);
       if (image === undefined) return undefined;
       // Opened before the answer begins: it may be removed while it is read.
       const names = image.metadataBytes === undefined ? [contentFile] : [metadataFile, contentFile];
       const files = await Promise.all(names.map((name) => open(join(pathOf(digest), name), 'r')));
-      return { stream: Readable.from(readAll(files), { objectMode: false }), sizeBytes: image.sizeBytes };
+      const starts = [fromBytes, Math.max(0, fromBytes - (image.metadataBytes ?? 0))];
+      return {
+        stream: Readable.from(readAll(files, starts), { objectMode: false }),
+        sizeBytes: image.sizeBytes,
+      };
     },
 
     async list() {
@@ -213,9 +218,10 @@ function fromManifest(directory: string, { compression, ...image }: Manifest): S
   return { ...image, file: { path, compression, ...(isBare ? { isBare } : {}) } };
 }
 
-async function* readAll(files: readonly FileHandle[]): AsyncGenerator<Buffer> {
+async function* readAll(files: readonly FileHandle[], starts: readonly number[]): AsyncGenerator<Buffer> {
   try {
-    for (const file of files) yield* file.createReadStream() as AsyncIterable<Buffer>;
+    for (const [at, file] of files.entries())
+      yield* file.createReadStream({ start: starts[at] }) as AsyncIterable<Buffer>;
   } finally {
     for (const file of files) await file.close();
   }

@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { load } from 'js-yaml';
 import { apiError } from '../../../src/api/api-error.ts';
@@ -25,7 +26,8 @@ import { formatKey } from '../../../src/api/resource.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createImageAgent, type FetchContent } from '../../../src/hostagent/image/image-agent.ts';
+import { createImageAgent } from '../../../src/hostagent/image/image-agent.ts';
+import type { FetchContent } from '../../../src/hostagent/image/peer-source.ts';
 import { createSourceOpener } from '../../../src/hostagent/image/open-source.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createImageStore, type ImageStore } from '../../../src/hostagent/image/image-store.ts';
@@ -152,7 +154,13 @@ describe('hostagent/image', () => {
       for (const lie of [undefined, split.length, metadata.length + 1, metadata.length - 1])
         await assert.rejects(add(split, lie), `at ${lie ?? 0}`);
       await assert.rejects(add(unified, unified.length));
-      assert.equal((await add(split, metadata.length)).metadataBytes, metadata.length);
+      const added = await add(split, metadata.length);
+      assert.equal(added.metadataBytes, metadata.length);
+      // For who goes on after a cut, in either file.
+      for (const from of [1, metadata.length, metadata.length + 1]) {
+        const { stream } = (await openStore('split').open(added.digest, from)) ?? assert.fail();
+        assert.deepEqual(await buffer(stream), split.subarray(from));
+      }
     });
   }
 
@@ -278,7 +286,7 @@ describe('hostagent/image', () => {
     };
     const contentOf = (bytes: Uint8Array) => ({
       stream: Readable.from([bytes]),
-      sizeBytes: bytes.length,
+      fromBytes: 0,
       close: () => Promise.resolve(),
     });
 
@@ -381,6 +389,30 @@ describe('hostagent/image', () => {
       assert.deepEqual(status?.members, [...known.members, { name: 'm2', state: 'Ready' }]);
       assert((await agent.store.find(digest)) !== undefined);
     });
+
+    for (const [peer, knowsRanges] of [
+      ['goes on from there', true],
+      ['begins anew, as an earlier release does', false],
+    ] as const) {
+      it(`keeps what came before a cut, from a member that ${peer}`, async () => {
+        const bytes = readFileSync(tarball);
+        const asked: number[] = [];
+        async function* breakOff(): AsyncGenerator<Buffer> {
+          yield bytes.subarray(0, 100);
+          await delay(20);
+          throw new Error('ECONNRESET');
+        }
+        const fetch: FetchContent = (_member, _name, wanted) => {
+          const fromBytes = knowsRanges ? wanted : 0;
+          const stream = Readable.from(asked.push(wanted) === 1 ? breakOff() : [bytes.subarray(fromBytes)]);
+          return Promise.resolve({ ...contentOf(bytes), fromBytes, stream });
+        };
+        const member = `cut-${knowsRanges}`;
+        const agent = build(member, fetch, { ...known, digest, wantedMembers: [member] });
+        await agent.run();
+        assert.deepEqual([asked, agent.told], [[0, 100], ['Normal Fetched']]);
+      }).timeout(20_000);
+    }
 
     it('does not keep what another member falsified', async () => {
       const agent = build('m3', () => Promise.resolve(contentOf(Buffer.from('something else'))), {
