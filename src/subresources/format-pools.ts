@@ -1,4 +1,5 @@
 import type { StoragePool, StoragePoolStatusMember } from '../api/generated/storage-pool.ts';
+import { formatMetrics } from './format-metrics.ts';
 
 type Gauge = readonly [help: string, read: (part: StoragePoolStatusMember) => number | undefined];
 
@@ -15,16 +16,14 @@ const gauges: Readonly<Record<string, Gauge>> = {
 
 /** One member's parts of the pools, as it has last told them, in Prometheus' form. A scrape asks no disk. */
 export function formatPools(member: string, pools: readonly StoragePool[]): string {
-  return Object.entries(gauges)
-    .flatMap(([name, [help, read]]) => [
-      `# HELP muster_pool_${name} ${help}\n`,
-      `# TYPE muster_pool_${name} gauge\n`,
-      ...pools.flatMap(({ metadata, spec, status }) => {
-        const part = status?.members?.find((one) => one.name === member);
-        const value = part && read(part);
-        const labels = `member="${member}",pool="${metadata.name}",driver="${spec.driver}"`;
-        return value === undefined ? [] : [`muster_pool_${name}{${labels}} ${value}\n`];
-      }),
-    ])
-    .join('');
+  const parts = pools.flatMap(({ metadata, spec, status }) => {
+    const part = status?.members?.find((one) => one.name === member);
+    return part === undefined ? [] : [{ part, labels: { member, pool: metadata.name, driver: spec.driver } }];
+  });
+  return formatMetrics(
+    Object.entries(gauges).map(([name, [help, read]]) => ({
+      ...{ name: `muster_pool_${name}`, type: 'gauge', help },
+      samples: parts.map(({ labels, part }) => [labels, read(part)]),
+    })),
+  );
 }

@@ -1,5 +1,6 @@
 import { findCondition } from '../api/conditions.ts';
 import type { Replicator, ReplicatorStatus } from '../api/generated/replicator.ts';
+import { formatMetrics } from './format-metrics.ts';
 
 type Gauge = readonly [help: string, read: (status: ReplicatorStatus, nowMs: number) => number | undefined];
 
@@ -18,15 +19,13 @@ const gauges: Readonly<Record<string, Gauge>> = {
 
 /** In Prometheus' form. Every member says the same. */
 export function formatReplicators(replicators: readonly Replicator[], nowMs: number): string {
-  return Object.entries(gauges)
-    .flatMap(([name, [help, read]]) => [
-      `# HELP muster_replicator_${name} ${help}\n`,
-      `# TYPE muster_replicator_${name} gauge\n`,
-      ...replicators.flatMap(({ metadata, spec, status = {} }) => {
-        const value = read(status, nowMs);
-        const labels = `namespace="${metadata.namespace ?? ''}",name="${metadata.name}",cluster="${spec.cluster}"`;
-        return value === undefined ? [] : [`muster_replicator_${name}{${labels}} ${value}\n`];
-      }),
-    ])
-    .join('');
+  return formatMetrics(
+    Object.entries(gauges).map(([name, [help, read]]) => ({
+      ...{ name: `muster_replicator_${name}`, type: 'gauge', help },
+      samples: replicators.map(({ metadata, spec, status = {} }) => [
+        { namespace: metadata.namespace ?? '', name: metadata.name, cluster: spec.cluster },
+        read(status, nowMs),
+      ]),
+    })),
+  );
 }

@@ -1,13 +1,12 @@
 import { totalmem } from 'node:os';
+import type { DiskSpace } from '../api/disk-space.ts';
 import type { InstanceUsage, Traffic } from '../hostagent/instance/driver.ts';
 import type { HostUsage } from '../hostagent/instance/usage-meter.ts';
+import { formatMetrics, type MetricFamily } from './format-metrics.ts';
 
 type Sample = readonly [value: number, device?: string];
 
-interface Family {
-  readonly name: string;
-  readonly type: 'counter' | 'gauge';
-  readonly help: string;
+interface Family extends Omit<MetricFamily, 'samples'> {
   readonly samples: (instance: InstanceUsage) => readonly Sample[];
 }
 
@@ -57,6 +56,12 @@ const families: readonly Family[] = [
   ),
 ];
 
+const spaceGauges: Readonly<Record<string, readonly [help: string, read: (space: DiskSpace) => number]>> = {
+  size: ['What its root disk may hold.', ({ sizeBytes }) => sizeBytes],
+  free: ['What of that is not used.', ({ sizeBytes, usedBytes }) => Math.max(0, sizeBytes - usedBytes)],
+  avail: ['What it can still write there.', ({ availableBytes }) => availableBytes],
+};
+
 function memoryOf({ memoryLimitBytes = Infinity }: InstanceUsage): number {
   return Math.min(memoryLimitBytes, totalmem());
 }
@@ -74,27 +79,23 @@ export function formatUsage(member: string, all: HostUsage | undefined): string 
     usage,
   }));
   const host = { labels: { member }, usage: all.host };
-  return formatFamilies('lxd', instances) + formatFamilies('muster_member', [host]);
+  const spaces = Object.entries(spaceGauges).map(([name, [help, read]]): MetricFamily => ({
+    ...{ name: `lxd_filesystem_${name}_bytes`, type: 'gauge', help },
+    samples: instances.map(({ labels, usage: { space } }) => [
+      { ...labels, mountpoint: '/' },
+      space && read(space),
+    ]),
+  }));
+  return formatMetrics([...measure('lxd', instances), ...spaces, ...measure('muster_member', [host])]);
 }
 
-function formatFamilies(prefix: string, measured: readonly Measured[]): string {
-  return families
-    .flatMap(({ name, type, help, samples }) => [
-      `# HELP ${prefix}_${name} ${help}\n`,
-      `# TYPE ${prefix}_${name} ${type}\n`,
-      ...measured.flatMap(({ labels, usage }) =>
-        samples(usage).map(([value, device]) => {
-          const which = formatLabels(device === undefined ? labels : { ...labels, device });
-          return `${prefix}_${name}{${which}} ${value}\n`;
-        }),
+function measure(prefix: string, measured: readonly Measured[]): readonly MetricFamily[] {
+  return families.map(({ name, samples, ...family }) => ({
+    ...{ ...family, name: `${prefix}_${name}` },
+    samples: measured.flatMap(({ labels, usage }) =>
+      samples(usage).map(
+        ([value, device]) => [device === undefined ? labels : { ...labels, device }, value] as const,
       ),
-    ])
-    .join('');
-}
-
-/** Root inside names its interfaces: a quote in one would cost the whole member its metrics. */
-function formatLabels(labels: Measured['labels']): string {
-  return Object.entries(labels)
-    .map(([name, value]) => `${name}="${value.replaceAll(/["\\]/g, '\\$&')}"`)
-    .join(',');
+    ),
+  }));
 }

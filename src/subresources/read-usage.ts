@@ -10,9 +10,11 @@ import { describeError } from '../base/describe-error.ts';
 import { inStep } from '../base/in-step.ts';
 import type { Logger } from '../base/logger.ts';
 import { orAborted } from '../base/or-aborted.ts';
+import type { CommandRunner } from '../hostagent/exec/command.ts';
 import type { InstanceDriver } from '../hostagent/instance/driver.ts';
 import { sampleEveryMs, UsageHistory } from '../hostagent/instance/usage-history.ts';
 import { type HostUsage, UsageMeter } from '../hostagent/instance/usage-meter.ts';
+import { createSpaceReader } from '../hostagent/storage/space-reader.ts';
 import { pause } from '../runtime/backoff.ts';
 import { createAskMember } from './ask-member.ts';
 import type { Surroundings } from './forward-request.ts';
@@ -21,7 +23,8 @@ export interface UsageDeps {
   readonly memberName: string;
   readonly clock: Clock;
   /** Absent as long as the host agent has not begun. */
-  readonly find: () => (Surroundings & { readonly driver: InstanceDriver }) | undefined;
+  readonly find: () =>
+    (Surroundings & { readonly driver: InstanceDriver; readonly commands: CommandRunner }) | undefined;
 }
 
 /** What hosts and their instances use, looked at when somebody asks. */
@@ -39,8 +42,9 @@ export interface UsageReader {
 export function createUsageReader({ memberName, clock, find }: UsageDeps): UsageReader {
   const held: { meter?: UsageMeter } = {};
   const readOwn = async (): Promise<HostUsage | undefined> => {
-    const driver = find()?.driver;
-    if (driver !== undefined) held.meter ??= new UsageMeter(clock, driver);
+    const host = find();
+    if (host !== undefined)
+      held.meter ??= new UsageMeter(clock, host.driver, createSpaceReader(host.commands, clock));
     return held.meter?.read();
   };
   const askMember = createAskMember({ clock, find });

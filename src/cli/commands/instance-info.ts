@@ -1,5 +1,9 @@
+import type { DiskSpace } from '../../api/disk-space.ts';
 import { expandInstance } from '../../api/expand-instance.ts';
-import { profiles } from '../../api/generated/resources.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
+import { resourcePath } from '../../api/resource.ts';
+import { requestOnce } from '../../runtime/request.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { instanceColumns } from '../instance-columns.ts';
 import { describeInstance } from '../instances/describe-instance.ts';
@@ -8,6 +12,8 @@ import { listIfAllowed } from '../instances/require-existing.ts';
 import { describeSnapshots, listSnapshots } from '../instances/snapshot-access.ts';
 import { formatObject } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
+
+const stateMs = 5_000;
 
 export async function printInstance(
   connection: ClusterConnection,
@@ -26,5 +32,20 @@ export async function printInstance(
   const resources = expansion.kind === 'expanded' ? expansion.instance.resources : instance.spec.resources;
   // An earlier release has none, and somebody may not be allowed to see them.
   const snapshots = await listSnapshots(connection, instance).catch(() => []);
-  process.stdout.write(describeInstance(instance, resources) + describeSnapshots(snapshots));
+  const space = await findSpace(connection, instance);
+  process.stdout.write(describeInstance(instance, resources, space) + describeSnapshots(snapshots));
+}
+
+/** Its member may be away, and the rest is worth showing all the same. */
+async function findSpace(
+  { endpoint, signal }: ClusterConnection,
+  { metadata, spec, status }: Instance,
+): Promise<DiskSpace | undefined> {
+  if (spec.type === 'virtual-machine' || !['Frozen', 'Running'].includes(status?.state ?? ''))
+    return undefined;
+  const request = { method: 'GET', path: `${resourcePath(instances, metadata)}/state` } as const;
+  const state = await requestOnce<{ space?: DiskSpace }>(endpoint, request, stateMs, signal).catch(
+    () => undefined,
+  );
+  return state?.space;
 }

@@ -1,11 +1,17 @@
 import { findCondition } from '../../api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import { describeHealed } from '../../api/describe-healed.ts';
+import type { DiskSpace } from '../../api/disk-space.ts';
 import type { Instance, InstanceResources } from '../../api/generated/instance.ts';
 import { findDeferred, judgeProgress } from '../../api/instance-progress.ts';
+import { sayBytes } from '../../api/quantity.ts';
 
 /** The same as `lxc info` in its order, and what is missing when something is. The resources are those with the profiles'. */
-export function describeInstance(instance: Instance, resources: InstanceResources = {}): string {
+export function describeInstance(
+  instance: Instance,
+  resources: InstanceResources = {},
+  space?: DiskSpace,
+): string {
   const { metadata, spec, status } = instance;
   const progress = judgeProgress(instance);
   const lines: readonly (readonly [string, string | undefined])[] = [
@@ -22,6 +28,7 @@ export function describeInstance(instance: Instance, resources: InstanceResource
     ['Started', status?.startedAt],
     ...(status?.addresses ?? []).map((one) => ['Address', `${one.address} (${one.interface})`] as const),
     ...Object.entries(resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
+    ['Disk', space && `${sayBytes(space.usedBytes)} of ${sayBytes(space.sizeBytes)} used`],
     ['Changed', findDeferred(instance)],
     ...describeHealing(instance),
     ['Description', spec.description],

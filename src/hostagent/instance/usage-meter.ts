@@ -1,8 +1,10 @@
+import type { DiskSpace } from '../../api/disk-space.ts';
 import type { UsageSample } from '../../api/usage-sample.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { readHostUsage } from '../member/read-host-usage.ts';
+import type { ReadSpace } from '../storage/space-reader.ts';
 import { compareUsage } from './compare-usage.ts';
 import type { InstanceDriver, InstanceUsage } from './driver.ts';
 import { parseInstanceHostName } from './names.ts';
@@ -22,6 +24,8 @@ interface NamedUsage extends InstanceUsage {
   readonly namespace: string;
   readonly name: string;
   readonly type: 'container' | 'virtual-machine';
+  /** Of a container, where its pool counts it. */
+  readonly space?: DiskSpace | undefined;
 }
 
 export type MeasuredInstance = Load & NamedUsage;
@@ -31,6 +35,8 @@ interface Reading {
   readonly monotonicMs: number;
   readonly host: InstanceUsage;
   readonly instances: ReadonlyMap<string, NamedUsage>;
+  /** The root file systems of containers, by uid. Of a machine the host sees a file, and not how full the guest finds it. */
+  readonly roots: ReadonlyMap<string, string>;
 }
 
 const longestLookMs = 10_000;
@@ -41,12 +47,18 @@ const window = { shortestMs: 1_000, longestMs: 120_000 };
 export class UsageMeter {
   readonly #clock: Clock;
   readonly #driver: Pick<InstanceDriver, 'list' | 'observe' | 'readUsage'>;
+  readonly #readSpace: ReadSpace;
   #last: Reading | undefined;
   #answer: { readonly atMs: number; readonly usage: Promise<HostUsage> } | undefined;
 
-  constructor(clock: Clock, driver: Pick<InstanceDriver, 'list' | 'observe' | 'readUsage'>) {
+  constructor(
+    clock: Clock,
+    driver: Pick<InstanceDriver, 'list' | 'observe' | 'readUsage'>,
+    readSpace: ReadSpace,
+  ) {
     this.#clock = clock;
     this.#driver = driver;
+    this.#readSpace = readSpace;
   }
 
   read(): Promise<HostUsage> {
@@ -65,8 +77,8 @@ export class UsageMeter {
       before = await this.#look();
       await this.#clock.sleep(window.shortestMs);
     }
-    this.#last = await this.#look();
-    return compareReadings(before, this.#last);
+    const after = (this.#last = await this.#look());
+    return compareReadings(before, after, await this.#readSpace([...after.roots.values()]));
   }
 
   async #look(): Promise<Reading> {
@@ -77,28 +89,31 @@ export class UsageMeter {
     const found = await Promise.all(
       names.map((hostName) => orAborted(this.#lookAt(hostName, signal), signal).catch(() => undefined)),
     );
+    const running = found.filter((one) => one !== undefined);
     return {
       atMs: this.#clock.now(),
       monotonicMs: this.#clock.monotonicMs(),
       host: readHostUsage(),
-      instances: new Map(found.filter((one) => one !== undefined)),
+      instances: new Map(running.map(([uid, usage]) => [uid, usage])),
+      roots: new Map(running.flatMap(([uid, , root]) => (root === undefined ? [] : [[uid, root]]))),
     };
   }
 
   async #lookAt(
     hostName: string,
     signal: AbortSignal,
-  ): Promise<readonly [uid: string, NamedUsage] | undefined> {
+  ): Promise<readonly [uid: string, NamedUsage, root: string | undefined] | undefined> {
     const name = parseInstanceHostName(hostName);
     const usage = await this.#driver.readUsage(hostName);
     if (name === undefined || usage === undefined) return undefined;
     const observed = await this.#driver.observe(hostName, signal);
     const type = observed?.spec?.machine === undefined ? 'container' : 'virtual-machine';
-    return observed && [observed.uid, { ...usage, ...name, type }];
+    const root = type === 'container' ? observed?.runsWith?.rootfs : undefined;
+    return observed && [observed.uid, { ...usage, ...name, type }, root];
   }
 }
 
-function compareReadings(before: Reading, after: Reading): HostUsage {
+function compareReadings(before: Reading, after: Reading, spaces: ReadonlyMap<string, DiskSpace>): HostUsage {
   const windowMs = after.monotonicMs - before.monotonicMs;
   const withLoad = <T extends InstanceUsage>(from: InstanceUsage, to: T): Load & T => {
     const { cpuCount, bytesPerSecond } = compareUsage(from, to, {
@@ -107,9 +122,10 @@ function compareReadings(before: Reading, after: Reading): HostUsage {
     });
     return { ...to, cpuCount, bytesPerSecond };
   };
-  const instances = [...after.instances].map(
-    ([uid, usage]) => [uid, withLoad(before.instances.get(uid) ?? usage, usage)] as const,
-  );
+  const instances = [...after.instances].map(([uid, usage]) => {
+    const space = spaces.get(after.roots.get(uid) ?? '');
+    return [uid, withLoad(before.instances.get(uid) ?? usage, { ...usage, space })] as const;
+  });
   return {
     ...{ atMs: after.atMs, windowMs },
     host: withLoad(before.host, after.host),

@@ -9,6 +9,7 @@ import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
+import { createSpaceReader } from '../../../src/hostagent/storage/space-reader.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
@@ -136,6 +137,32 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(pool, { action: 'deleteVolume', name });
     await eventually('its group to go', 40_000, () => Promise.resolve(assert(!hasGroup())));
     await apply(pool, remove);
+  });
+
+  it('tells the space of a volume from the first limit on, and nothing of a folder in it', async () => {
+    const [pool, place, name] = [build('space'), join(pools, 'space'), 'default_web_1'];
+    const mebibyte = 1024 * 1024;
+    await apply(pool, create, createVolume(name), createVolume('default_web_2'));
+    const [limited = '', free = ''] = [name, 'default_web_2'].map((one) =>
+      join(place, 'instances', one, 'rootfs'),
+    );
+    const read = () => createSpaceReader(broker, systemClock)([limited, free, join(limited, 'bin')]);
+    assert.equal((await read()).size, 0);
+    await apply(pool, { action: 'limitVolume', name, sizeBytes: 50 * mebibyte });
+    writeFileSync(join(limited, 'data'), Buffer.alloc(20 * mebibyte));
+    run('sync', '--file-system', place);
+    const spaces = await read();
+    assert.deepEqual([...spaces.keys()], [limited, free]);
+    const [own = assert.fail(), other = assert.fail()] = spaces.values();
+    assert.equal(Math.round((own.usedBytes - other.usedBytes) / mebibyte), 20);
+    assert.deepEqual([own.sizeBytes, own.usedBytes + own.availableBytes], [50 * mebibyte, 50 * mebibyte]);
+    assert(other.sizeBytes > 50 * mebibyte && other.sizeBytes < sizeBytes);
+    await apply(
+      pool,
+      { action: 'deleteVolume', name },
+      { action: 'deleteVolume', name: 'default_web_2' },
+      remove,
+    );
   });
 
   it('unpacks an image once, and volumes are there without it', async () => {

@@ -22,7 +22,10 @@ describe('subresources/format-usage', () => {
       atMs: 0,
       windowMs: 1,
       host: { ...web, processCount: 90 },
-      instances: { u1: web },
+      instances: {
+        u1: { ...web, space: { usedBytes: 10, availableBytes: 20, sizeBytes: 50 } },
+        u2: { ...web, name: 'plain' },
+      },
     });
     const labels = 'name="web",project="shop",type="container"';
     for (const line of [
@@ -32,9 +35,13 @@ describe('subresources/format-usage', () => {
       `lxd_memory_MemAvailable_bytes{${labels}} 200`,
       `lxd_network_receive_bytes_total{${labels},device="eth0"} 7`,
       `lxd_network_receive_bytes_total{${labels},device="a\\"b"} 7`,
+      `lxd_filesystem_size_bytes{${labels},mountpoint="/"} 50`,
+      `lxd_filesystem_free_bytes{${labels},mountpoint="/"} 40`,
+      `lxd_filesystem_avail_bytes{${labels},mountpoint="/"} 20`,
       'muster_member_procs_total{member="n1"} 90',
     ]) {
       assert.ok(text.split('\n').includes(line), `${line} is not in\n${text}`);
     }
+    assert.doesNotMatch(text, /lxd_filesystem.*name="plain"/);
   });
 });

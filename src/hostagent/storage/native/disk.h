@@ -1,6 +1,13 @@
 #ifndef DISK_H
 #define DISK_H
 
+#include <stdbool.h>
+
+/* In bytes; a limit of 0 is none. */
+struct space {
+	unsigned long long used, limit;
+};
+
 _Noreturn void fail(const char *doing, const char *what);
 
 /* cephfs.c */
@@ -10,6 +17,7 @@ int open_shifted(const char *directory, long offset);
 /* project.c */
 void make_project(const char *path);
 void limit_project(const char *path, const char *bytes);
+bool count_project(int folder, struct space *space);
 
 /* pool.c */
 void look(const char *mark_file, const char *folder);
@@ -24,6 +32,9 @@ void reuse(const char *snapshot, const char *volume, const char *draft);
 
 /* snapshot.c */
 void snapshot(const char *from, const char *folder, const char *name);
+
+/* space.c */
+void print_space(const char *path);
 
 /* zvol.c */
 void find_zvol(const char *dataset, int seconds);

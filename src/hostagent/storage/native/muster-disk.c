@@ -5,6 +5,9 @@
  *       Prints the line in the file MARK, then the names in the folder; nothing where there is no mark.
  *   muster-disk measure FOLDER
  *       Prints the size of a block, how many there are and how many are free; then the folder's path without links.
+ *   muster-disk space FOLDER...
+ *       Prints a line for each volume: the bytes that it uses, its limit or 0, and what its file system has left. The line is
+ *       empty where nobody counts them: see space.c.
  *   muster-disk give FOLDER OWNER [NAME]
  *       Makes the folder that user's alone, and then renames it.
  *   muster-disk exchange A B
@@ -147,6 +150,11 @@ int main(int argc, char **argv)
 	}
 	if (argc == 3 && strcmp(argv[1], "measure") == 0) {
 		measure(argv[2]);
+		return 0;
+	}
+	if (argc > 2 && strcmp(argv[1], "space") == 0) {
+		for (int index = 2; index < argc; index++)
+			print_space(argv[index]);
 		return 0;
 	}
 	if ((argc == 4 || argc == 5) && strcmp(argv[1], "give") == 0) {

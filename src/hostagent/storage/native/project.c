@@ -47,9 +47,11 @@ static unsigned read_project(int folder)
 /* 0 for a folder that is in the project of the one above it, whose limit is not ours to set. */
 static unsigned read_own_project(int folder)
 {
-	unsigned project = read_project(folder);
+	int above = openat(folder, "..", O_RDONLY | O_CLOEXEC);
+	unsigned project = read_project(folder), inherited = read_project(above);
 
-	return project < FIRST_PROJECT || project == read_project(openat(folder, "..", O_RDONLY | O_CLOEXEC)) ? 0 : project;
+	close(above);
+	return project < FIRST_PROJECT || project == inherited ? 0 : project;
 }
 
 static int set_limit(int folder, unsigned project, unsigned long long bytes)
@@ -95,4 +97,17 @@ void limit_project(const char *path, const char *bytes)
 		puts("no-project");
 	else if (set_limit(folder, project, strtoull(bytes, NULL, 10)) < 0)
 		fail("limiting", path);
+}
+
+bool count_project(int folder, struct space *space)
+{
+	struct if_dqblk counted;
+	unsigned project;
+
+	if (!has_quotas(folder, FS_QUOTA_PDQ_ACCT) || (project = read_own_project(folder)) == 0 ||
+	    ask_quota(folder, Q_GETQUOTA, project, &counted) < 0)
+		return false;
+	space->used = counted.dqb_curspace;
+	space->limit = counted.dqb_bhardlimit * QIF_DQBLKSIZE;
+	return true;
 }

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
+import type { InstanceSpec } from '../../../../src/hostagent/instance/driver.ts';
 import { UsageMeter } from '../../../../src/hostagent/instance/usage-meter.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 const rest = { memoryBytes: 5, processCount: 1, disk: { readBytes: 0, writtenBytes: 0 }, interfaces: {} };
+
+const space = { usedBytes: 1, availableBytes: 2, sizeBytes: 3 };
+const runsWith = { rootfs: '/pool/instances/web/rootfs' } as InstanceSpec; // all that is read of it
 
 describe('hostagent/instance/usage-meter', () => {
   /** One instance that takes half a processor since the clock stood at 0, one that is off, and one that cannot be read. */
@@ -10,23 +14,33 @@ describe('hostagent/instance/usage-meter', () => {
     const clock = new FakeClock(0);
     const looks: number[] = [];
     const start = { atMs: 0 };
-    const meter = new UsageMeter(clock, {
-      list: () => Promise.resolve(['default_web', 'default_off', 'default_broken']),
-      observe: (name) =>
-        Promise.resolve({ ...{ name, uid: `of ${name}`, epoch: 1 }, state: 'Running', isFrozen: false }),
-      readUsage: (name) => {
-        if (name === 'default_off') return Promise.resolve(undefined);
-        if (name === 'default_broken') return Promise.reject(new Error('ENODEV'));
-        looks.push(clock.now());
-        return Promise.resolve({ ...rest, cpuSeconds: (clock.now() - start.atMs) / 2_000 });
+    const meter = new UsageMeter(
+      clock,
+      {
+        list: () => Promise.resolve(['default_web', 'default_off', 'default_broken']),
+        observe: (name) =>
+          Promise.resolve({
+            ...{ name, uid: `of ${name}`, epoch: 1 },
+            state: 'Running',
+            isFrozen: false,
+            runsWith,
+          }),
+        readUsage: (name) => {
+          if (name === 'default_off') return Promise.resolve(undefined);
+          if (name === 'default_broken') return Promise.reject(new Error('ENODEV'));
+          looks.push(clock.now());
+          return Promise.resolve({ ...rest, cpuSeconds: (clock.now() - start.atMs) / 2_000 });
+        },
       },
-    });
+      (roots) => Promise.resolve(new Map(roots.map((root) => [root, space]))),
+    );
     const read = async () => {
       const reading = meter.read();
       // Until it has looked once, and waits.
       await new Promise((resolve) => setImmediate(resolve));
       await clock.advance(1_000);
       const { windowMs, instances } = await reading;
+      assert.deepEqual(instances['of default_web']?.space, space);
       const names = Object.entries(instances).map(([uid, { name, cpuCount }]) => [uid, name, cpuCount]);
       return { windowMs, names };
     };

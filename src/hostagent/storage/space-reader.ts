@@ -1,0 +1,51 @@
+import { dirname } from 'node:path';
+import type { DiskSpace } from '../../api/disk-space.ts';
+import type { Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import { orAborted } from '../../base/or-aborted.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import { diskProgram } from './disk-program.ts';
+
+/** By the paths of root file systems. Those of which nothing is known, or not soon, are left out. */
+export type ReadSpace = (roots: readonly string[]) => Promise<ReadonlyMap<string, DiskSpace>>;
+
+type Found = readonly (readonly [root: string, DiskSpace])[];
+
+const patienceMs = 2_000;
+const answerMs = 10_000;
+// Each question to a disk that hangs leaves a process that cannot be killed.
+const silenceMs = 5 * 60_000;
+
+/** One process for each pool, so that a disk that hangs costs the figures of no other. */
+export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSpace {
+  /** Pools that are being asked, or have failed to answer. */
+  const notBeforeMs = new Map<string, number>();
+
+  async function ask(pool: string, roots: readonly string[]): Promise<Found> {
+    if (clock.monotonicMs() < (notBeforeMs.get(pool) ?? -Infinity)) return [];
+    notBeforeMs.set(pool, clock.monotonicMs() + silenceMs);
+    const args = ['space', ...roots.map((root) => dirname(root))];
+    const answer = await commands.run(
+      { program: diskProgram, args, timeoutMs: answerMs },
+      new AbortController().signal,
+    );
+    notBeforeMs.delete(pool);
+    const lines = answer.split('\n');
+    return roots.flatMap((root, at) => (lines[at] ? [[root, parseSpace(lines[at])] as const] : []));
+  }
+
+  return async (roots) => {
+    using deadline = createDeadline(clock, patienceMs, 'measuring the disks');
+    const pools = [...Map.groupBy(roots, (root) => dirname(dirname(root)))];
+    const answers = await Promise.allSettled(
+      pools.map(([pool, own]) => orAborted(ask(pool, own), deadline.signal)),
+    );
+    return new Map(answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : [])));
+  };
+}
+
+function parseSpace(line: string): DiskSpace {
+  const [usedBytes = 0, limitBytes = 0, leftBytes = 0] = line.split(' ').map(Number);
+  const sizeBytes = limitBytes === 0 ? usedBytes + leftBytes : limitBytes;
+  return { usedBytes, sizeBytes, availableBytes: Math.max(0, Math.min(leftBytes, sizeBytes - usedBytes)) };
+}
