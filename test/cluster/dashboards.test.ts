@@ -10,6 +10,7 @@ import { createTestClient, type TestClient } from '../support/api-client.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
+import { runMuster } from '../support/run-muster.ts';
 import { fillDisk, freeDisk, mountSmallDisk } from '../support/small-disk.ts';
 import { createTenant, type Tenant } from '../support/tenant.ts';
 
@@ -186,6 +187,23 @@ describe('cluster: what k9s, Headlamp and Grafana ask for', function () {
     await freeDisk(smallDisk);
     await apply('a change saves the minute until the next look');
     await kubectl('wait pool/tight --for=condition=Healthy');
+  });
+
+  it('tells how full a root disk is, where its pool counts that', async () => {
+    await cluster().apply({
+      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name: 'counted' } },
+      spec: { driver: 'btrfs', size: '256MiB' },
+    });
+    const root = { type: 'disk', disk: { path: '/', pool: 'counted', size: '64MiB' } } as const;
+    await cluster().apply(buildInstance('sized', { placement: { member: 'n2' }, devices: { root } }));
+    await waitUntilReady(cluster(), ['sized']);
+    await eventually('its space', 40_000, async () => {
+      assert.match(await runMuster(cluster(), ['info', 'sized']), /^Disk: [\d.]+[KM]iB of 64\.0MiB used$/m);
+    });
+    const metrics = await cluster().kubectl(['get', '--raw', '/metrics'], { member: 2 });
+    assert.deepEqual(metrics.match(/^lxd_filesystem_size_bytes.*/gm), [
+      'lxd_filesystem_size_bytes{name="sized",project="default",type="container",mountpoint="/"} 67108864',
+    ]);
   });
 
   it('Grafana: a member has every series that the dashboard names', async () => {

@@ -114,7 +114,7 @@ describe('cluster: the life of an image', function () {
   it('follows its remote by itself, on every member, and removes the old version', async () => {
     await waitForCopies([server.digest]);
     await writeFile(inTree('rootfs/etc/version'), 'two');
-    await writeFile(inTree('templates/config.tpl'), 'of version two');
+    await writeFile(inTree('templates/config.tpl'), 'of version two\n');
     const digest = server.republish();
     await patchStatus({ checkedAt: longAgo });
     await waitForCopies([digest]);
