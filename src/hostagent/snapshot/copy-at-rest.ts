@@ -36,7 +36,10 @@ export async function copyAtRest(
   if (disk === undefined) return isStateful ? copyWithMemory(deps, stored, undefined, copy) : copy();
   using closure = disks.gate.close(disk, doing);
   await orAborted(closure.settled, signal);
-  if (isStateful) return await copyWithMemory(deps, stored, disk, copy);
+  if (isStateful) {
+    await copyWithMemory(deps, stored, disk, copy);
+    return;
+  }
   const isOfInstance = of.kind === 'Instance';
   const stillMs = findStillLimitMs((isOfInstance ? placed : volumes).get(keyBeside(stored, of.name)));
   const users = isOfInstance ? [disk] : await listVolumeUsers(instances, disk, signal);

@@ -135,7 +135,10 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     const hasGroup = () => run('btrfs', 'qgroup', 'show', '--sync', place).includes(group);
     assert(hasGroup());
     await apply(pool, { action: 'deleteVolume', name });
-    await eventually('its group to go', 40_000, () => Promise.resolve(assert(!hasGroup())));
+    await eventually('its group to go', 40_000, () => {
+      assert(!hasGroup());
+      return Promise.resolve();
+    });
     await apply(pool, remove);
   });
 
