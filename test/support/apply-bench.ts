@@ -5,7 +5,7 @@ import type { ManagerIdentity } from '../../src/apiserver/managed-fields/manager
 import { managedFieldsOf } from '../../src/apiserver/managed-fields/managed-fields-of.ts';
 import { type Tracking, trackWrite } from '../../src/apiserver/managed-fields/track-write.ts';
 import { typeOfObject } from '../../src/apiserver/managed-fields/typed/field-type.ts';
-import type { JsonObject } from '../../src/apiserver/schema/json-object.ts';
+import type { JsonObject } from '../../src/base/json-object.ts';
 import { compileKindSchema } from '../../src/apiserver/schema/kind-schema.ts';
 import type { OpenApiSchema } from '../../src/apiserver/schema/open-api-schema.ts';
 import { buildKind } from './build-kind.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { load, loadAll } from 'js-yaml';
 
 import { asDefinition, kindsOfDefinition } from '../../src/apiserver/registry/definition-kinds.ts';
-import type { JsonObject } from '../../src/apiserver/schema/json-object.ts';
+import type { JsonObject } from '../../src/base/json-object.ts';
 import type { ServedKind } from '../../src/apiserver/schema/served-kind.ts';
 
 const root = join(import.meta.dirname, '../..');

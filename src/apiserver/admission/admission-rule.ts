@@ -9,7 +9,7 @@ import type { Quotas } from '../quota/quotas.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 /** What every write rests on, and rules look at. */
 export interface WriteDeps {

@@ -2,7 +2,7 @@ import { clusters } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { Condition } from '../../consensus/store/store.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { admitDefinition } from './definition.ts';
 import { admitEvacuation } from './evacuation.ts';

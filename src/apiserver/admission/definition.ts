@@ -9,7 +9,7 @@ import { definitionPrefix } from '../registry/storage-key.ts';
 import { withConditions } from '../registry/with-conditions.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { Definition, DefinitionNames } from '../schema/definition/definition-spec.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 
 export const definitionFinalizer = 'customresourcecleanup.apiextensions.k8s.io';

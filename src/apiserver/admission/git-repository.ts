@@ -3,7 +3,7 @@ import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
 /**

@@ -7,7 +7,7 @@ import { checkRight } from '../authz/authorizer.ts';
 import { instanceSetPrefix } from '../quota/prefixes.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import { valueAt } from '../schema/json-object.ts';
+import { valueAt } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
 const templatePath = ['spec', 'template'];

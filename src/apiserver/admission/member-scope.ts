@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { membersGroup } from '../../api/names.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import { type JsonObject, asObject, isJsonObject, valueAt } from '../schema/json-object.ts';
+import { type JsonObject, asObject, isJsonObject, valueAt } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
 const musterGroup = 'muster.dev';

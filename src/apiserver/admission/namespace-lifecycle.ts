@@ -3,7 +3,7 @@ import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, Admitted } from './admission-rule.ts';
 
 export const immortalNamespaces: readonly string[] = ['default', 'kube-system', 'muster-system'];

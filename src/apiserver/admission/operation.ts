@@ -6,7 +6,7 @@ import { isPathAttributes, type Attributes } from '../authz/policy-rule.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import { asObject, type JsonObject } from '../schema/json-object.ts';
+import { asObject, type JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
 const stateFields = ['running', 'frozen', 'statefulStop'];

@@ -3,7 +3,7 @@ import type { OwnerReference } from '../../api/meta.ts';
 import type { ResourceAttributes } from '../authz/policy-rule.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 
 /**

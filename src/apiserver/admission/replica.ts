@@ -17,7 +17,7 @@ import { forbiddenWrite } from '../registry/refusals.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
 
 /** Stamps each demotion. By the stamp a replica is told from what has run since, whatever the clocks of two clusters say. */

@@ -2,7 +2,7 @@ import { controllersGroup, membersGroup } from '../../api/names.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { Admitted, AdmissionRule } from './admission-rule.ts';
 
 const finalizerPrefix = `${musterGroup}/`;

@@ -16,7 +16,7 @@ import { instanceSetPrefix, restrictionPrefix } from '../quota/prefixes.ts';
 import { sayWhomToAsk } from '../quota/whom-to-ask.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storageKey } from '../registry/storage-key.ts';
-import { type JsonObject, valueAt } from '../schema/json-object.ts';
+import { type JsonObject, valueAt } from '../../base/json-object.ts';
 import type { ResourceContext } from '../verbs/resource-context.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';

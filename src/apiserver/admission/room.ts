@@ -17,7 +17,7 @@ import { sayBytes } from '../../api/quantity.ts';
 import { claimOfInstance, claimOfVolume, Reservations, type Claim } from '../../api/reservations.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
-import { isJsonObject, type JsonObject } from '../schema/json-object.ts';
+import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore, type StoreView } from './store-view.ts';
 

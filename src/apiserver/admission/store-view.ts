@@ -3,7 +3,7 @@ import type { Resource } from '../../api/resource.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { storageKey, storagePrefix, type ObjectPlace } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 /** Objects of Muster's own kinds, each decoded once. */
 export interface StoreView {

@@ -1,6 +1,6 @@
 import type { AuditEntry } from '../../api/audit.ts';
 import { behindView } from '../authz/authorizer.ts';
-import { asObject, type JsonObject } from '../schema/json-object.ts';
+import { asObject, type JsonObject } from '../../base/json-object.ts';
 import { dryRunAnnotation } from './audit-event.ts';
 
 export interface AuditFilter {

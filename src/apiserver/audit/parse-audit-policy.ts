@@ -1,5 +1,5 @@
 import { load } from 'js-yaml';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { type AuditPolicy, type AuditResources, type AuditRule, auditLevels } from './audit-policy.ts';
 
 const ruleFields = [

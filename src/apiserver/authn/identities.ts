@@ -5,7 +5,7 @@ import type { StoreReader } from '../../consensus/store/store.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { type User, authenticatedGroup } from './user.ts';
 
 const prefix = storagePrefix('muster.dev', 'identities');

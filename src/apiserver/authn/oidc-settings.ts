@@ -1,7 +1,7 @@
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import { isJsonObject } from '../schema/json-object.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { OidcSettings } from './oidc.ts';
 
 const clusterKey = `${storagePrefix('muster.dev', 'clusters')}cluster`;

@@ -5,7 +5,7 @@ import type { StoreReader } from '../../consensus/store/store.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { type User, unauthorized, userOfAccount } from './user.ts';
 
 export const serviceAccountIssuer = 'https://kubernetes.default.svc';

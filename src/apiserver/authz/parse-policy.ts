@@ -1,4 +1,4 @@
-import { type JsonObject, asObject, asText, asTexts, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, asObject, asText, asTexts, isJsonObject } from '../../base/json-object.ts';
 import type { LabelRequirement, LabelSelector } from '../selectors/label-selector.ts';
 import type { PolicyRule } from './policy-rule.ts';
 

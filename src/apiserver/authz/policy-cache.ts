@@ -3,7 +3,7 @@ import { followEntries } from '../registry/follow-prefix.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { matchesLabels } from '../selectors/label-selector.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { defaultClusterBindings, defaultClusterRoles } from './default-policy.ts';
 import { type Binding, type Role, type RoleReference, parseBinding, parseRole } from './parse-policy.ts';
 import { type PolicyRule, rbacGroup } from './policy-rule.ts';

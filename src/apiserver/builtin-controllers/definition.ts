@@ -6,7 +6,7 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { definitionPrefix, storagePrefix } from '../registry/storage-key.ts';
 import { withConditions } from '../registry/with-conditions.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { deleteEntries, editStored, emptyPrefix, withoutFinalizer } from './edit-stored.ts';
 

@@ -6,7 +6,7 @@ import { trackWrite } from '../managed-fields/track-write.ts';
 import { commitWrite, replaceStored } from '../registry/commit-write.ts';
 import { metadataOf, withMetadata, withoutEmptyLists } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { DeleteOptions, PropagationPolicy } from '../verbs/delete-options.ts';
 import { removeObject } from '../verbs/remove-object.ts';
 import { type ControllerContext, controllerUser } from './controller-context.ts';

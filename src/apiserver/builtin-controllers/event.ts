@@ -3,7 +3,7 @@ import { decodeStoredJson } from '../schema/decode-json.ts';
 import { eventPrefix } from '../registry/storage-key.ts';
 import { followPrefix } from '../registry/follow-prefix.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { deleteEntries } from './edit-stored.ts';
 

@@ -6,7 +6,7 @@ import { instancePrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { storageKey } from '../registry/storage-key.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { editStored, removeStored, withoutFinalizer } from './edit-stored.ts';
 import type { ControllerContext } from './controller-context.ts';
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { commitWrite } from '../registry/commit-write.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import { isJsonObject } from '../schema/json-object.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { buildStatus, type Quota, readUse } from '../quota/quotas.ts';
 import type { ControllerContext } from './controller-context.ts';
 

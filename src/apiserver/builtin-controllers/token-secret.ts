@@ -7,7 +7,7 @@ import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import { accountNameOf, tokenSecret } from '../schema/builtin/secret.ts';
-import { type JsonObject, asObject, asText } from '../schema/json-object.ts';
+import { type JsonObject, asObject, asText } from '../../base/json-object.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { editStored, removeStored } from './edit-stored.ts';
 import { mentions } from './ownership-index.ts';

@@ -5,7 +5,7 @@ import { readBody } from '../http/request-body.ts';
 import { DecodeError } from '../schema/decode-error.ts';
 import { decodeJson } from '../schema/decode-json.ts';
 import { decodeYaml } from '../schema/decode-yaml.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { decodeProtobufObject, isProtobuf } from './decode-protobuf.ts';
 
 export interface DecodedBody<T> {

@@ -1,6 +1,6 @@
 import { DecodeError, maxDepth } from '../schema/decode-error.ts';
 import { decodeJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { ProtobufReader } from './protobuf-reader.ts';
 import { type Field, messages, rootMessages } from './protobuf-messages.ts';
 

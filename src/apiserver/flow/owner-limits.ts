@@ -6,7 +6,7 @@ import type { StoredEntry } from '../../consensus/store/store.ts';
 import { maxRequestBytes } from '../cel/estimate-cost.ts';
 import type { Write } from '../registry/commit-write.ts';
 import { countFields } from '../registry/limit-fields.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceContext } from '../verbs/resource-context.ts';
 import { levelOf } from './flow-control.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { Conflict } from './conflicts.ts';
 import type { FindType } from './field-types.ts';
 import { isSameManager, type Manager, type ManagerIdentity } from './manager.ts';

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, ownProperty } from '../schema/json-object.ts';
+import { isJsonObject, type JsonObject, ownProperty } from '../../base/json-object.ts';
 import { decodeJson } from '../schema/decode-json.ts';
 import { encodeSorted } from './sets/encode-sorted.ts';
 import { type FieldSet, emptySet, subtract } from './sets/field-set.ts';

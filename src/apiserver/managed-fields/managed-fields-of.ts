@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, ownProperty } from '../schema/json-object.ts';
+import { isJsonObject, type JsonObject, ownProperty } from '../../base/json-object.ts';
 
 export function managedFieldsOf(object: JsonObject): unknown {
   const metadata = ownProperty(object, 'metadata');

@@ -1,5 +1,5 @@
 import { compareText } from '../../base/compare-text.ts';
-import { type JsonObject, asText, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, asText, isJsonObject } from '../../base/json-object.ts';
 import type { FieldSet } from './sets/field-set.ts';
 import { encodeFields, parseFields } from './sets/fields-v1.ts';
 

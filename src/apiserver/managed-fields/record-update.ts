@@ -1,4 +1,4 @@
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { capManagers } from './cap-managers.ts';
 import type { FindType } from './field-types.ts';
 import { isSameManager, type Manager, type ManagerIdentity } from './manager.ts';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isJsonObject, type JsonObject } from '../schema/json-object.ts';
+import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
 import type { FindType } from './field-types.ts';
 import { managedFieldsOf } from './managed-fields-of.ts';
 import {

@@ -1,4 +1,4 @@
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { type Operation, operationId, type Parameter, patchTypes, pathsOf } from './operations.ts';
 import { publishSchemas } from './published-schema.ts';

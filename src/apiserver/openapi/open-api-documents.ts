@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { encodeJson } from '../schema/encode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { documentPath } from './schema-names.ts';
 import { buildV2Document, buildV3Document } from './build-documents.ts';

@@ -1,4 +1,4 @@
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from '../schema/open-api-schema.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { metaSchemas } from './meta-schemas.ts';

@@ -1,5 +1,5 @@
 import { encodeJson } from '../schema/encode-json.ts';
-import { asText, isJsonObject, type JsonObject } from '../schema/json-object.ts';
+import { asText, isJsonObject, type JsonObject } from '../../base/json-object.ts';
 
 /**
  * One line a message: number, key and type of each field. `[]` marks lists. `{}` marks maps: messages of a name and a

@@ -1,4 +1,4 @@
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from '../schema/open-api-schema.ts';
 
 /** Keywords that OpenAPI v2 does not have. Clients of v2 only look at the shape, so the rest is left out. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { apiError } from '../../api/api-error.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 
 /** The unescaped segments of an RFC 6901 pointer; empty for the whole document. */

@@ -1,4 +1,4 @@
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 
 /** RFC 7386: maps merge, null deletes, everything else replaces. Changes neither argument. */
 export function applyMergePatch(target: unknown, patch: unknown): unknown {

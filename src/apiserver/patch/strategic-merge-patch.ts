@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 
 // The lists of our built-in kinds that merge by key or as sets; every other list is replaced as a whole.
 const mergeKeys: ReadonlyMap<string, string> = new Map([

@@ -13,7 +13,7 @@ import type { KindRegistry } from '../registry/kind-registry.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { checkVerb, findResource, type Query, type Question } from './query.ts';
 
 /** The members of the cluster, asked in its own name. */

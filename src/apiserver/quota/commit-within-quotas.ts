@@ -7,7 +7,7 @@ import { forbiddenWrite, resourceDetails } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { eventPrefix, type ObjectPlace } from '../registry/storage-key.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { compareUse, type CountedWrite, type Difference } from './judge-write.ts';
 import { buildStatus, formatUse, type Quota, type QuotaLimit, type Quotas } from './quotas.ts';
 import { quotaPrefix, restrictionPrefix } from './prefixes.ts';

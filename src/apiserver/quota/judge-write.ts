@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { WriteOperation, StoredEntry } from '../../consensus/store/store.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ComputeUse } from './compute-ledger.ts';
 import type { QuotaMeasure } from './quota-resource.ts';
 import { instancePrefix, profilePrefix } from './prefixes.ts';

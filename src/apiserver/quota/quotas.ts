@@ -2,7 +2,7 @@ import { formatBytes } from '../../api/quantity.ts';
 import type { Store, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { nanosPerUnit, parseQuantity } from '../schema/parse-quantity.ts';
 import { findMeasure, type QuotaMeasure } from './quota-resource.ts';
 import { quotaPrefix } from './prefixes.ts';

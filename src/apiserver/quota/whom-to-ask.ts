@@ -6,7 +6,7 @@ import type { StoreReader } from '../../consensus/store/store.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { namespacePrefix, storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 const clusterKey = storagePrefix(musterGroup, clusters.plural) + clusterName;
 const longestContact = 200;

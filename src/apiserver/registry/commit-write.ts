@@ -1,6 +1,6 @@
 import type { Condition, Store, WriteOperation } from '../../consensus/store/store.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { metadataOf } from './metadata-of.ts';
 import type { ResourceKind } from './resource-kind.ts';
 

@@ -7,7 +7,7 @@ import { reviewKinds } from '../schema/builtin/reviews.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { Definition } from '../schema/definition/definition-spec.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { compileKindSchema } from '../schema/kind-schema.ts';
 import type { KindName, ServedKind } from '../schema/served-kind.ts';
 import { createTabulator } from '../table/table.ts';

@@ -1,6 +1,6 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { Definition, DefinitionNames, DefinitionVersion } from '../schema/definition/definition-spec.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { checkReplicas } from '../subresources/scale-object.ts';
 

@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
 /** A write looks at each field many times, and so many keep a member busy for a second. The largest definitions have half. */

@@ -1,5 +1,5 @@
 import type { ObjectMeta } from '../../api/meta.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 /** The metadata of an object that passed the schema, which makes sure of its shape. */
 export function metadataOf(object: JsonObject): ObjectMeta {

@@ -2,7 +2,7 @@ import type { StoredEntry } from '../../consensus/store/store.ts';
 import { shareFields } from '../managed-fields/share-fields.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { KindSchema } from '../schema/kind-schema.ts';
 import type { StoredForm } from '../schema/served-kind.ts';
 import { findOwners } from './find-owners.ts';

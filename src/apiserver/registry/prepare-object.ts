@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiError, type StatusCause } from '../../api/api-error.ts';
 import { type Condition, musterGroup, type ObjectMeta } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { warnAboutFinalizers } from '../schema/object-meta.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';

@@ -1,6 +1,6 @@
 import { type ConditionUpdate, setCondition } from '../../api/conditions.ts';
 import type { Condition } from '../../api/meta.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 
 /** The object with these conditions in its status; the others stay as they are. */
 export function withConditions(

@@ -9,7 +9,7 @@ import { readObject } from '../decode/decode-body.ts';
 import { checkEnvelope } from '../registry/prepare-object.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import { type JsonObject, asObject, asText, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, asObject, asText, isJsonObject } from '../../base/json-object.ts';
 import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
 
 export interface ReviewDeps {

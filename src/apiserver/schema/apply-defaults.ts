@@ -1,6 +1,6 @@
 import { objectMetaSchema } from './builtin/object-meta-schema.ts';
 import { childSchema } from './child-schema.ts';
-import { isJsonObject, type JsonObject } from './json-object.ts';
+import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
 import { mapItems, mapValues, removed } from './map-changed.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 

@@ -1,6 +1,6 @@
 import { DecodeError, maxDepth } from './decode-error.ts';
 import { childPath, indexPath, notePath, shortenPath } from './field-path.ts';
-import type { JsonObject } from './json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 export interface Decoded {
   readonly value: unknown;

@@ -2,7 +2,7 @@ import type { StatusCause } from '../../api/api-error.ts';
 import { childSchema } from './child-schema.ts';
 import { fieldCause } from './field-cause.ts';
 import { childPath, indexPath } from './field-path.ts';
-import { isJsonObject } from './json-object.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
 /**

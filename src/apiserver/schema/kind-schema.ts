@@ -3,7 +3,7 @@ import type { StatusCause } from '../../api/api-error.ts';
 import { type RuleChecker, createRuleChecker } from '../cel/rules/create-rule-checker.ts';
 import { defaultObject } from './apply-defaults.ts';
 import { roundBigIntegers } from './exact-integers.ts';
-import { type JsonObject, asObject, valueAt } from './json-object.ts';
+import { type JsonObject, asObject, valueAt } from '../../base/json-object.ts';
 import { validateObjectMeta, validateObjectMetaUpdate } from './object-meta.ts';
 import { pruneObject } from './prune.ts';
 import type { ServedKind } from './served-kind.ts';

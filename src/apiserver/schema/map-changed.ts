@@ -1,4 +1,4 @@
-import type { JsonObject } from './json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 /** Marks a key that the copy shall not have. */
 export const removed = Symbol('removed');

@@ -1,6 +1,6 @@
 import type { StatusCause } from '../../api/api-error.ts';
 import { fieldCause } from './field-cause.ts';
-import { type JsonObject, asTexts, isJsonObject, ownProperty } from './json-object.ts';
+import { type JsonObject, asTexts, isJsonObject, ownProperty } from '../../base/json-object.ts';
 import {
   checkDnsLabel,
   checkDnsSubdomain,

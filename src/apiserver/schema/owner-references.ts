@@ -1,7 +1,7 @@
 import type { StatusCause } from '../../api/api-error.ts';
 import { fieldCause } from './field-cause.ts';
 import { indexPath } from './field-path.ts';
-import { isJsonObject, type JsonObject, ownProperty } from './json-object.ts';
+import { isJsonObject, type JsonObject, ownProperty } from '../../base/json-object.ts';
 
 export function checkOwnerReferences(references: unknown, path: string): StatusCause[] {
   if (!Array.isArray(references)) return [];

@@ -1,7 +1,7 @@
 import { objectMetaSchema } from './builtin/object-meta-schema.ts';
 import { childSchema, keepsUnknown } from './child-schema.ts';
 import { childPath, indexPath, notePath } from './field-path.ts';
-import { isJsonObject, type JsonObject } from './json-object.ts';
+import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
 import { mapItems, mapValues, removed } from './map-changed.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 

@@ -1,5 +1,5 @@
 import type { StatusCause } from '../../api/api-error.ts';
-import type { JsonObject } from './json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
 /** Which names an object of the kind may have. */

@@ -1,4 +1,4 @@
-import type { JsonObject } from './json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 import { integerFormats, stringFormats } from './value-formats.ts';
 

@@ -2,7 +2,7 @@ import type { ErrorObject } from 'ajv';
 import type { StatusCause } from '../../api/api-error.ts';
 import { fieldCause } from './field-cause.ts';
 import { childPath, indexPath } from './field-path.ts';
-import { isJsonObject, valueAt } from './json-object.ts';
+import { isJsonObject, valueAt } from '../../base/json-object.ts';
 import { encodeJson } from './encode-json.ts';
 
 /** What ajv reports, at its place in the object, in the wording of Kubernetes. */

@@ -3,7 +3,7 @@ import { explainConfig } from '../../api/config-keys.ts';
 import { childSchema } from './child-schema.ts';
 import { fieldCause } from './field-cause.ts';
 import { childPath, indexPath } from './field-path.ts';
-import { type JsonObject, isJsonObject, ownProperty } from './json-object.ts';
+import { type JsonObject, isJsonObject, ownProperty } from '../../base/json-object.ts';
 import { validateMetaMaps } from './object-meta.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import { RE2JS } from 're2js';
 import { roundBigIntegers } from './exact-integers.ts';
-import type { JsonObject } from './json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 import { toJsonSchema } from './to-json-schema.ts';
 import { integerFormats, stringFormats } from './value-formats.ts';

@@ -7,7 +7,7 @@ import type { Authorizer } from '../authz/authorizer.ts';
 import { readObject } from '../decode/decode-body.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import { type JsonObject, asObject } from '../schema/json-object.ts';
+import { type JsonObject, asObject } from '../../base/json-object.ts';
 import { getObject } from '../verbs/get-object.ts';
 import type { ReadDeps } from '../verbs/read-revision.ts';
 import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';

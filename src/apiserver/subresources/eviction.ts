@@ -15,7 +15,7 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import { conflict } from '../registry/refusals.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import { asObject } from '../schema/json-object.ts';
+import { asObject } from '../../base/json-object.ts';
 import { parseDeleteOptions } from '../verbs/delete-options.ts';
 import { findStored, placeOf } from '../verbs/object-place.ts';
 import { replaceObject } from '../verbs/replace-object.ts';

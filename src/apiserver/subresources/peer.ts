@@ -17,7 +17,7 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import { withRevision } from '../registry/object-codec.ts';
 import { conflict, forbiddenWrite, notFound, resourceDetails } from '../registry/refusals.ts';
 import { storageKey } from '../registry/storage-key.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { choosePatcher } from '../verbs/choose-patcher.ts';
 import { findStored, placeOf } from '../verbs/object-place.ts';
 import type { ObjectAnswer, ResourceContext } from '../verbs/resource-context.ts';

@@ -2,7 +2,7 @@ import type { StatusCause } from '../../api/api-error.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { field, resourceSchema } from '../schema/builtin/schema-parts.ts';
 import { fieldCause } from '../schema/field-cause.ts';
-import { type JsonObject, asObject, ownProperty, valueAt } from '../schema/json-object.ts';
+import { type JsonObject, asObject, ownProperty, valueAt } from '../../base/json-object.ts';
 import type { OpenApiSchema } from '../schema/open-api-schema.ts';
 import type { ScaleSubresource } from '../schema/served-kind.ts';
 

@@ -10,7 +10,7 @@ import { withFreshState } from '../registry/fresh-state.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { conflict, notFound } from '../registry/refusals.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
-import { type JsonObject, asObject, isJsonObject, ownProperty } from '../schema/json-object.ts';
+import { type JsonObject, asObject, isJsonObject, ownProperty } from '../../base/json-object.ts';
 import { pruneObject } from '../schema/prune.ts';
 import type { ScaleSubresource } from '../schema/served-kind.ts';
 import { applyObject, isApply } from '../verbs/apply-object.ts';

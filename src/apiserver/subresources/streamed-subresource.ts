@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { User } from '../authn/user.ts';
 import type { ResourceVerb } from '../http/request-info.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 /** A part of an object that is not stored with it, such as an image's content. Served by whoever knows it. */
 export interface StreamedSubresource {

@@ -5,7 +5,7 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import { type JsonObject, asObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, asObject, isJsonObject } from '../../base/json-object.ts';
 import { getObject } from '../verbs/get-object.ts';
 import type { ReadDeps } from '../verbs/read-revision.ts';
 import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';

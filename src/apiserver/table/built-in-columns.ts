@@ -1,8 +1,8 @@
-import { type JsonObject, asObject, asText, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, asObject, asText, isJsonObject } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { type Column, printerColumn } from './column.ts';
 import { formatAgeOf } from './human-age.ts';
-import { compileJsonPath } from './json-path.ts';
+import { compileJsonPath } from '../../api/json-path.ts';
 
 type Cell = Column['cell'];
 

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, ownProperty } from '../schema/json-object.ts';
+import { isJsonObject, type JsonObject, ownProperty } from '../../base/json-object.ts';
 import type { PrinterColumn, ServedKind } from '../schema/served-kind.ts';
 import { builtInColumns } from './built-in-columns.ts';
 import { type Column, type ColumnDefinition, printerColumn } from './column.ts';

@@ -1,5 +1,5 @@
 import { metadataOf } from '../registry/metadata-of.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 const metaV1 = 'meta.k8s.io/v1';
 

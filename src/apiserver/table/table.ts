@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import type { ColumnDefinition } from './column.ts';
 import { columnsOf } from './columns-of.ts';

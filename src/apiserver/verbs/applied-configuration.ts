@@ -5,7 +5,7 @@ import { typeOfObject } from '../managed-fields/typed/field-type.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { checkEnvelope } from '../registry/prepare-object.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { checkNameMatches, checkNamespaceMatches } from './object-place.ts';
 import type { ResourceContext } from './resource-context.ts';
 

@@ -12,7 +12,7 @@ import type { ResourceKind } from '../registry/resource-kind.ts';
 import { type ObjectPlace, storageKey } from '../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { findForbiddenNulls } from '../schema/forbidden-nulls.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { checkApplied } from './applied-configuration.ts';
 import { checkMayCreate, insert } from './create-object.ts';
 import { checkUidIsKept, findStored, placeOf } from './object-place.ts';

@@ -4,7 +4,7 @@ import { parseMediaType } from '../http/accept.ts';
 import { applyJsonPatch } from '../patch/json-patch.ts';
 import { applyMergePatch } from '../patch/merge-patch.ts';
 import { applyStrategicMergePatch } from '../patch/strategic-merge-patch.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { applyPatchType } from './apply-object.ts';
 
 /** Makes of an object what the patch says; throws the refusal of a patch that cannot be applied. */

@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { isJsonObject } from '../schema/json-object.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 
 /** Where a list goes on: after which key, and in the state of which revision. */
 export interface ContinueToken {

@@ -9,7 +9,7 @@ import { headerOf } from '../http/exchange.ts';
 import { readBody } from '../http/request-body.ts';
 import { withFreshState } from '../registry/fresh-state.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import { type JsonObject, valueAt } from '../schema/json-object.ts';
+import { type JsonObject, valueAt } from '../../base/json-object.ts';
 import { choosePatcher } from './choose-patcher.ts';
 import { findStored, placeOf } from './object-place.ts';
 import { replaceObject } from './replace-object.ts';

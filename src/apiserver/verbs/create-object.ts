@@ -14,7 +14,7 @@ import { withRevision } from '../registry/object-codec.ts';
 import { checkEnvelope, prepareCreate, validateObject } from '../registry/prepare-object.ts';
 import { alreadyExists, resourceDetails } from '../registry/refusals.ts';
 import { storageKey } from '../registry/storage-key.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { buildFirstProfile } from './first-profile.ts';
 import { checkNamespaceMatches, placeOfNew } from './object-place.ts';
 import type { ObjectAnswer, ResourceContext } from './resource-context.ts';

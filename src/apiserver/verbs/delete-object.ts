@@ -3,7 +3,7 @@ import type { WriteDeps } from '../admission/admission-rule.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { resourceDetails } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { readDeleteOptions } from './delete-options.ts';
 import { listObjects } from './list-objects.ts';
 import { placeOf } from './object-place.ts';

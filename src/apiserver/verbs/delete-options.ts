@@ -2,7 +2,7 @@ import { decodeObject } from '../decode/decode-body.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import { readBody } from '../http/request-body.ts';
 import { fieldCause } from '../schema/field-cause.ts';
-import { type JsonObject, isJsonObject } from '../schema/json-object.ts';
+import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { invalidOptions, parseDryRun } from './write-options.ts';
 
 export type PropagationPolicy = 'Background' | 'Foreground' | 'Orphan';

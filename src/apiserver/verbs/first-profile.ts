@@ -6,7 +6,7 @@ import { immortalNamespaces } from '../admission/namespace-lifecycle.ts';
 import { prepareCreate } from '../registry/prepare-object.ts';
 import { namespacePrefix, storageKey, type ObjectPlace } from '../registry/storage-key.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import { isJsonObject } from '../schema/json-object.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 
 /**
  * What is stored together with a new namespace: the profile `default`, with the disk and the network card that the one

@@ -3,7 +3,7 @@ import type { Representation } from '../http/accept.ts';
 import { keptDecoded, type ObjectCodec } from '../registry/object-codec.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { withoutOwners } from '../table/partial-object-metadata.ts';
 import type { TableRequest } from '../table/table.ts';
 

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../../api/meta.ts';
 import { formatTimestamp } from '../../api/timestamp.ts';
 import { notFound } from '../registry/refusals.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { getObject } from './get-object.ts';
 import { listObjects } from './list-objects.ts';
 import type { ReadDeps } from './read-revision.ts';

@@ -6,7 +6,7 @@ import { notFound } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { type ObjectPlace, storageKey } from '../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceContext } from './resource-context.ts';
 
 /** Where the URL says that the object is. */

@@ -7,7 +7,7 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import { checkEnvelope } from '../registry/prepare-object.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { applyObject, isApply } from './apply-object.ts';
 import { choosePatcher } from './choose-patcher.ts';
 import {

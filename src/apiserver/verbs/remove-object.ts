@@ -10,7 +10,7 @@ import { withRevision } from '../registry/object-codec.ts';
 import { conflict, resourceDetails } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { DeleteOptions, PropagationPolicy } from './delete-options.ts';
 import { findStored } from './object-place.ts';
 

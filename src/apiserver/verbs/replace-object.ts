@@ -14,7 +14,7 @@ import { withRevision } from '../registry/object-codec.ts';
 import { prepareUpdate, validateObject } from '../registry/prepare-object.ts';
 import { conflict } from '../registry/refusals.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ObjectAnswer, ResourceContext } from './resource-context.ts';
 import { type WriteOptions, reportFindings } from './write-options.ts';
 

@@ -4,7 +4,7 @@ import type { Representation } from '../http/accept.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { ResourceRequest } from '../http/request-info.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 /** A request that passed authentication, authorization and negotiation, and whose kind is known. */
 export interface ResourceContext {

@@ -5,7 +5,7 @@ import { checkRight } from '../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { qualifiedResource, resourceDetails } from '../registry/refusals.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceContext } from './resource-context.ts';
 
 const uidForm = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;

@@ -1,7 +1,7 @@
 import type { ObjectMeta } from '../../api/meta.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { checkFieldSelector, matchesFields, parseFieldSelector } from '../selectors/field-selector.ts';
 import { matchesLabels, parseLabelSelector } from '../selectors/label-selector.ts';
 

@@ -5,7 +5,7 @@ import { type Answer, jsonAnswer } from '../http/answer.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { dropOwners } from '../registry/object-codec.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { toPartialObjectMetadata, toPartialObjectMetadataList } from '../table/partial-object-metadata.ts';
 import { type TableRequest, parseIncludeObject } from '../table/table.ts';
 import { joinList, joinTable } from './join-list.ts';

@@ -2,7 +2,7 @@ import { headerOf } from '../http/exchange.ts';
 import { type ManagerIdentity, managerOfUserAgent } from '../managed-fields/manager.ts';
 import { managedFieldsOf } from '../managed-fields/managed-fields-of.ts';
 import type { UpdateTracking } from '../managed-fields/track-write.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceContext } from './resource-context.ts';
 import type { WriteOptions } from './write-options.ts';
 

@@ -6,7 +6,7 @@ import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { checkEnvelope } from '../registry/prepare-object.ts';
 import { qualifiedResource, resourceDetails } from '../registry/refusals.ts';
 import { storageKey } from '../registry/storage-key.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { checkMayCreate, insert } from './create-object.ts';
 import { checkNameMatches, checkNamespaceMatches, findStored, placeOf } from './object-place.ts';

@@ -5,7 +5,7 @@ import type { Representation } from '../http/accept.ts';
 import { dropOwners, withRevision } from '../registry/object-codec.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import { toPartialObjectMetadata } from '../table/partial-object-metadata.ts';
 import { type TableRequest, parseIncludeObject } from '../table/table.ts';
 import { RecentLines } from './recent-lines.ts';

@@ -8,7 +8,7 @@ import { parseAccount } from '../authn/user.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 
 export interface StoredSession {
   readonly entry: StoredEntry;

@@ -5,7 +5,7 @@ import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import { metadataOf } from '../../apiserver/registry/metadata-of.ts';
 import { storageKey, storagePrefix } from '../../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
-import type { JsonObject } from '../../apiserver/schema/json-object.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Membership, Peer } from '../../consensus/membership/membership.ts';
 import {

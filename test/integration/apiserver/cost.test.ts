@@ -7,7 +7,7 @@ import { applyStrategicMergePatch } from '../../../src/apiserver/patch/strategic
 import { decodeJson } from '../../../src/apiserver/schema/decode-json.ts';
 import { builtInKinds } from '../../../src/apiserver/schema/builtin/built-in-kinds.ts';
 import { decodeYaml } from '../../../src/apiserver/schema/decode-yaml.ts';
-import type { JsonObject } from '../../../src/apiserver/schema/json-object.ts';
+import type { JsonObject } from '../../../src/base/json-object.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
 import type { OpenApiSchema } from '../../../src/apiserver/schema/open-api-schema.ts';
 import { translateAjvErrors } from '../../../src/apiserver/schema/translate-ajv-error.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import type { JsonObject } from '../../../src/apiserver/schema/json-object.ts';
+import type { JsonObject } from '../../../src/base/json-object.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
 import { readDefinitions } from '../../support/kinds.ts';
 

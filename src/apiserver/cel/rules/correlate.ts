@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, ownProperty } from '../../schema/json-object.ts';
+import { isJsonObject, type JsonObject, ownProperty } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
 
 /** Whether it can be said which item of the old list an item was: only the keys of a list map do. */

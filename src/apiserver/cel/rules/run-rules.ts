@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../../schema/field-cause.ts';
 import { childPath, indexPath } from '../../schema/field-path.ts';
-import { isJsonObject, ownProperty } from '../../schema/json-object.ts';
+import { isJsonObject, ownProperty } from '../../../base/json-object.ts';
 import { CelBudget } from '../cel-budget.ts';
 import { CelBudgetError, CelEvaluationError } from '../cel-error.ts';
 import { CelOptional, type CelValue, absent } from '../cel-value.ts';

@@ -1,5 +1,5 @@
 import { childSchema } from '../../schema/child-schema.ts';
-import { isJsonObject, type JsonObject, ownProperty } from '../../schema/json-object.ts';
+import { isJsonObject, type JsonObject, ownProperty } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
 import { type CelType, celTypes } from '../cel-type.ts';
 import { CelDuration, CelMap, CelTimestamp, type CelValue } from '../cel-value.ts';

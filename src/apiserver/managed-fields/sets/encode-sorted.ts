@@ -1,5 +1,5 @@
 import { encodeJson } from '../../schema/encode-json.ts';
-import { isJsonObject } from '../../schema/json-object.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 
 /** JSON with the keys in order: equal values give equal texts, and the same ones that clients written in Go produce. */
 export function encodeSorted(value: unknown): string {

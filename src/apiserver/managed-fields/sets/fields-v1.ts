@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from '../../schema/json-object.ts';
+import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
 import { emptySet, type FieldSet, leafSet } from './field-set.ts';
 import { normalizeElement, type PathElement } from './path-element.ts';
 

@@ -1,5 +1,5 @@
 import { decodeJson } from '../../schema/decode-json.ts';
-import { isJsonObject, type JsonObject } from '../../schema/json-object.ts';
+import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
 import { encodeSorted } from './encode-sorted.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { encodeJson } from '../../schema/encode-json.ts';
-import { isJsonObject } from '../../schema/json-object.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 import { fieldElement, formatPath, type Path } from '../sets/path-element.ts';
 import { entriesOf, type FieldType, type MapType, typeOfKey } from './field-type.ts';
 import { identifyItems, keysOfItem, type ListType, typeOfItem } from './list-items.ts';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { asObject, isJsonObject, ownProperty } from '../../schema/json-object.ts';
+import { asObject, isJsonObject, ownProperty } from '../../../base/json-object.ts';
 import { ChildSets } from '../sets/child-sets.ts';
 import { emptySet, type FieldSet, leafSet } from '../sets/field-set.ts';
 import { fieldElement, type PathElement } from '../sets/path-element.ts';

@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../schema/json-object.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 import { asMember, ChildSets } from '../sets/child-sets.ts';
 import { type FieldSet, leafSet } from '../sets/field-set.ts';
 import { fieldElement } from '../sets/path-element.ts';

@@ -1,5 +1,5 @@
 import { childSchema, keepsUnknown } from '../../schema/child-schema.ts';
-import { isJsonObject, type JsonObject } from '../../schema/json-object.ts';
+import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
 import { withResourceFields } from '../../schema/whole-schema.ts';
 import type { PathElement } from '../sets/path-element.ts';

@@ -1,4 +1,4 @@
-import { isJsonObject, ownProperty } from '../../schema/json-object.ts';
+import { isJsonObject, ownProperty } from '../../../base/json-object.ts';
 import { keyElement, type PathElement, valueElement } from '../sets/path-element.ts';
 import type { FieldType, KeyedListType, SetType } from './field-type.ts';
 

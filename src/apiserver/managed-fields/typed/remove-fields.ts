@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from '../../schema/json-object.ts';
+import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
 import type { FieldSet } from '../sets/field-set.ts';
 import { fieldElement, type PathElement } from '../sets/path-element.ts';
 import { type FieldType, type MapType, typeOfStoredKey, typeOfValue } from './field-type.ts';

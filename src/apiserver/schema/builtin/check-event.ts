@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { type JsonObject, asObject, asText } from '../json-object.ts';
+import { type JsonObject, asObject, asText } from '../../../base/json-object.ts';
 
 const maxTextLength = 128;
 const maxMessageLength = 1024;

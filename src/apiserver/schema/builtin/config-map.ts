@@ -1,6 +1,6 @@
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { type JsonObject, asObject } from '../json-object.ts';
+import { type JsonObject, asObject } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { checkDataKeys, checkUnchanged } from './key-value-data.ts';
 import { field, resourceSchema } from './schema-parts.ts';

@@ -1,5 +1,5 @@
 import { fieldCause } from '../field-cause.ts';
-import type { JsonObject } from '../json-object.ts';
+import type { JsonObject } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../open-api-schema.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { checkEvent } from './check-event.ts';

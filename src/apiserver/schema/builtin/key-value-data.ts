@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { type JsonObject, asObject } from '../json-object.ts';
+import { type JsonObject, asObject } from '../../../base/json-object.ts';
 
 const maxBytes = 1024 * 1024;
 const maxKeyBytes = 253;

@@ -1,5 +1,5 @@
 import { fieldCause } from '../field-cause.ts';
-import { asObject } from '../json-object.ts';
+import { asObject } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { withMicroTimesIn } from './micro-time.ts';
 import { field, resourceSchema } from './schema-parts.ts';

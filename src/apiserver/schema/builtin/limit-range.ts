@@ -1,6 +1,6 @@
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { type JsonObject, asObject, isJsonObject } from '../json-object.ts';
+import { type JsonObject, asObject, isJsonObject } from '../../../base/json-object.ts';
 import { parseQuantity } from '../parse-quantity.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { checkQuantity, quantityMap, withTextQuantities } from './quantities.ts';

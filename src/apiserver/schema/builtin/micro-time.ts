@@ -1,4 +1,4 @@
-import { type JsonObject, isJsonObject } from '../json-object.ts';
+import { type JsonObject, isJsonObject } from '../../../base/json-object.ts';
 
 const wholeTime = /^(.+:\d\d)(?:\.(\d+))?(Z|[+-]\d\d:\d\d)$/u;
 

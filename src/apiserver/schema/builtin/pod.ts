@@ -3,7 +3,7 @@ import { findCondition } from '../../../api/conditions.ts';
 import { isParked } from '../../../api/evacuation.ts';
 import type { Instance, InstanceStatus } from '../../../api/generated/instance.ts';
 import { musterGroup } from '../../../api/meta.ts';
-import { type JsonObject, knownOf } from '../json-object.ts';
+import { type JsonObject, knownOf } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { conditionSchema, field, resourceSchema } from './schema-parts.ts';
 import { viewMetadata } from './view-metadata.ts';

@@ -1,6 +1,6 @@
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { isJsonObject, type JsonObject, ownProperty } from '../json-object.ts';
+import { isJsonObject, type JsonObject, ownProperty } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../open-api-schema.ts';
 import { nanosPerUnit, parseQuantity } from '../parse-quantity.ts';
 import { field } from './schema-parts.ts';

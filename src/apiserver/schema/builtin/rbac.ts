@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { type JsonObject, asObject, asText, isJsonObject } from '../json-object.ts';
+import { type JsonObject, asObject, asText, isJsonObject } from '../../../base/json-object.ts';
 import type { ServedKind } from '../served-kind.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { asOne, field, labelSelectorSchema, resourceSchema } from './schema-parts.ts';

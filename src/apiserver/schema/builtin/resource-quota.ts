@@ -1,7 +1,7 @@
 import type { StatusCause } from '../../../api/api-error.ts';
 import { findMeasure, quotaResourceNames } from '../../quota/quota-resource.ts';
 import { fieldCause } from '../field-cause.ts';
-import { asObject, isJsonObject } from '../json-object.ts';
+import { asObject, isJsonObject } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { checkQuantity, quantityMap, withTextQuantities } from './quantities.ts';
 import { field, resourceSchema } from './schema-parts.ts';

@@ -1,6 +1,6 @@
 import type { ObjectMeta } from '../../../api/meta.ts';
 import { fieldCause } from '../field-cause.ts';
-import { type JsonObject, asObject, isJsonObject } from '../json-object.ts';
+import { type JsonObject, asObject, isJsonObject } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { checkDataKeys, checkUnchanged } from './key-value-data.ts';
 import { field, resourceSchema } from './schema-parts.ts';

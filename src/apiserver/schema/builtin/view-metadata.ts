@@ -1,5 +1,5 @@
 import type { KubernetesObject } from '../../../api/meta.ts';
-import { type JsonObject, knownOf } from '../json-object.ts';
+import { type JsonObject, knownOf } from '../../../base/json-object.ts';
 
 /**
  * Of an object that is seen as another kind, which it then owns: so nobody prunes the view for a label that both have.

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { type JsonObject, asObject, valueAt } from '../json-object.ts';
+import { type JsonObject, asObject, valueAt } from '../../../base/json-object.ts';
 import { checkDnsLabel, checkDnsSubdomain } from '../name-syntax.ts';
 import { checkVersion } from './check-version.ts';
 import type { DefinitionSpec } from './definition-spec.ts';

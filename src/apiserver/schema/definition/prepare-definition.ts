@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from '../json-object.ts';
+import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
 
 /** Fills in the names and the conversion that a definition may leave out. */
 export function prepareDefinition(object: JsonObject): JsonObject {

@@ -1,6 +1,6 @@
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { isJsonObject } from '../json-object.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 
 type Shape =
   'boolean' | 'list' | 'number' | 'schema' | 'schema or boolean' | 'schemas' | 'schemas by name' | 'string';

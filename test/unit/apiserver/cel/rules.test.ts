@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
-import type { JsonObject } from '../../../../src/apiserver/schema/json-object.ts';
+import type { JsonObject } from '../../../../src/base/json-object.ts';
 import type { OpenApiSchema } from '../../../../src/apiserver/schema/open-api-schema.ts';
 import { buildKind } from '../../../support/build-kind.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isApiError } from '../../../../src/api/api-error.ts';
-import type { JsonObject } from '../../../../src/apiserver/schema/json-object.ts';
+import type { JsonObject } from '../../../../src/base/json-object.ts';
 import type { OpenApiSchema } from '../../../../src/apiserver/schema/open-api-schema.ts';
 import { createApplyBench } from '../../../support/apply-bench.ts';
 

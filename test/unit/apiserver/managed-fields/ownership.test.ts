@@ -14,7 +14,7 @@ import { compareValues } from '../../../../src/apiserver/managed-fields/typed/co
 import { fieldSetOf } from '../../../../src/apiserver/managed-fields/typed/field-set-of.ts';
 import { mergeValues } from '../../../../src/apiserver/managed-fields/typed/merge-values.ts';
 import { typeOfObject, type FieldType } from '../../../../src/apiserver/managed-fields/typed/field-type.ts';
-import type { JsonObject } from '../../../../src/apiserver/schema/json-object.ts';
+import type { JsonObject } from '../../../../src/base/json-object.ts';
 import type { OpenApiSchema } from '../../../../src/apiserver/schema/open-api-schema.ts';
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
 import { createApplyBench, type ApplyBench } from '../../../support/apply-bench.ts';

@@ -1,4 +1,4 @@
-import { isJsonObject } from '../schema/json-object.ts';
+import { isJsonObject } from '../base/json-object.ts';
 
 /** Evaluates to every value that the path leads to; none where it leads nowhere. */
 export type JsonPath = (root: unknown) => readonly unknown[];
