@@ -3,7 +3,6 @@ import type { Image } from './generated/image.ts';
 import type { InstanceSpec } from './generated/instance.ts';
 import type { MemberSpec } from './generated/member.ts';
 import type { Network, NetworkSpec } from './generated/network.ts';
-import { geneveBytes } from './ovn.ts';
 import { defaultClusterGroup, defaultProfile } from './names.ts';
 import { isParentType } from './parent-network.ts';
 
@@ -137,6 +136,8 @@ export function networkSettings({ spec, status }: Network): NetworkSettings {
   };
 }
 
+/** What Geneve with OVN's options adds to a packet on IPv4; on IPv6 it is 20 more. */
+export const geneveBytes = 58;
 /** What a tunnel puts around a frame besides an IP header: the frame's own header, and UDP with VXLAN or GRE with a key. */
 const tunnelBytes = { vxlan: 30, fan: 30, gre: 22, standard: undefined, external: undefined } as const;
 

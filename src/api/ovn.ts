@@ -16,9 +16,6 @@ export const ovnDatabases = {
 
 export type OvnDatabase = keyof typeof ovnDatabases;
 
-/** What Geneve with OVN's options adds to a packet on IPv4; on IPv6 it is 20 more. */
-export const geneveBytes = 58;
-
 export interface OvnCredentials {
   readonly caPem: string;
   readonly certPem: string;

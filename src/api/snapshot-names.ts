@@ -32,3 +32,6 @@ export function chooseName(known: readonly Snapshot[]): string {
   const numbers = known.map((one) => Number(/^snap(\d{1,9})$/.exec(shortNameOf(one))?.[1] ?? -1));
   return `snap${Math.max(-1, ...numbers) + 1}`;
 }
+
+/** On the Snapshots that a standby copy is being made from, which are deleted afterwards: the name of the instance. */
+export const standbyLabel = 'muster.dev/standby';

@@ -8,9 +8,6 @@ import { nameVolumeSnapshot } from './snapshot-source.ts';
 export type Standby = InstanceStatusStandby;
 export type StandbyRound = NonNullable<Standby['copy']>;
 
-/** On the Snapshots that a standby copy is being made from, which are deleted afterwards: the name of the instance. */
-export const standbyLabel = 'muster.dev/standby';
-
 // For the copying itself, and for the cluster to notice a failure.
 const allowanceSeconds = 300;
 

@@ -10,7 +10,7 @@ import {
   type Judge,
   type Violation,
 } from '../../api/restriction.ts';
-import { standbyLabel } from '../../api/standby.ts';
+import { standbyLabel } from '../../api/snapshot-names.ts';
 import type { User } from '../authn/user.ts';
 import { instanceSetPrefix, restrictionPrefix } from '../quota/prefixes.ts';
 import { sayWhomToAsk } from '../quota/whom-to-ask.ts';

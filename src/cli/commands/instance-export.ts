@@ -19,7 +19,7 @@ import {
   snapshotEntry,
   type ExportedDisk,
   type ExportIndex,
-} from '../export/export-index.ts';
+} from '../../api/export-index.ts';
 import { getInstance } from '../instances/instance-access.ts';
 import { listSnapshots } from '../instances/snapshot-access.ts';
 import { removeSnapshot, takeOne } from './instance-snapshots.ts';

@@ -18,7 +18,7 @@ import {
   type ExportedDisk,
   type ExportedSnapshot,
   type ExportIndex,
-} from '../export/export-index.ts';
+} from '../../api/export-index.ts';
 import { sendImage, type SentImage } from '../images/send-image.ts';
 import { choosePlace, type PlaceFlags } from '../instances/choose-place.ts';
 import { judgeProgress } from '../../api/instance-progress.ts';

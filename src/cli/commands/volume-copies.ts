@@ -3,7 +3,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { diskEntry } from '../export/export-index.ts';
+import { diskEntry } from '../../api/export-index.ts';
 import { getSnapshot, listSnapshots } from '../instances/snapshot-access.ts';
 import type { SizeFlags } from '../program/flags.ts';
 import { takeSnapshotOf } from '../take-snapshot.ts';

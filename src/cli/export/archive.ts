@@ -10,7 +10,7 @@ export interface ArchiveWriter {
 
 export function writeArchive(file: FileHandle, nowMs: number): ArchiveWriter {
   let position = 0;
-  const put = async (bytes: Buffer, at: number): Promise<void> => {
+  const put = async (bytes: Uint8Array, at: number): Promise<void> => {
     for (let written = 0; written < bytes.length;) {
       written += (await file.write(bytes, written, bytes.length - written, at + written)).bytesWritten;
     }

@@ -1,20 +1,10 @@
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { parse } from 'node:path';
-import { formatTarHeader, tarEnd, tarPadding } from '../../base/tar.ts';
+import { isIso, isoHeadBytes, isoMetadataBytes, wrapIso } from '../../api/iso-image.ts';
 import { UsageError } from '../usage-error.ts';
 import type { ArchiveReader } from './archive.ts';
-import { diskEntry, type ExportIndex } from './export-index.ts';
-
-const metadata = Buffer.from('architecture: x86_64\n');
-const firstFile = Buffer.concat([
-  formatTarHeader({ name: 'metadata.yaml', sizeBytes: metadata.length }, 0),
-  metadata,
-  tarPadding(metadata.length),
-  tarEnd,
-]);
-/** Where ISO 9660 and UDF name themselves. */
-const signatureAt = 0x8001;
+import { diskEntry, type ExportIndex } from '../../api/export-index.ts';
 
 /** An ISO image as the export of a volume that holds it, so that it gets to a member in the same way. */
 export async function openIso(path: string): Promise<ArchiveReader> {
@@ -24,12 +14,12 @@ export async function openIso(path: string): Promise<ArchiveReader> {
   return {
     names: [diskEntry],
     async *read() {
-      const { buffer } = await file.read(Buffer.alloc(5), 0, 5, signatureAt);
-      if (!['CD001', 'BEA01'].includes(buffer.toString())) throw new UsageError(`${path} is no ISO image`);
-      const { size: sizeBytes } = await file.stat();
-      yield Buffer.concat([firstFile, formatTarHeader({ name: 'root.img', sizeBytes }, 0)]);
+      const { buffer } = await file.read(Buffer.alloc(isoHeadBytes), 0, isoHeadBytes, 0);
+      if (!isIso(buffer)) throw new UsageError(`${path} is no ISO image`);
+      const { before, after } = wrapIso((await file.stat()).size);
+      yield Buffer.concat(before);
       yield* file.createReadStream({ start: 0, autoClose: false }) as AsyncIterable<Buffer>;
-      yield Buffer.concat([tarPadding(sizeBytes), tarEnd]);
+      yield Buffer.concat(after);
     },
     [Symbol.asyncDispose]: () => file.close(),
   };
@@ -47,7 +37,7 @@ export async function indexIso(
     .replaceAll(/[^a-z0-9]+/g, '-');
   return {
     volume: { name, spec: { pool, contentType: 'iso' } },
-    disk: { digest: `sha256:${hash.digest('hex')}`, metadataBytes: firstFile.length },
+    disk: { digest: `sha256:${hash.digest('hex')}`, metadataBytes: isoMetadataBytes },
     snapshots: [],
   };
 }

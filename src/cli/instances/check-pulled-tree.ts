@@ -28,7 +28,7 @@ export async function* checkPulledTree(chunks: AsyncIterable<Buffer>, top: strin
     }
   }
   if (!hasEnded) throw refusal('ends in the middle');
-  yield tarEnd;
+  yield Buffer.from(tarEnd);
 }
 
 interface Entry {

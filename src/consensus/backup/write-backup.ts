@@ -16,7 +16,7 @@ export interface BackupContent {
 export interface Backup {
   readonly manifest: BackupManifest;
   readonly sizeBytes: number;
-  readonly chunks: AsyncIterable<Buffer>;
+  readonly chunks: AsyncIterable<Uint8Array>;
 }
 
 // So many lines are a few milliseconds of work: requests are answered in between.
@@ -42,7 +42,7 @@ async function* writeChunks(
   contents: ReadonlyMap<string, string>,
   entries: readonly StoredEntry[],
   nowMs: number,
-): AsyncGenerator<Buffer, void> {
+): AsyncGenerator<Uint8Array, void> {
   for (const { name, sizeBytes } of files) {
     yield formatTarHeader({ name, sizeBytes }, nowMs);
     if (name === storeName) yield* formatStore(entries);

@@ -1,6 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
+import { geneveBytes } from '../../api/defaults.ts';
 import type { MemberStatusOvn } from '../../api/generated/member.ts';
-import { geneveBytes } from '../../api/ovn.ts';
 import { canonicalIp } from '../../base/canonical-ip.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { Turns } from '../../base/turns.ts';

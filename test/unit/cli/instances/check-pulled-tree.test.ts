@@ -5,7 +5,7 @@ import { formatTarHeader, tarEnd, tarPadding } from '../../../../src/base/tar.ts
 import { checkPulledTree } from '../../../../src/cli/instances/check-pulled-tree.ts';
 
 function entry(type: string, name: string, content = '', prefix = ''): Buffer {
-  const header = formatTarHeader({ name, sizeBytes: content.length }, 0);
+  const header = Buffer.from(formatTarHeader({ name, sizeBytes: content.length }, 0));
   header.write(`        ${type}`, 148);
   header.write(prefix, 345);
   header.write(

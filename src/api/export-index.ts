@@ -1,6 +1,6 @@
-import type { InstanceSpec } from '../../api/generated/instance.ts';
-import type { StorageVolumeSpec } from '../../api/generated/storage-volume.ts';
-import { withoutHistory } from '../../api/without-history.ts';
+import type { InstanceSpec } from './generated/instance.ts';
+import type { StorageVolumeSpec } from './generated/storage-volume.ts';
+import { withoutHistory } from './without-history.ts';
 
 /** The last entry of an export: without it the file is not whole. */
 export const indexEntry = 'backup/index.json';
