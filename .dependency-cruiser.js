@@ -36,6 +36,15 @@ const backends = {
   instance: 'src/hostagent/instance',
 };
 
+// The folders of web/, from below: each imports those before it. The editor is loaded by the pages of objects, and uses their parts.
+const webLayers = ['model', 'api', 'widgets', 'dock', '(objects|editor)', 'views', 'pages'];
+
+const webLayer = (folder, index) => ({
+  name: `web-${folder.replace(/\W+/g, '')}-imports`,
+  severity: 'error',
+  from: { path: `^web/${folder}/` },
+  to: { path: '^web/', pathNot: webLayers.slice(0, index + 1).map((below) => `^web/${below}/`) },
+});
 const only = ([from, allowed]) => ({
   name: `${from}-imports`,
   severity: 'error',
@@ -79,10 +88,17 @@ export default {
       },
       to: { path: '^src/consensus/store/writable-store.ts$' },
     },
+    ...webLayers.map(webLayer),
+    {
+      name: 'the-page-is-a-client',
+      severity: 'error',
+      from: { path: '^web/' },
+      to: { path: '^src/', pathNot: '^src/(api|base)/' },
+    },
     {
       name: 'no-cycles',
       severity: 'error',
-      from: { path: '^(src|scripts|bench|test)/' },
+      from: { path: '^(src|web|scripts|bench|test)/' },
       to: { circular: true },
     },
     { name: 'resolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },

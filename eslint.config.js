@@ -76,6 +76,20 @@ export const config = tseslint.config(
     files: ['scripts/**', 'bench/**', 'test/**'],
     rules: { 'no-restricted-syntax': ['error', ...always], 'no-console': 'off' },
   },
+  {
+    files: ['web/**'],
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        ...always,
+        {
+          selector:
+            ':matches(Identifier, JSXIdentifier)[name=/^(dangerouslySetInnerHTML|(inner|outer|insertAdjacent)HTML)$/]',
+          message: 'Any text may be hostile: draw it as text.',
+        },
+      ],
+    },
+  },
   // The compiler looks at what is generated. To ignore it would be told as a warning to whoever names such a file.
   { files: ['src/api/generated/**'], processor: { preprocess: () => [], postprocess: () => [] } },
   // mocha loads a reporter by its default export.

@@ -14,11 +14,20 @@ interface Check {
 
 const checks: readonly Check[] = [
   { name: 'types', command: [bin('tsc')] },
+  { name: 'types of the web page', command: [bin('tsc'), '--project', 'web'] },
   { name: 'generated files', command: [process.execPath, 'scripts/generate.ts', '--check'] },
   { name: 'lint', command: [bin('eslint'), '.', '--quiet'] },
   {
     name: 'import rules',
-    command: [bin('depcruise'), 'src', '--config', '.dependency-cruiser.js', '--output-type', 'err-long'],
+    command: [
+      bin('depcruise'),
+      'src',
+      'web',
+      '--config',
+      '.dependency-cruiser.js',
+      '--output-type',
+      'err-long',
+    ],
     verify: verifyCruised,
   },
   { name: 'unused code', command: [bin('knip')] },

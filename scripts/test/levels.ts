@@ -23,6 +23,7 @@ export const levels: readonly Level[] = [
   { name: 'conformance', what: "the API to Kubernetes' own clients", timeoutMs: 30_000 },
   { name: 'host', what: 'real containers, networks and disks', timeoutMs: 60_000, hasFilesApart: true },
   { name: 'cluster', what: 'several members in network namespaces', timeoutMs: 180_000, hasFilesApart: true },
+  { name: 'browser', what: 'the web page in Chromium', timeoutMs: 120_000, hasFilesApart: true },
   {
     name: 'proof',
     what: 'the store keeps its promises while members fail',

@@ -9,7 +9,7 @@ import {
   standbySinceAnnotation,
   transferLabel,
 } from '../../../src/api/replica.ts';
-import { standbyLabel } from '../../../src/api/standby.ts';
+import { standbyLabel } from '../../../src/api/snapshot-names.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { createTestClient, type TestClient } from '../../support/api-client.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { compileJsonPath } from '../../../../src/api/json-path.ts';
+import { compileJsonPath } from '../../../src/api/json-path.ts';
 
 const root = {
   metadata: { labels: { 'a.b/c': 'slashed' } },
@@ -18,7 +18,7 @@ const root = {
   },
 };
 
-describe('apiserver/table/json-path', () => {
+describe('api/json-path', () => {
   const cases: readonly { path: string; want: unknown[] }[] = [
     { path: '.spec.on', want: [false] },
     { path: 'spec.on', want: [false] },

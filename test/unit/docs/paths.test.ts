@@ -9,9 +9,9 @@ describe('docs', () => {
   for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: root })) {
     it(`${page} names files that are there`, () => {
       const text = readFileSync(path.join(root, page), 'utf8');
-      const named = [...text.matchAll(/`((?:src|test|docs|crds|manifests|scripts|bench)\/[\w./-]+)`/g)].map(
-        ([, name = '']) => name,
-      );
+      const named = [
+        ...text.matchAll(/`((?:src|test|docs|crds|manifests|scripts|bench|web)\/[\w./-]+)`/g),
+      ].map(([, name = '']) => name);
       const linked = [...text.matchAll(/\]\((?!\w+:|#)([^)#]+)/g)].map(([, target = '']) =>
         path.join(path.dirname(page), target),
       );
@@ -25,6 +25,7 @@ describe('docs', () => {
     'docs/maintenance.md',
     'docs/network-cases.md',
     'docs/storage-cases.md',
+    'docs/web-flows.md',
   ]) {
     it(`${page} quotes tests that are there`, () => {
       const quoted = [...read(page).matchAll(/\[([^\]]+)\]\(\.\.\/(test\/[^)]+)\)/g)];

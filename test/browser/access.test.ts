@@ -1,0 +1,135 @@
+import assert from 'node:assert/strict';
+
+import { instances, sessions } from '../../src/api/generated/resources.ts';
+import { useBrowser } from '../support/browser/use-browser.ts';
+import type { Visit } from '../support/browser/visit.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
+import { runMuster } from '../support/run-muster.ts';
+
+describe('the web page: signing in, and rights', function () {
+  this.timeout(180_000);
+  const cluster = useTestCluster({
+    ...{ name: 'weba', subnet: 170, members: 1 },
+    async prepare(started) {
+      await applyImage(started);
+      await started.apply(buildInstance('web'));
+      for (const role of ['view', 'edit']) {
+        await started.kubectl(['create', 'serviceaccount', role]);
+        await started.kubectl([
+          'create',
+          'rolebinding',
+          role,
+          `--clusterrole=${role}`,
+          `--serviceaccount=default:${role}`,
+        ]);
+      }
+      await waitUntilReady(started, ['web']);
+    },
+  });
+  const flow = useBrowser(cluster);
+  const stranger = { way: 'stranger' } as const;
+  const signIn = async (visit: Visit, account: string): Promise<void> => {
+    await visit.fill('Or paste a token', await cluster().kubectl(['create', 'token', account]));
+    await visit.press('Sign in');
+    await visit.find('navigation', 'Sections').waitFor();
+  };
+
+  flow('signs in by a link once, and not with the same again', '', stranger, async (first, begin) => {
+    const link = (await runMuster(cluster(), ['ui', '--link'])).trim();
+    await first.page.goto(link);
+    await first.find('heading', 'Cluster').waitFor();
+    assert.doesNotMatch(first.page.url(), /code/);
+    const second = await begin('', stranger);
+    second.expect(/status of 401/);
+    await second.page.goto(link);
+    await second.see(second.find('alert'), /used|once/);
+    await first.press('Account of admin');
+    await first.click(first.find('menuitem', 'Sign out'));
+    await first.find('heading', 'Sign in').waitFor();
+    assert.deepEqual(await cluster().list(sessions), []);
+  });
+
+  flow(
+    'comes back to the same view with its unsaved form when a session was ended',
+    'instances/default/web/yaml',
+    stranger,
+    async (visit, begin) => {
+      visit.expect(/status of 401|net::ERR_|WebSocket/);
+      await signIn(visit, 'edit');
+      await visit.fill('Description', 'half typed');
+      const admin = await begin('signed-in');
+      const [{ metadata: { name } } = assert.fail()] = await cluster().list(sessions);
+      await admin.see(admin.row(name), 'system:serviceaccount:default:edit');
+      await admin.choose(name, 'Delete');
+      await admin.press('Delete');
+      await visit.find('heading', 'Sign in').waitFor();
+      await signIn(visit, 'edit');
+      await visit.see(visit.find('region', 'Changes'), 'half typed');
+    },
+  );
+
+  flow('has every button of a viewer off, and each says why', 'instances', stranger, async (visit) => {
+    await signIn(visit, 'view');
+    const before = await cluster().get(instances, 'web');
+    const messages = visit.find('status', 'Messages');
+    const buttons = {
+      'Shell web': 'create instances/exec',
+      'Stop web': 'patch instances',
+      'New instance': 'create instances',
+    };
+    for (const [name, right] of Object.entries(buttons)) {
+      await visit
+        .find('button', name)
+        .and(visit.page.getByTitle(/You lack/))
+        .click({ force: true });
+      await visit.see(messages, `You lack the right to ${right} in namespace default.`);
+    }
+    await visit.press('More for web');
+    const items = visit.find('menuitem');
+    await items.first().waitFor();
+    assert.deepEqual(await visit.page.getByRole('menuitem', { disabled: false }).allInnerTexts(), [
+      'Look inside\no',
+    ]);
+    await visit.page.keyboard.press('Escape');
+    await visit.page.keyboard.press('Delete');
+    await visit.see(messages, 'You lack the right to delete instances');
+
+    // And no view asks for what would be refused: that would be in the console.
+    for (const section of await visit.find('link', undefined, visit.find('navigation', 'Sections')).all()) {
+      await section.click();
+      await visit.settle();
+      for (const tab of await visit
+        .find('link', undefined, visit.find('navigation', /^(?!Sections)/))
+        .all()) {
+        await tab.click();
+        await visit.settle();
+      }
+    }
+    await visit.open('members');
+    await visit.see(visit.find('main'), 'You lack the right to list members.');
+    await visit.open('instances/default/web');
+    for (const tab of ['Files', 'Snapshots', 'History', 'Edit']) await visit.click(visit.find('link', tab));
+    assert.deepEqual((await cluster().get(instances, 'web')).metadata.generation, before.metadata.generation);
+  });
+
+  flow('makes a token that signs in, and answers who may what', 'serviceaccounts', async (visit, begin) => {
+    await visit.press('Make a token for view');
+    await visit.press('Make it');
+    const token = await visit.find('dialog').getByText(/^ey/).innerText();
+    await visit.press('Close');
+    const other = await begin('account', stranger);
+    await other.fill('Or paste a token', token);
+    await other.press('Sign in');
+    await other.see(other.find('region', 'Your sessions'), 'this one');
+
+    await visit.click(visit.find('link', 'Who may'));
+    await visit.page.getByLabel('Namespace', { exact: true }).selectOption('default');
+    await visit.fill('Verb', 'create');
+    await visit.fill('Resource', 'instances/exec');
+    await visit.page.keyboard.press('Enter');
+    const answer = visit.find('region', 'Who may do this?');
+    await visit.see(answer, 'ServiceAccount edit');
+    assert.doesNotMatch(await answer.innerText(), /ServiceAccount view/);
+  });
+});

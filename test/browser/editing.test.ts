@@ -1,0 +1,374 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { clusters, instances, networks, profiles } from '../../src/api/generated/resources.ts';
+import { useBrowser } from '../support/browser/use-browser.ts';
+import type { Visit } from '../support/browser/visit.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/instances.ts';
+import { runMuster } from '../support/run-muster.ts';
+
+const apiVersion = 'muster.dev/v1alpha1';
+
+describe('the web page: forms and YAML', function () {
+  this.timeout(180_000);
+  const cluster = useTestCluster({
+    ...{ name: 'webe', subnet: 167, members: 1 },
+    async prepare(started) {
+      await applyImage(started);
+      const small = {
+        apiVersion,
+        kind: 'Profile',
+        metadata: { name: 'small' },
+        spec: { resources: { memory: '256MiB' } },
+      };
+      await started.apply(
+        buildList([small, buildInstance('web', { profiles: ['default', 'small'], description: 'first' })]),
+      );
+      await waitUntilReady(started, ['web']);
+    },
+  });
+  const flow = useBrowser(cluster);
+  const editor = 'instances/default/web/yaml';
+  const specOfWeb = async () => (await cluster().get(instances, 'web')).spec;
+  const patch = (spec: object) =>
+    cluster().kubectl(['patch', 'instance', 'web', '--type=merge', '-p', JSON.stringify({ spec })]);
+  const unfold = (visit: Visit, label: string) =>
+    visit.click(visit.find('group', 'Form').getByText(label, { exact: true }));
+  const save = async (visit: Visit): Promise<void> => {
+    await visit.press('Save');
+    await visit.see(visit.find('status', 'Messages'), 'is saved');
+  };
+
+  flow(
+    'has form and YAML follow each other, with the diff and whose fields change',
+    editor,
+    async (visit) => {
+      const yaml = visit.find('textbox', 'YAML');
+      await unfold(visit, 'Resources');
+      await visit.see(visit.find('group', 'Form'), 'profile small has 256MiB');
+      await visit.fill('Memory', '300MiB');
+      await visit.see(yaml, 'memory: 300MiB');
+      await visit.click(yaml.getByText('first'));
+      await visit.page.keyboard.press('End');
+      await visit.page.keyboard.type(' of many');
+      await visit.see(
+        visit.find('region', 'Changes'),
+        /spec.description\s*set by kubectl.*first\s*first of many/s,
+      );
+      assert.equal(await visit.page.getByLabel('Description', { exact: true }).inputValue(), 'first of many');
+      await save(visit);
+      const { description, resources } = await specOfWeb();
+      assert.deepEqual(
+        { description, resources },
+        { description: 'first of many', resources: { memory: '300MiB' } },
+      );
+      await visit.click(visit.find('link', 'Overview'));
+      await visit.see(
+        visit.find('region', 'Limits and devices'),
+        /300MiB\s*its own, in place of 256MiB of profile small/,
+      );
+      await visit.press('Take back my change');
+      await visit.see(visit.find('status', 'Messages'), 'taken back');
+      assert.deepEqual(await specOfWeb(), {
+        image: 'busybox',
+        profiles: ['default', 'small'],
+        description: 'first',
+      });
+    },
+  );
+
+  flow('does not undo what somebody has changed since', editor, async (visit) => {
+    await visit.fill('Description', 'mine');
+    await save(visit);
+    await patch({ description: 'theirs' });
+    await visit.press('Take back my change');
+    await visit.see(visit.find('status', 'Messages'), 'somebody has changed spec.description meanwhile');
+    assert.equal((await specOfWeb()).description, 'theirs');
+  });
+
+  flow(
+    'merges what kubectl changes while the form is open, and asks where both have',
+    editor,
+    async (visit) => {
+      await unfold(visit, 'Resources');
+      await visit.fill('Description', 'by the form');
+      await visit.fill('Memory', '400MiB');
+      await patch({ resources: { cpus: 1 }, description: 'by kubectl' });
+      await visit.see(visit.find('alert'), 'changed spec.description to by kubectl meanwhile');
+      await visit.see(visit.find('group', 'Form'), 'Somebody has just set this to 1.');
+      assert.equal(await visit.find('button', 'Save').getAttribute('aria-disabled'), 'true');
+      await visit.press('Keep mine');
+      await visit.page.reload();
+      await save(visit);
+      const { description, resources } = await specOfWeb();
+      assert.deepEqual([description, resources], ['by the form', { cpus: 1, memory: '400MiB' }]);
+    },
+  );
+
+  flow(
+    'says what is wrong at its field before anything is saved, and completes from the schema',
+    editor,
+    async (visit) => {
+      visit.expect(/status of 4(00|22)/);
+      await unfold(visit, 'Resources');
+      await visit.fill('CPUs', '0');
+      await visit.see(visit.find('alert'), /spec.resources.cpus.*greater than or equal to 1/);
+      assert.equal(await visit.page.getByLabel('CPUs', { exact: true }).getAttribute('aria-invalid'), 'true');
+      await visit.press('Discard');
+      await visit.click(visit.find('textbox', 'YAML').getByText('busybox').last());
+      await visit.page.keyboard.press('End');
+      await visit.page.keyboard.type('\nheali');
+      await visit.see(visit.find('alert'), 'is no YAML');
+      await visit.find('option', 'healing').click();
+      await visit.page.keyboard.type('never');
+      await visit.page.keyboard.press('Escape');
+      await visit.see(visit.find('region', 'Changes'), /spec.healing\s*never/);
+    },
+  );
+
+  flow('says what waits for the next start, and takes that back', editor, async (visit) => {
+    await unfold(visit, 'Cloud init');
+    await visit.fill('User data', '#cloud-config\n');
+    await save(visit);
+    await visit.click(visit.find('link', 'Overview'));
+    await visit.see(visit.find('region', 'Why'), /start/);
+    await visit.press('Take back my change');
+    await visit.find('region', 'Why').waitFor({ state: 'detached' });
+  });
+
+  flow(
+    'says whom the change of a profile concerns, and who has changed what when',
+    'profiles/default/small/yaml',
+    async (visit) => {
+      await visit.fill('Description', 'little');
+      await visit.see(visit.find('region', 'Changes'), 'This concerns 1 instance: web');
+      await save(visit);
+      await visit.open('instances/default/web/history');
+      await visit.see(
+        visit.find('region', 'What happened'),
+        /small\s*spec.description\s*admin, on this page/,
+      );
+      await visit.see(visit.find('region', 'What happened'), /Started\s*web/);
+      await visit.click(visit.find('link', 'Events'));
+      await visit.fill('Filter', 'reason:started');
+      await visit.see(visit.row('web'), 'started on this member');
+    },
+  );
+
+  flow('plans several documents before it applies them', 'apply', async (visit) => {
+    visit.expect(/status of 4(04|22)/);
+    const profile = (name: string, spec: string, namespace = 'default'): string =>
+      `apiVersion: ${apiVersion}\nkind: Profile\nmetadata: { name: ${name}, namespace: ${namespace} }\nspec: ${spec}\n`;
+    const documents = [
+      profile('small', '{ description: tiny }'),
+      'apiVersion: v1\nkind: Namespace\nmetadata: { name: shop }\n',
+      profile('big', '{}', 'shop'),
+    ];
+    const paste = async (text: string): Promise<void> => {
+      await visit.find('textbox', 'YAML').press('Control+a');
+      await visit.page.keyboard.press('Delete');
+      await visit.page.keyboard.insertText(text);
+    };
+    await paste([...documents, profile('wrong', '{ resources: { cpus: 0 } }')].join('---\n'));
+    await visit.press('Show the plan');
+    await visit.see(
+      visit.find('region', 'Plan'),
+      /Change.*spec.description.*tiny.*Create Namespace shop.*Create Profile big.*Refused Profile wrong/s,
+    );
+    assert.equal(await visit.find('button', 'Apply').getAttribute('aria-disabled'), 'true');
+    await paste(documents.join('---\n'));
+    await visit.press('Show the plan');
+    await visit.see(visit.find('region', 'Plan'), 'Profile big');
+    assert.notEqual((await cluster().get(profiles, 'small')).spec.description, 'tiny');
+    await visit.press('Apply');
+    await visit.see(visit.find('region', 'Plan'), /Changed.*Created.*Created Profile big/s);
+    assert.equal((await cluster().get(profiles, 'small')).spec.description, 'tiny');
+  });
+
+  flow('has a list, a page and a form for a kind that it has never heard of', 'kinds', async (visit) => {
+    const spec = {
+      type: 'object',
+      required: ['colour'],
+      properties: { colour: { type: 'string', enum: ['red', 'blue'] }, legs: { type: 'integer' } },
+    };
+    const version = {
+      ...{
+        name: 'v1',
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', properties: { spec } } },
+      },
+      additionalPrinterColumns: [{ name: 'Legs', type: 'integer', jsonPath: '.spec.legs' }],
+    };
+    await cluster().apply({
+      ...{
+        apiVersion: 'apiextensions.k8s.io/v1',
+        kind: 'CustomResourceDefinition',
+        metadata: { name: 'chairs.example.org' },
+      },
+      spec: {
+        group: 'example.org',
+        scope: 'Namespaced',
+        names: { kind: 'Chair', plural: 'chairs' },
+        versions: [version],
+      },
+    });
+    await cluster().kubectl(['wait', '--for=condition=Established', 'crd/chairs.example.org']);
+    await visit.open('kinds');
+    await visit.click(visit.find('link', 'Chair'));
+    await visit.press('New chair');
+    await visit.fill('Name', 'stool');
+    await visit.page.getByLabel('Colour').selectOption('blue');
+    await visit.fill('Legs', '3');
+    await visit.press('Create');
+    await visit.see(visit.find('region', 'About'), /colour\s*blue/);
+    await visit.click(visit.find('link', 'Chairs'));
+    await visit.see(visit.row('stool'), /stool\s*3/);
+  });
+
+  flow('fetches the values of a Secret only when they are asked for', 'secrets', async (visit) => {
+    const value = Buffer.from('hunter2').toString('base64');
+    const answers: Promise<string>[] = [];
+    await cluster().kubectl(['create', 'secret', 'generic', 'login', '--from-literal=password=hunter2']);
+    visit.page.on('response', (answer) => {
+      if (/secrets\?(?!watch)/.test(answer.url())) answers.push(answer.text());
+    });
+    await visit.open('secrets/default/login/yaml');
+    await visit.find('button', 'Show the values').waitFor();
+    assert.match((await Promise.all(answers)).join(), /"login"/);
+    assert.doesNotMatch((await Promise.all(answers)).join(), new RegExp(value));
+    await visit.press('Show the values');
+    await visit.see(visit.find('textbox', 'YAML'), value);
+  });
+
+  flow('changes a setting of the cluster', 'settings', async (visit) => {
+    await visit.fill('Images cache expiry days', '3');
+    await save(visit);
+    assert.equal((await cluster().get(clusters, 'cluster')).spec?.imagesCacheExpiryDays, 3);
+  });
+
+  flow('uploads an image, and makes an instance of it', 'images', async (visit) => {
+    const buffer = await readFile(
+      path.join(cluster().lab.member(1).dataDirectory, 'import', 'default', 'busybox.tar.xz'),
+    );
+    await visit.press('Upload');
+    await visit.fill('Name', 'uploaded');
+    await visit.page
+      .getByLabel('Files')
+      .setInputFiles({ name: 'any.tar.xz', mimeType: 'application/x-xz', buffer });
+    await visit.press('Upload');
+    await visit.see(visit.find('region', 'On each member'), /n1\s*Ready/);
+    await visit.press('New instance of');
+    await visit.press('Create');
+    await visit.find('heading', 'uploaded-1').waitFor();
+    await waitUntilReady(cluster(), ['uploaded-1']);
+  });
+
+  flow(
+    'makes a volume and attaches it, and says whom the deletion of its pool concerns',
+    'volumes',
+    async (visit) => {
+      visit.expect(/status of 422/);
+      await visit.press('New storage volume');
+      await visit.fill('Name', 'data');
+      await visit.fill('Pool', 'local');
+      await visit.press('Create');
+      await visit.press('Attach');
+      await visit.fill('To instance', 'web');
+      await visit.press('Attach');
+      await eventually('mount', 60_000, async () =>
+        assert.match(await cluster().kubectl(['exec', 'web', '--', 'cat', '/proc/mounts']), /\/mnt\/data/),
+      );
+      await visit.open('storage');
+      await visit.see(visit.row('local'), /GiB.*n1/);
+      await visit.choose('local', 'Delete');
+      await visit.see(visit.find('dialog'), /1 storage volume: default\/data.*instances?: .*default\/web/s);
+      await visit.press('Cancel');
+    },
+  );
+
+  flow(
+    'exports an instance with its snapshot, and imports it; the command line reads the file too',
+    'instances/default/web/snapshots',
+    async (visit) => {
+      await cluster().kubectl(['exec', 'web', '--', 'sh', '-c', 'echo exported >/root/note']);
+      await visit.press('Take a snapshot');
+      await visit.press('Take it');
+      await visit.see(visit.row('snap0'), 'Ready');
+      await visit.choose('web', 'Export');
+      const download = visit.page.waitForEvent('download');
+      await visit.press('Export');
+      const file = path.join(cluster().directory, 'web.tar');
+      await (await download).saveAs(file);
+      await runMuster(cluster(), ['import', file, 'by-hand']);
+
+      await visit.open('instances');
+      await visit.press('Import');
+      const chooser = visit.find('dialog').getByLabel('File', { exact: true });
+      await chooser.setInputFiles({
+        name: 'cut.tar',
+        mimeType: '',
+        buffer: (await readFile(file)).subarray(0, 9_000),
+      });
+      await visit.press('Import');
+      await visit.see(visit.find('alert'), /cut\.tar is cut off/i);
+      await chooser.setInputFiles(file);
+      await visit.fill('Name', 'back');
+      await visit.press('Import');
+      await visit.find('heading', 'back').waitFor();
+      await visit.click(visit.find('link', 'Snapshots'));
+      await visit.see(visit.row('snap0'), 'Ready');
+      assert.equal(await runMuster(cluster(), ['file', 'pull', 'back/root/note', '-']), 'exported\n');
+    },
+  );
+
+  flow('makes a volume of an ISO image', 'volumes', async (visit) => {
+    const buffer = Buffer.alloc(40_000);
+    await visit.press('Upload an ISO');
+    await visit.fill('Name', 'installer');
+    await visit.fill('Pool', 'local');
+    await visit.page
+      .getByLabel('File', { exact: true })
+      .setInputFiles({ name: 'a.iso', mimeType: '', buffer });
+    await visit.press('Upload');
+    await visit.see(visit.find('alert'), 'is no ISO image');
+    buffer.write('CD001', 0x8001);
+    await visit.page
+      .getByLabel('File', { exact: true })
+      .setInputFiles({ name: 'a.iso', mimeType: '', buffer });
+    await visit.press('Upload');
+    await visit.see(visit.find('region', 'About'), /contentType\s*iso/);
+  });
+
+  flow('makes a network, and shows who has which address', 'networks', async (visit) => {
+    await visit.press('New network');
+    await visit.fill('Name', 'second');
+    await visit.press('Create');
+    await visit.see(visit.find('region', 'On each member'), /n1\s*Created/);
+    assert.equal((await cluster().get(networks, 'second')).spec.type, 'bridge');
+    await visit.palette('musterbr0');
+    await visit.click(visit.find('link', 'Who has which address'));
+    await visit.see(
+      visit.row('web'),
+      (await cluster().get(instances, 'web')).status?.addresses?.[0]?.address ?? 'none',
+    );
+  });
+
+  flow(
+    'has every view in the dark, and at twice the size',
+    '',
+    { colorScheme: 'dark', viewport: { width: 683, height: 430 } },
+    async (visit) => {
+      const linksOf = (name: RegExp) => visit.find('link', undefined, visit.find('navigation', name));
+      for (const section of await linksOf(/^Sections$/).all()) {
+        await visit.click(section);
+        await visit.settle();
+        for (const tab of await linksOf(/^(?!Sections)/).all()) await visit.click(tab);
+      }
+      await visit.palette('account');
+    },
+  );
+});

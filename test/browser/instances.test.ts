@@ -1,0 +1,317 @@
+import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
+
+import { instances, snapshots } from '../../src/api/generated/resources.ts';
+import { useBrowser } from '../support/browser/use-browser.ts';
+import type { Visit } from '../support/browser/visit.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import {
+  applyImage,
+  buildImage,
+  buildInstance,
+  buildList,
+  waitForState,
+  waitUntilReady,
+} from '../support/instances.ts';
+
+describe('the web page: instances', function () {
+  this.timeout(180_000);
+  const cluster = useTestCluster({
+    ...{ name: 'webi', subnet: 166, members: 2 },
+    async prepare(started) {
+      await applyImage(started);
+      const web = buildInstance('web', { placement: { member: 'n2' } });
+      const db = { ...buildInstance('db'), metadata: { name: 'db', labels: { app: 'shop' } } };
+      await started.apply(buildList([web, db]));
+      await waitUntilReady(started, ['web', 'db']);
+    },
+  });
+  const flow = useBrowser(cluster);
+  const sh = async (name: string, script: string): Promise<string> =>
+    (await cluster().kubectl(['exec', name, '--', 'sh', '-c', script])).trim();
+  const startOf = async (name: string) => (await cluster().get(instances, name)).status?.pid;
+  const untilRestarted = async (name: string, before: number | undefined): Promise<void> => {
+    await eventually('restart', 60_000, async () => assert.notEqual((await startOf(name)) ?? before, before));
+    await waitUntilReady(cluster(), [name]);
+  };
+  const type = async (visit: Visit, line: string, answer: RegExp | string): Promise<void> => {
+    await visit.see(visit.find('region', 'Dock'), '#');
+    await visit.page.keyboard.type(`${line}\n`);
+    await visit.see(visit.find('region', 'Dock'), answer);
+  };
+
+  flow('shows what others make, change and delete, without a reload', 'instances', async (visit) => {
+    await cluster().apply(buildInstance('guest', { running: false }));
+    await visit.see(visit.row('guest'), 'Stopped');
+    await cluster().apply(buildInstance('guest', { running: true }));
+    await visit.see(visit.row('guest'), /Running.*10\.\d+\.\d+\.\d+/);
+    await cluster().kubectl(['delete', 'instance', 'guest']);
+    await visit.row('guest').waitFor({ state: 'detached' });
+  });
+
+  flow('task: opens a shell with 1 click', 'instances', async (visit) => {
+    await visit.press('Shell web');
+    await type(visit, 'echo $(hostname)-$((6 * 7))', 'web-42');
+    assert.equal(visit.clickCount, 1);
+  });
+
+  flow('task: makes a container with 2 clicks', 'instances', async (visit) => {
+    await visit.press('New instance');
+    await visit.press('Create');
+    await visit.find('heading', 'busybox-1').waitFor();
+    await waitForState(cluster(), 'busybox-1', 'Running');
+    assert.equal(visit.clickCount, 2);
+  });
+
+  flow(
+    'task: says why one does not run with no click, and the whole chain with one',
+    'instances',
+    async (visit) => {
+      await cluster().apply(buildImage('lost', { source: { file: 'lost.tar.xz', member: 'n2' } }));
+      await cluster().apply(buildInstance('waiting', { image: 'lost' }));
+      await visit.see(visit.row('waiting'), /image "lost" is not ready.*no such file/);
+      assert.equal(visit.clickCount, 0);
+      await visit.click(visit.row('waiting').getByText('Pending'));
+      await visit.see(visit.find('region', 'Why'), /Image lost .*lost\.tar\.xz/);
+      await visit.palette('problems');
+      await visit.see(visit.find('region', 'Causes first'), /Image lost.*Instance waiting/);
+      await cluster().kubectl(['delete', 'instance/waiting', 'image/lost']);
+    },
+  );
+
+  flow('task: restarts with 2 clicks', 'instances', async (visit) => {
+    const before = await startOf('web');
+    await visit.press('Restart web');
+    await visit.press('Restart');
+    await untilRestarted('web', before);
+    assert.equal(visit.clickCount, 2);
+  });
+
+  flow('does the same by the keyboard alone, and gives the focus back', 'instances', async (visit) => {
+    const { keyboard } = visit.page;
+    const focused = () =>
+      visit.page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.textContent');
+    await visit.row('db').waitFor();
+    await keyboard.type('/db');
+    await visit.see(visit.find('status', 'Count'), /^1 of/);
+    await keyboard.press('Enter');
+    assert.equal(await focused(), 'db');
+    await keyboard.press('r');
+    await visit.find('dialog', 'Restart db?').waitFor();
+    await keyboard.press('Escape');
+    assert.equal(await focused(), 'db');
+    const before = await startOf('db');
+    await keyboard.press('r');
+    await visit.find('dialog').waitFor();
+    await keyboard.press('Enter');
+    await untilRestarted('db', before);
+
+    await visit.find('button', 'More for db').focus();
+    await keyboard.press('Enter');
+    await visit.find('menu').waitFor();
+    await keyboard.press('End');
+    assert.match(String(await focused()), /^Delete/);
+    await keyboard.press('Escape');
+    assert.equal(await focused(), 'More for db');
+
+    await keyboard.press('n');
+    await visit.find('textbox', 'YAML').waitFor();
+    await keyboard.type('typed\n');
+    await visit.find('heading', 'typed').waitFor();
+    await waitForState(cluster(), 'typed', 'Running');
+    await visit.palette('sh typed');
+    await type(visit, 'echo $(hostname)-here', 'typed-here');
+    await keyboard.press('F6');
+    assert.equal(await focused(), 'typed shell');
+    assert.equal(visit.clickCount, 0);
+  });
+
+  flow('stops, starts and deletes many at once, and takes a stop back', 'instances', async (visit) => {
+    const names = ['busybox-1', 'typed'];
+    for (const name of names) await visit.click(visit.find('checkbox', `Select ${name}`));
+    await visit.press('Stop');
+    await visit.see(visit.find('dialog'), 'muster stop busybox-1 typed -n default');
+    await visit.press('Stop');
+    await visit.press('Undo');
+    await visit.see(visit.find('status', 'Messages'), 'taken back');
+    await waitUntilReady(cluster(), names);
+    for (const name of names) assert.equal((await cluster().get(instances, name)).spec.running, undefined);
+    await visit.choose('2 instances', 'Delete');
+    await visit.find('button', 'Delete').click({ force: true });
+    await visit.see(visit.find('status', 'Messages'), 'Type delete 2 first');
+    await visit.fill(/^Type/, 'delete 2');
+    await visit.press('Delete');
+    for (const name of names) await visit.row(name).waitFor({ state: 'detached' });
+    assert.equal((await cluster().list(instances)).length, 2);
+  });
+
+  flow('keeps a whole view in its address', 'instances', async (visit, begin) => {
+    await visit.fill('Filter', 'label:app=shop');
+    await visit.press('Group');
+    await visit.click(visit.find('menuitemcheckbox', 'Member'));
+    await visit.page.keyboard.press('Escape');
+    await visit.press('Columns');
+    await visit.click(visit.find('menuitemcheckbox', 'Image'));
+    await visit.page.keyboard.press('Escape');
+    await visit.press('The same as a command');
+    await visit.see(visit.find('dialog'), 'kubectl get instances -A -l app=shop -w');
+    await visit.press('Close');
+    await visit.choose('db', 'Look inside');
+
+    const other = await begin(`instances${new URL(visit.page.url()).search}`);
+    await other.see(other.find('complementary', 'Inside db'), 'busybox');
+    await other.press('Close');
+    await other.see(other.row('db'), 'busybox');
+    await other.find('rowheader', /^n\d 1$/).waitFor();
+    assert.equal(await other.row('web').count(), 0);
+    assert.equal(await other.find('table', 'Instances').getAttribute('aria-rowcount'), '3');
+  });
+
+  flow(
+    'keeps a shell over another view and a reload, and ends it when it is closed',
+    'instances',
+    async (visit) => {
+      await visit.press('Shell web');
+      await type(visit, 'kept=$((6 * 7)); sleep 7777 & echo set-$kept', 'set-42');
+      await visit.click(visit.find('link', 'Storage'));
+      await visit.page.reload();
+      await visit.see(visit.find('region', 'Dock'), 'set-42');
+      await visit.find('textbox', 'Terminal input').focus();
+      await type(visit, 'echo still-$kept; stty size | tr " " x; exec sleep 8888', /still-42\s*1\dx1\d\d/);
+      await visit.press('Close the shell of web');
+      await eventually('end of the shell', 20_000, async () =>
+        assert.doesNotMatch(await sh('web', 'ps'), /8888/),
+      );
+    },
+  );
+
+  flow(
+    'asks before it pastes several lines, and shows console and log',
+    'instances',
+    { permissions: ['clipboard-read', 'clipboard-write'] },
+    async (visit) => {
+      await visit.press('Shell db');
+      await type(visit, String.raw`printf '\033]52;c;c3RvbGVu\007'; echo $((6 * 7))`, '42');
+      assert.equal(await visit.page.evaluate('navigator.clipboard.readText()'), '');
+      await visit.page.evaluate(
+        String.raw`navigator.clipboard.writeText('echo pasted-$((1 + 1)) >/dev/console\necho done-$((1 + 2))\n')`,
+      );
+      await visit.page.keyboard.press('Control+Shift+v');
+      await visit.see(visit.find('dialog'), 'Paste 2 lines?');
+      await visit.press('Paste');
+      await visit.see(visit.find('region', 'Dock'), 'done-3');
+      await visit.press('Close the shell of db');
+      await visit.choose('db', 'Log');
+      await visit.see(visit.find('region', 'Dock'), 'pasted-2');
+      await visit.press('Close the log of db');
+      await visit.choose('db', 'Console');
+      await eventually('output of the console', 30_000, async () => {
+        await sh('db', 'echo from-inside >/dev/console');
+        assert.match(await visit.find('region', 'Dock').innerText(), /from-inside/);
+      });
+    },
+  );
+
+  flow('browses, uploads, downloads and deletes files', 'instances/default/web/files', async (visit) => {
+    await visit.click(visit.find('link', 'root'));
+    await visit.press('Upload');
+    const file = {
+      name: 'page.html',
+      mimeType: 'text/html',
+      buffer: Buffer.from('<script>alert(1)</script>'),
+    };
+    await visit.find('dialog').getByLabel('Files').setInputFiles(file);
+    await visit.press('Upload');
+    const download = visit.page.waitForEvent('download');
+    await visit.click(visit.find('link', 'page.html'));
+    assert.equal(await text(await (await download).createReadStream()), '<script>alert(1)</script>');
+    await visit.press('Delete page.html');
+    await visit.press('Delete');
+    await visit.find('link', 'page.html').waitFor({ state: 'detached' });
+    assert.doesNotMatch(await sh('web', 'ls /root'), /page/);
+  });
+
+  flow(
+    'takes a snapshot, restores it, and schedules more',
+    'instances/default/db/snapshots',
+    async (visit) => {
+      await sh('db', 'echo before >/root/state');
+      await visit.press('Take a snapshot');
+      await visit.press('Take it');
+      await visit.see(visit.row('snap0'), 'Ready');
+      await sh('db', 'echo after >/root/state');
+      await visit.press('Restore db.snap0');
+      await visit.fill(/^Type/, 'db');
+      await visit.press('Restore');
+      await eventually('old content', 60_000, async () =>
+        assert.equal(await sh('db', 'cat /root/state'), 'before'),
+      );
+      await visit.press('Schedule');
+      await visit.fill('When', '@weekly');
+      await visit.press('Save');
+      await visit.find('button', 'Schedule: @weekly').waitFor();
+      assert.equal((await cluster().list(snapshots)).length, 1);
+    },
+  );
+
+  flow('copies an instance, publishes the copy, and moves it', 'instances/default/db', async (visit) => {
+    await visit.choose('db', 'Copy');
+    await visit.press('Copy');
+    await visit.find('heading', 'db-copy').waitFor();
+    await waitForState(cluster(), 'db-copy', 'Stopped');
+    await visit.press('Start');
+    await waitUntilReady(cluster(), ['db-copy']);
+    const to = (await cluster().get(instances, 'db-copy')).status?.member === 'n1' ? 'n2' : 'n1';
+    await visit.choose('db-copy', 'Move');
+    await visit.fill('To member', to);
+    await visit.press('Move');
+    await visit.see(visit.find('region', `Why on ${to}`), 'It was moved there');
+    await waitUntilReady(cluster(), ['db-copy']);
+    assert.equal(await sh('db-copy', 'cat /root/state'), 'before');
+    await visit.choose('db-copy', 'Publish as image');
+    await visit.press('Publish');
+    await visit.see(visit.find('region', 'On each member'), /n1\s*Ready.*n2\s*Ready/s);
+  });
+
+  flow('explains a placement, and shows what is used', 'instances/default/db', async (visit) => {
+    await visit.see(visit.find('region', /^Why on n\d$/), /n\d\s*chosen/);
+    await visit.see(visit.find('region', 'Use in the last hour'), /Memory\s*[\d.]+ [KM]iB/);
+    await cluster().apply(buildInstance('huge', { resources: { memory: '900GiB' } }));
+    await visit.palette('huge');
+    await visit.see(visit.find('region', 'Why on no member'), /n1, n2\s*unsuitable.*memory/);
+    await cluster().kubectl(['delete', 'instance', 'huge']);
+    await visit.see(visit.find('main'), 'There is no instance of this name.');
+  });
+
+  const phone = {
+    viewport: { width: 390, height: 760 },
+    hasTouch: true,
+    isMobile: true,
+    colorScheme: 'dark',
+  } as const;
+  flow(
+    'shows the state, stops, starts and opens a shell on a phone, in the dark',
+    'instances',
+    phone,
+    async (visit) => {
+      const assertFits = async (): Promise<void> => {
+        const overflow = `[document.documentElement, ...document.querySelectorAll('main, .table-scroller')].some((one) => one.scrollWidth > one.clientWidth)`;
+        assert.equal(await visit.page.evaluate(overflow), false, visit.page.url());
+      };
+      await visit.press('Stop web');
+      await visit.press('Stop');
+      await visit.see(visit.row('web'), 'Stopped');
+      await assertFits();
+      await visit.press('Start web');
+      await visit.see(visit.row('web'), 'Running');
+      await visit.press('Shell web');
+      await type(visit, 'echo $((6 * 7))', '42');
+      for (const name of ['web', 'Cluster']) {
+        await visit.click(visit.find('link', name));
+        await visit.check();
+        await assertFits();
+      }
+    },
+  );
+});

@@ -1,0 +1,44 @@
+import { computed, signal } from '@preact/signals';
+
+import { linkToPage, root, type Query } from '../model/links.ts';
+
+/** All state of a view is here, so a view is a link. */
+const address = signal(new URL(location.href));
+
+export const pathname = computed(() => address.value.pathname);
+
+export function readQuery(name: string): string {
+  return address.value.searchParams.get(name) ?? '';
+}
+
+/** The namespace comes along, unless the link says another or, by `ns=`, all. */
+export function navigate(link: string, { replaces = false } = {}): void {
+  const next = new URL(link, location.href);
+  const chosen = next.searchParams.get('ns') ?? address.peek().searchParams.get('ns');
+  const query = { ...Object.fromEntries(next.searchParams), ns: chosen || undefined };
+  const target = linkToPage(next.pathname.slice(root.length), query);
+  if (replaces) history.replaceState(null, '', target);
+  else history.pushState(null, '', target);
+  address.value = new URL(location.href);
+}
+
+/** Changes the view, without a step in the history. An empty value is none. */
+export function setQuery(query: Query): void {
+  const { pathname: path, searchParams } = address.peek();
+  const merged = Object.entries({ ...Object.fromEntries(searchParams), ...query });
+  const kept = merged.filter(([key, value]) => value !== '' || key === 'ns');
+  navigate(linkToPage(path.slice(root.length), Object.fromEntries(kept)), { replaces: true });
+}
+
+/** Plain links to other views change the view, and load nothing. */
+export function followLinks(): void {
+  addEventListener('popstate', () => (address.value = new URL(location.href)));
+  addEventListener('click', (event) => {
+    const link = event.target instanceof Element ? event.target.closest('a') : null;
+    const isModified = event.metaKey || event.ctrlKey || event.shiftKey || event.altKey;
+    const href = link?.getAttribute('href') ?? '';
+    if (isModified || event.defaultPrevented || !href.startsWith(root) || link?.target !== '') return;
+    event.preventDefault();
+    navigate(href);
+  });
+}

@@ -1,0 +1,24 @@
+import { computed } from '@preact/signals';
+
+import { instances } from '../../src/api/generated/resources.ts';
+import { defaultNamespace } from '../../src/api/names.ts';
+import { readQuery } from './address.ts';
+import { may } from './rights.ts';
+import { session } from './session.ts';
+
+export const seesAllNamespaces = computed(() => may({ verb: 'list', resource: instances }) !== false);
+
+/** The one that lists show; undefined for all. The API cannot tell tenants which are theirs, so theirs is the last that they chose. */
+export const namespace = computed((): string | undefined => {
+  const chosen = readQuery('ns');
+  const { name = '' } = session.value?.user ?? {};
+  const memory = `namespace of ${name}`;
+  if (chosen !== '') localStorage.setItem(memory, chosen);
+  if (chosen !== '' || seesAllNamespaces.value) return chosen || undefined;
+  return localStorage.getItem(memory) ?? /^system:serviceaccount:([^:]+)/.exec(name)?.[1] ?? defaultNamespace;
+});
+
+/** Where what is made goes, unless the person says otherwise. */
+export function namespaceForNew(): string {
+  return namespace.value ?? defaultNamespace;
+}

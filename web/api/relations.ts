@@ -1,0 +1,99 @@
+import { computed } from '@preact/signals';
+
+import type { Profile } from '../../src/api/generated/profile.ts';
+import * as kinds from '../../src/api/generated/resources.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { identify, referTo, type AnyResource, type Reference } from '../model/kinds.ts';
+import { memoize } from '../model/memoize.ts';
+import { listNeeds } from '../model/needs.ts';
+import { isProblem, standingOf, type Standing } from '../model/standing.ts';
+import { namespace as chosenNamespace } from './namespace.ts';
+import { findObject, getObject, listObjects } from './objects.ts';
+
+export function profilesBeside({ metadata }: KubernetesObject): (name: string) => Profile | undefined {
+  return (name) => getObject(kinds.profiles, name, metadata.namespace);
+}
+
+export function needsOf(object: KubernetesObject): readonly Reference[] {
+  return listNeeds(object, profilesBeside(object));
+}
+
+export function standingAt(reference: Reference): Standing {
+  const { object, isMissing } = findObject(reference);
+  if (object !== undefined) return standingOf(object);
+  return isMissing
+    ? { tone: 'bad', word: 'Missing', reason: 'there is none of this name' }
+    : { tone: 'idle', word: '' };
+}
+
+export interface Cause {
+  readonly reference: Reference;
+  readonly standing: Standing;
+}
+
+const mostCauses = 4;
+
+/** Why it is not ready: of what it needs the first that is not well, then the same of that one, and so on. */
+export function findCauses(object: KubernetesObject, seen: readonly string[] = []): readonly Cause[] {
+  if (standingOf(object).reason === undefined || seen.length === mostCauses) return [];
+  const cause = needsOf(object)
+    .filter((reference) => !seen.includes(identify(reference)))
+    .map((reference) => ({ reference, standing: standingAt(reference) }))
+    .find(({ standing }) => standing.reason !== undefined && standing.tone !== 'warn');
+  if (cause === undefined) return [];
+  const next = findObject(cause.reference).object;
+  return [cause, ...(next === undefined ? [] : findCauses(next, [...seen, identify(cause.reference)]))];
+}
+
+const { instances, profiles, storageVolumes } = kinds;
+/** By kind: the kinds that may need one of it. */
+const userKinds = new Map<string, readonly AnyResource[]>([
+  ['ClusterGroup', [instances]],
+  ['ClusterLink', [kinds.replicators]],
+  ['Image', [instances]],
+  ['ImageRemote', [kinds.images]],
+  ['Instance', [kinds.snapshots]],
+  ['InstanceSet', [instances]],
+  ['Member', [instances, storageVolumes]],
+  ['Network', [profiles, instances, kinds.networkForwards]],
+  ['NetworkACL', [profiles, instances]],
+  ['PlacementGroup', [instances]],
+  ['Profile', [instances]],
+  ['StoragePool', [profiles, storageVolumes, instances]],
+  ['StorageVolume', [profiles, instances, kinds.snapshots]],
+]);
+
+// Working it out for ten thousand instances takes long, and holds until one of them or a profile changes.
+const needIds = computed(() => {
+  listObjects(profiles, chosenNamespace.value);
+  return memoize((object: KubernetesObject) => needsOf(object).map(identify));
+});
+
+/** What would feel it if this one changed or went. */
+export function listUsers(reference: Reference): readonly Reference[] {
+  const [id, idsOf] = [identify(reference), needIds.value];
+  return (userKinds.get(reference.resource.kind) ?? []).flatMap((resource) =>
+    listObjects(resource, reference.namespace ?? chosenNamespace.value)
+      .items.filter((object) => idsOf(object).includes(id))
+      .map((object) => referTo(resource, object)),
+  );
+}
+
+export interface Problem {
+  readonly resource: AnyResource;
+  readonly object: KubernetesObject;
+}
+
+/** Causes before their effects. */
+const watchedForProblems: readonly AnyResource[] = [
+  ...[kinds.clusters, kinds.members, kinds.storagePools, kinds.networks, kinds.clusterLinks],
+  ...[kinds.gitRepositories, kinds.replicators, kinds.images, storageVolumes, instances],
+];
+
+export const problems = computed((): readonly Problem[] =>
+  watchedForProblems.flatMap((resource) =>
+    listObjects(resource, chosenNamespace.value)
+      .items.filter(isProblem)
+      .map((object) => ({ resource, object })),
+  ),
+);

@@ -1,0 +1,139 @@
+import { signal } from '@preact/signals';
+
+import { ApiError, apiError, reasonsByCode, type Status } from '../../src/api/api-error.ts';
+import { isJsonObject } from '../../src/base/json-object.ts';
+import { formatQuery, type Query } from '../model/links.ts';
+
+export interface RequestOptions {
+  readonly method?: string;
+  readonly query?: Query;
+  readonly body?: unknown;
+  readonly contentType?: string;
+  readonly accept?: string;
+  /** Takes the place of the deadline, for an answer that may go on for long. */
+  readonly signal?: AbortSignal;
+}
+
+const deadlineMs = 30_000;
+const mostSilenceMs = 120_000;
+
+/** Counts the answers that said that nobody is signed in. */
+export const unauthorizedCount = signal(0);
+
+export function withQuery(path: string, query: Query = {}): string {
+  const search = formatQuery(query);
+  return search === '' ? path : `${path}?${search}`;
+}
+
+/** Rejects with an ApiError where the member refuses, and with another error where it does not answer. */
+export async function send(path: string, options: RequestOptions = {}): Promise<Response> {
+  const {
+    method = 'GET',
+    query,
+    body,
+    contentType = 'application/json',
+    accept = 'application/json',
+  } = options;
+  const response = await fetch(withQuery(path, query), {
+    method,
+    headers: { accept, ...(body === undefined ? {} : { 'content-type': contentType }) },
+    body: body === undefined ? null : JSON.stringify(body),
+    signal: options.signal ?? AbortSignal.timeout(deadlineMs),
+    // Else Chromium lets a request wait for an earlier one of the same address.
+    cache: 'no-store',
+  }).catch((cause: unknown) => {
+    const doubt = method === 'GET' ? '' : ' What was asked may have been done all the same.';
+    throw new Error(`The member does not answer.${doubt}`, { cause });
+  });
+  if (response.ok) return response;
+  throw readRefusal(response.status, await response.text());
+}
+
+export async function request<T>(path: string, options?: RequestOptions): Promise<T> {
+  return (await (await send(path, options)).json()) as T; // the API's schema vouches for it
+}
+
+/** Only XMLHttpRequest tells how far a body is. It fails when nothing has moved for a while. */
+export function upload(path: string, content: Blob, onProgress: (share: number) => void): Promise<void> {
+  const sending = new XMLHttpRequest();
+  const silence = watchSilence(mostSilenceMs);
+  silence.signal.onabort = () => sending.abort();
+  return new Promise((resolve, reject) => {
+    sending.upload.onprogress = ({ loaded, total }) => {
+      silence.reset();
+      onProgress(total === 0 ? 1 : loaded / total);
+    };
+    sending.onloadend = () => {
+      if (sending.status === 0) reject(new Error('The upload broke off.'));
+      else if (sending.status < 300) resolve();
+      else reject(readRefusal(sending.status, sending.responseText));
+      silence.end();
+    };
+    sending.open('PUT', path);
+    sending.setRequestHeader('content-type', 'application/octet-stream');
+    sending.send(content);
+  });
+}
+
+/** Of any length. It fails when nothing has come for a while. */
+export async function download(
+  path: string,
+  onProgress: (bytes: number) => void,
+): Promise<{ readonly blob: Blob; readonly headers: Headers }> {
+  const silence = watchSilence(mostSilenceMs);
+  let bytes = 0;
+  const counter = new TransformStream<Uint8Array, Uint8Array>({
+    transform(piece, next) {
+      silence.reset();
+      onProgress((bytes += piece.length));
+      next.enqueue(piece);
+    },
+  });
+  try {
+    const { body, headers } = await send(path, { accept: '*/*', signal: silence.signal });
+    return { blob: await new Response(body?.pipeThrough(counter)).blob(), headers };
+  } finally {
+    silence.end();
+  }
+}
+
+/** A signal that aborts when `reset` has not been called for so long, or at `end`. */
+export function watchSilence(mostMs: number) {
+  const silent = new AbortController();
+  let timer: number | undefined;
+  const end = (): void => {
+    clearTimeout(timer);
+    silent.abort();
+  };
+  const reset = (): void => {
+    clearTimeout(timer);
+    timer = setTimeout(end, mostMs);
+  };
+  reset();
+  return { signal: silent.signal, reset, end };
+}
+
+export function openSocket(path: string, protocol?: string): WebSocket {
+  const socket = new WebSocket(location.origin.replace(/^http/, 'ws') + path, protocol);
+  socket.binaryType = 'arraybuffer';
+  return socket;
+}
+
+export function describeError(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+function readRefusal(code: number, text: string): ApiError {
+  if (code === 401) unauthorizedCount.value += 1;
+  try {
+    const status: unknown = JSON.parse(text);
+    if (isJsonObject(status) && status['kind'] === 'Status') return new ApiError(status as unknown as Status); // it says so
+  } catch {
+    // A proxy in between answers in its own way.
+  }
+  return apiError(reasonsByCode.get(code) ?? 'ServiceUnavailable', `The answer was ${code}.`);
+}

@@ -1,0 +1,47 @@
+import { effect, signal } from '@preact/signals';
+
+import { webPaths, type SessionState } from '../../src/api/web-session.ts';
+import { request, sleep, unauthorizedCount } from './request.ts';
+
+const path = webPaths.session;
+const everyMs = 2_000;
+const deadlineMs = 8_000;
+
+/** What the member has last said of itself and of the person. */
+export const session = signal<SessionState | undefined>(undefined);
+/** Since when it has not answered. */
+export const silentSinceMs = signal<number | undefined>(undefined);
+
+/** Asks for as long as the page is open. This is also what keeps a session from expiring while it is used. */
+export async function followSession(): Promise<void> {
+  effect(() => {
+    if (unauthorizedCount.value > 0 && session.peek()?.user !== undefined) void ask();
+  });
+  for (;;) {
+    await ask();
+    await sleep(everyMs);
+    while (document.hidden) await sleep(500);
+  }
+}
+
+async function ask(): Promise<void> {
+  const [askedMs, before] = [Date.now(), session.peek()];
+  try {
+    const state = await request<SessionState>(path, { signal: AbortSignal.timeout(deadlineMs) });
+    silentSinceMs.value = undefined;
+    // A log-in meanwhile is newer than this answer.
+    if (session.peek() === before && JSON.stringify(state) !== JSON.stringify(before)) session.value = state;
+  } catch {
+    silentSinceMs.value = silentSinceMs.peek() ?? askedMs; // the header says so
+  }
+}
+
+export async function signIn(proof: { readonly code: string } | { readonly token: string }): Promise<void> {
+  session.value = await request<SessionState>(path, { method: 'POST', body: proof });
+}
+
+export async function signOut(): Promise<void> {
+  await request(path, { method: 'DELETE' });
+  sessionStorage.clear();
+  location.assign(webPaths.login);
+}

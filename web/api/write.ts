@@ -1,0 +1,139 @@
+import { apiError, isApiError } from '../../src/api/api-error.ts';
+import { findCondition, isTrue } from '../../src/api/conditions.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { resourcePath, type ObjectName, type Resource } from '../../src/api/resource.ts';
+import { findOvertaken, formatPath, toMergePatch, withValue, type Change } from '../model/changes.ts';
+import { pageManagerPrefix } from '../model/owners.ts';
+import { listConditions } from '../model/standing.ts';
+import { request, sleep } from './request.ts';
+import { session } from './session.ts';
+
+interface Trial {
+  readonly isDryRun?: boolean;
+}
+
+function queryFor({ isDryRun = false }: Trial = {}) {
+  const name = (session.peek()?.user?.name ?? '').replace(/[^ -~]/g, '?').slice(0, 100);
+  return {
+    fieldManager: pageManagerPrefix + name,
+    fieldValidation: 'Strict',
+    dryRun: isDryRun ? 'All' : undefined,
+  };
+}
+
+export function readObject<T extends KubernetesObject>(resource: Resource<T>, name: ObjectName): Promise<T> {
+  return request(resourcePath(resource, name));
+}
+
+export function create<T extends KubernetesObject>(
+  resource: Resource<T>,
+  object: { readonly metadata: Partial<ObjectName> & Partial<KubernetesObject['metadata']> } & Partial<
+    Omit<T, 'metadata'>
+  >,
+  trial?: Trial,
+): Promise<T> {
+  const { apiVersion, kind } = resource;
+  const { namespace } = object.metadata;
+  const path = resourcePath(resource, namespace === undefined ? {} : { namespace });
+  return request(path, { method: 'POST', query: queryFor(trial), body: { apiVersion, kind, ...object } });
+}
+
+/** Of this very object: a namesake that was made meanwhile is left alone. */
+export function mergePatch<T extends KubernetesObject>(
+  resource: Resource<T>,
+  { metadata }: T,
+  patch: object,
+  trial?: Trial,
+): Promise<T> {
+  return request(resourcePath(resource, metadata), {
+    method: 'PATCH',
+    query: queryFor(trial),
+    contentType: 'application/merge-patch+json',
+    body: withValue(patch, ['metadata', 'uid'], metadata.uid),
+  });
+}
+
+export function serverSideApply<T extends KubernetesObject>(
+  resource: Resource<T>,
+  object: T,
+  { force, ...trial }: Trial & { readonly force: boolean },
+): Promise<T> {
+  const query = queryFor(trial);
+  return request(resourcePath(resource, object.metadata), {
+    method: 'PATCH',
+    query: { ...query, force: `${force}` },
+    contentType: 'application/apply-patch+yaml',
+    body: object,
+  });
+}
+
+export async function remove<T extends KubernetesObject>(
+  resource: Resource<T>,
+  { metadata }: T,
+): Promise<void> {
+  await request(resourcePath(resource, metadata), {
+    method: 'DELETE',
+    body: { preconditions: { uid: metadata.uid } },
+  });
+}
+
+const mostAttempts = 8;
+
+/** Only if each of these fields is still as it was. What else has changed, its status for one, does not matter. */
+export async function writeChanges<T extends KubernetesObject>(
+  resource: Resource<T>,
+  object: T,
+  changes: readonly Change[],
+): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    const current = await readObject(resource, object.metadata);
+    const overtaken = findOvertaken(current, changes).map(({ path }) => formatPath(path));
+    if (current.metadata.uid !== object.metadata.uid)
+      throw apiError(
+        'Conflict',
+        `Nothing was changed: ${object.metadata.name} is another one of that name by now.`,
+      );
+    if (overtaken.length > 0)
+      throw apiError(
+        'Conflict',
+        `Nothing was changed: somebody has changed ${overtaken.join(', ')} meanwhile.`,
+      );
+    const patch = withValue(
+      toMergePatch(changes),
+      ['metadata', 'resourceVersion'],
+      current.metadata.resourceVersion,
+    );
+    try {
+      return await mergePatch(resource, object, patch);
+    } catch (error) {
+      if (!isApiError(error, 'Conflict') || attempt === mostAttempts) throw error;
+    }
+  }
+}
+
+/** Looks again and again until `judge` has an answer; that may throw as well. */
+export async function waitFor<T extends KubernetesObject, R>(
+  resource: Resource<T>,
+  { metadata }: T,
+  judge: (current: T) => R | undefined,
+  deadlineMs = 30_000,
+): Promise<R> {
+  const endMs = performance.now() + deadlineMs;
+  for (let pauseMs = 50; performance.now() < endMs; pauseMs = Math.min(2 * pauseMs, 1_000)) {
+    await sleep(pauseMs);
+    const answer = judge(await readObject(resource, metadata));
+    if (answer !== undefined) return answer;
+  }
+  throw new Error(`${resource.kind} ${metadata.name} has not got that far within ${deadlineMs / 1_000} s.`);
+}
+
+/** For as long as a disk may take. Fails with its reason where the cluster has given up. */
+export function waitUntilReady<T extends KubernetesObject>(resource: Resource<T>, object: T): Promise<T> {
+  const judge = (current: T): T | undefined => {
+    const status = { conditions: listConditions(current) };
+    if (isTrue(status, 'Stalled'))
+      throw new Error(`${current.metadata.name}: ${findCondition(status, 'Stalled')?.message ?? ''}`);
+    return isTrue(status, 'Ready') ? current : undefined;
+  };
+  return waitFor(resource, object, judge, 3_600_000);
+}

@@ -1,0 +1,77 @@
+import { ChevronDown, ChevronUp, Maximize2, Minimize2, X } from 'lucide';
+
+import { Button } from '../widgets/button.tsx';
+import { lazy } from '../widgets/lazy.tsx';
+import { closePane, dock, dockSize } from './panes.ts';
+
+const TerminalPane = lazy(async () => (await import('./terminal-pane.tsx')).TerminalPane);
+const ScreenPane = lazy(async () => (await import('./screen-pane.tsx')).ScreenPane);
+
+/** Below every view, so that what runs in it goes on whatever people look at meanwhile. */
+export function Dock() {
+  const { panes, currentId } = dock.value;
+  if (panes.length === 0) return null;
+  const size = dockSize.value;
+  const sizer = (wanted: typeof size) => () => (dockSize.value = size === wanted ? 'usual' : wanted);
+  return (
+    <section class={`dock ${size}`} aria-label="Dock">
+      <div class="dock-bar">
+        <div class="dock-tabs">
+          {panes.map((pane) => (
+            <span key={pane.id} class={pane.id === currentId ? 'dock-tab current' : 'dock-tab'}>
+              <button
+                aria-pressed={pane.id === currentId}
+                title={`${pane.namespace}/${pane.name}`}
+                onClick={() => {
+                  dock.value = { panes, currentId: pane.id };
+                  if (size === 'folded') dockSize.value = 'usual';
+                }}
+              >
+                {pane.name} <span class="muted">{pane.kind}</span>
+              </button>
+              <Button
+                label={`Close the ${pane.kind} of ${pane.name}`}
+                icon={X}
+                isIconOnly
+                look="quiet"
+                onPress={() => closePane(pane)}
+              />
+            </span>
+          ))}
+        </div>
+        <span class="hint dock-hint">F6 leaves it</span>
+        <Button
+          label={size === 'full' ? 'Make the dock smaller' : 'Make the dock larger'}
+          icon={size === 'full' ? Minimize2 : Maximize2}
+          isIconOnly
+          look="quiet"
+          onPress={sizer('full')}
+        />
+        <Button
+          label={size === 'folded' ? 'Unfold the dock' : 'Fold the dock'}
+          icon={size === 'folded' ? ChevronUp : ChevronDown}
+          isIconOnly
+          look="quiet"
+          onPress={sizer('folded')}
+        />
+      </div>
+      {panes.map((pane) => {
+        const Content = pane.kind === 'screen' ? ScreenPane : TerminalPane;
+        const isShown = pane.id === currentId && size !== 'folded';
+        return (
+          <div key={pane.id} class="pane" hidden={!isShown} onKeyDownCapture={leaveByF6}>
+            <Content pane={pane} isShown={isShown} />
+          </div>
+        );
+      })}
+    </section>
+  );
+}
+
+/** Tab and Escape belong to what runs there. */
+function leaveByF6(event: KeyboardEvent): void {
+  if (event.key !== 'F6') return;
+  event.preventDefault();
+  event.stopPropagation();
+  document.querySelector<HTMLElement>('.dock-tab.current button')?.focus();
+}

@@ -1,0 +1,98 @@
+import { signal } from '@preact/signals';
+import type { Terminal } from '@xterm/xterm';
+
+import { channels, readExit } from '../../src/api/channels.ts';
+import { openChannel, type Channel, type ChannelEnd } from './channel.ts';
+import type { Pane } from './panes.ts';
+
+const streams = { stdin: 'true', stdout: 'true', tty: 'true' };
+const takenOverCode = 4_000;
+const mostAttempts = 30;
+// A browser cannot stop reading a WebSocket. So a terminal that is this far behind lets go of it until it has caught up.
+const mostBehindBytes = 4 * 2 ** 20;
+
+/** Joins a terminal with a shell, a console or a log, and again when the connection breaks. */
+export class TerminalSession {
+  /** Absent while it is connected. */
+  readonly trouble = signal<{ readonly text: string; readonly isFinal: boolean } | undefined>(undefined);
+  readonly #pane: Pane;
+  readonly #terminal: Terminal;
+  #channel: Channel | undefined;
+  #timer: number | undefined;
+  #attempts = 0;
+  #behindBytes = 0;
+
+  constructor(pane: Pane, terminal: Terminal) {
+    this.#pane = pane;
+    this.#terminal = terminal;
+    terminal.onData((text) => this.#channel?.send(channels.stdin, new TextEncoder().encode(text)));
+    terminal.onResize(() => this.#sendSize());
+  }
+
+  connect(): void {
+    const { kind, id } = this.#pane;
+    const [subresource, query] =
+      kind === 'shell'
+        ? ['exec', { ...streams, keep: id, env: 'TERM=xterm-256color' }]
+        : kind === 'log'
+          ? ['log', { follow: 'true', tailLines: '2000' }]
+          : ['console', streams];
+    this.#channel = openChannel(this.#pane, subresource, query, {
+      onOpen: () => {
+        // The last output comes again.
+        if (kind !== 'console') this.#terminal.reset();
+        this.#attempts = 0;
+        this.trouble.value = undefined;
+        this.#sendSize();
+      },
+      onOutput: (bytes) => this.#write(bytes),
+      onEnd: (end) => this.#onEnd(end),
+    });
+  }
+
+  close(how: 'for good' | 'for now'): void {
+    clearTimeout(this.#timer);
+    this.#channel?.close(how);
+    this.#channel = undefined;
+  }
+
+  #write(bytes: Uint8Array): void {
+    this.#behindBytes += bytes.length;
+    this.#terminal.write(bytes, () => (this.#behindBytes -= bytes.length));
+    if (this.#behindBytes < mostBehindBytes) return;
+    this.close('for now');
+    this.#connectLater();
+  }
+
+  #sendSize(): void {
+    const size = { Width: this.#terminal.cols, Height: this.#terminal.rows };
+    this.#channel?.send(channels.resize, new TextEncoder().encode(JSON.stringify(size)));
+  }
+
+  #onEnd(end: ChannelEnd): void {
+    this.#attempts += 1;
+    const last = this.#describeFinal(end);
+    this.trouble.value = { text: last ?? 'Not connected. Trying again…', isFinal: last !== undefined };
+    if (last === undefined) this.#connectLater();
+  }
+
+  /** Undefined where another try may help. */
+  #describeFinal({ code, status }: ChannelEnd): string | undefined {
+    const { kind, name } = this.#pane;
+    if (code === takenOverCode) return 'Another tab has taken this shell up.';
+    if (code === 1_000)
+      return (
+        (status !== undefined && readExit(status) === undefined ? status.message : undefined) ??
+        `The ${kind} has ended.`
+      );
+    if (this.#attempts <= mostAttempts) return undefined;
+    return `The ${kind} of ${name} cannot be reached. Does it run, and is its member online?`;
+  }
+
+  #connectLater(): void {
+    this.#timer = setTimeout(
+      () => (this.#behindBytes > 0 ? this.#connectLater() : this.connect()),
+      Math.min(100 * 2 ** this.#attempts, 2_000),
+    );
+  }
+}

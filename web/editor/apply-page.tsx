@@ -1,0 +1,185 @@
+import { useSignal } from '@preact/signals';
+
+import { isApiError } from '../../src/api/api-error.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { valueAt, type JsonObject } from '../../src/base/json-object.ts';
+import { listServed } from '../api/discovery.ts';
+import { namespaceForNew } from '../api/namespace.ts';
+import { describeError } from '../api/request.ts';
+import { readObject, serverSideApply } from '../api/write.ts';
+import { editablePart, listFineChanges, withValue, type Change } from '../model/changes.ts';
+import { referTo, type AnyResource } from '../model/kinds.ts';
+import { listOwners, type FieldOwner } from '../model/owners.ts';
+import type { Standing } from '../model/standing.ts';
+import { count } from '../model/words.ts';
+import { Button } from '../widgets/button.tsx';
+import { Badge, Card, ObjectLink, PageHead } from '../widgets/parts.tsx';
+import { attempt } from '../widgets/toasts.tsx';
+import { ChangeTable } from './change-table.tsx';
+import { CodeEditor } from './workbench.tsx';
+import { parseYaml } from './yaml.ts';
+
+interface Step extends Standing {
+  readonly title: string;
+  readonly target?: { readonly resource: AnyResource; readonly object: KubernetesObject };
+  readonly changes?: readonly Change[];
+  readonly owners?: readonly FieldOwner[];
+}
+
+/** Any number of documents: first the plan for all of them, then one button. */
+export function ApplyPage() {
+  const [text, isBusy] = [useSignal(''), useSignal(false)];
+  const plan = useSignal<{ readonly text: string; readonly steps: readonly Step[] } | undefined>(undefined);
+  const [parsed, served, namespace] = [parseYaml(text.value), listServed(), namespaceForNew()];
+  const documents = 'error' in parsed ? [] : parsed.documents;
+  const steps = plan.value?.text === text.value ? plan.value.steps : [];
+  const run = async <T,>(
+    all: readonly T[],
+    work: (one: T) => Promise<Step>,
+    before: readonly Step[],
+  ): Promise<void> => {
+    const [planned, done] = [text.value, [] as Step[]];
+    isBusy.value = true;
+    for (const one of all) {
+      done.push(await work(one));
+      plan.value = { text: planned, steps: [...done, ...before.slice(done.length)] };
+    }
+    isBusy.value = false;
+  };
+  const waiting = steps.filter(({ tone }) => tone === 'busy' || tone === 'warn');
+  const notYet = isBusy.value
+    ? 'It is under way.'
+    : 'error' in parsed
+      ? parsed.error
+      : documents.length === 0
+        ? 'Paste YAML first.'
+        : undefined;
+  const whyNotApply =
+    steps.length === 0
+      ? 'See the plan first.'
+      : steps.some(({ tone }) => tone === 'bad')
+        ? 'Mend what is refused first.'
+        : waiting.length === 0
+          ? 'Nothing would change.'
+          : undefined;
+  const drop = (event: DragEvent): void => {
+    const files = [...(event.dataTransfer?.files ?? [])];
+    if (files.length === 0) return;
+    event.preventDefault();
+    event.stopPropagation();
+    attempt(async () => (text.value = (await Promise.all(files.map((file) => file.text()))).join('\n---\n')));
+  };
+  return (
+    <div class="page" onDropCapture={drop} onDragOver={(event) => event.preventDefault()}>
+      <PageHead title="Apply YAML">
+        <Button
+          label="Show the plan"
+          whyNot={notYet ?? (served === undefined ? 'The kinds are not known yet.' : undefined)}
+          onPress={() => run(documents, (one) => planStep(one, served ?? [], namespace, documents), [])}
+        />
+        <Button
+          label="Apply"
+          look="primary"
+          whyNot={notYet ?? whyNotApply}
+          onPress={() => run(steps, applyStep, steps)}
+        />
+      </PageHead>
+      <div class="workbench">
+        <CodeEditor
+          text={text.value}
+          hint="Paste YAML here, or drop files."
+          marks={'error' in parsed ? [{ line: parsed.line, message: parsed.error }] : []}
+          onInput={(input) => (text.value = input)}
+        />
+        <Card title="Plan">
+          {'error' in parsed && <p class="notice bad">{parsed.error}</p>}
+          {steps.length === 0 && (
+            <p class="muted">
+              {count(documents.length, 'document')}. Nothing is changed before you have seen the plan.
+            </p>
+          )}
+          <ol class="steps">
+            {steps.map((step) => (
+              <StepItem step={step} />
+            ))}
+          </ol>
+        </Card>
+      </div>
+    </div>
+  );
+}
+
+function StepItem({ step }: { readonly step: Step }) {
+  const { title, target, tone, reason, changes = [], owners = [] } = step;
+  return (
+    <li>
+      <Badge standing={step} />{' '}
+      {tone === 'good' && target !== undefined ? (
+        <ObjectLink to={referTo(target.resource, target.object)}>{title}</ObjectLink>
+      ) : (
+        title
+      )}
+      {reason !== undefined && <p class="hint">{reason}</p>}
+      {changes.length > 0 && <ChangeTable changes={changes} owners={owners} />}
+    </li>
+  );
+}
+
+async function planStep(
+  document: JsonObject,
+  served: readonly AnyResource[],
+  namespace: string,
+  all: readonly JsonObject[],
+): Promise<Step> {
+  const [apiVersion, kind, name, given] = ['apiVersion', 'kind', 'metadata.name', 'metadata.namespace'].map(
+    (path) => textAt(document, path),
+  );
+  const title = `${kind ?? 'A document'} ${name ?? ''}`;
+  const resource = served.find((one) => one.apiVersion === apiVersion && one.kind === kind);
+  const refuse = (reason: string): Step => ({ title, tone: 'bad', word: 'Refused', reason });
+  if (resource === undefined)
+    return refuse(
+      `The cluster has no kind ${kind ?? '(none given)'} in ${apiVersion ?? '(no apiVersion given)'}.`,
+    );
+  if (name === undefined) return refuse('It needs metadata.name.');
+  const home = resource.namespaced ? (given ?? namespace) : undefined;
+  const object = withValue(document, ['metadata', 'namespace'], home) as unknown as KubernetesObject; // the API checks it
+  const target = { resource, object };
+  try {
+    const before = await readObject(resource, object.metadata).catch((error: unknown) => {
+      if (!isApiError(error, 'NotFound')) throw error;
+    });
+    // Forced, for the plan shows whose fields it takes.
+    const after = await serverSideApply(resource, object, { force: true, isDryRun: true });
+    if (before === undefined) return { title, target, tone: 'busy', word: 'Create' };
+    const changes = listFineChanges(editablePart(before), editablePart(after));
+    if (changes.length === 0) return { title, target, tone: 'idle', word: 'Unchanged' };
+    return { title, target, tone: 'busy', word: 'Change', changes, owners: listOwners(before) };
+  } catch (error) {
+    const isComing = all.some((one) => one['kind'] === 'Namespace' && textAt(one, 'metadata.name') === home);
+    if (!isApiError(error, 'NotFound') || !isComing) return refuse(describeError(error));
+    return {
+      title,
+      target,
+      tone: 'warn',
+      word: 'Create',
+      reason: 'It can be checked only once its namespace is there.',
+    };
+  }
+}
+
+async function applyStep(step: Step): Promise<Step> {
+  const { title, target, tone, word } = step;
+  if (target === undefined || tone === 'idle' || tone === 'good') return step;
+  try {
+    await serverSideApply(target.resource, target.object, { force: true });
+    return { title, target, tone: 'good', word: `${word}d` };
+  } catch (error) {
+    return { title, tone: 'bad', word: 'Failed', reason: describeError(error) };
+  }
+}
+
+function textAt(document: JsonObject, path: string): string | undefined {
+  const found = valueAt(document, path.split('.'));
+  return typeof found === 'string' && found !== '' ? found : undefined;
+}

@@ -1,0 +1,25 @@
+import { formatPath, type Change } from '../model/changes.ts';
+import { findManagers, type FieldOwner } from '../model/owners.ts';
+import { formatValue } from '../model/words.ts';
+import { SmallTable } from '../widgets/parts.tsx';
+
+export function ChangeTable({
+  changes,
+  owners,
+}: {
+  readonly changes: readonly Change[];
+  readonly owners: readonly FieldOwner[];
+}) {
+  const rows = changes.map(({ path, before, after }) => {
+    const managers = before === undefined ? [] : findManagers(owners, path);
+    return [
+      <>
+        <code>{formatPath(path)}</code>
+        {managers.length > 0 && <p class="hint">set by {managers.join(', ')}, which may set it again</p>}
+      </>,
+      before !== undefined && <del>{formatValue(before)}</del>,
+      after !== undefined && <ins>{formatValue(after)}</ins>,
+    ];
+  });
+  return <SmallTable heads={['Field', 'Now', 'Then']} rows={rows} empty="Nothing changes." />;
+}

@@ -1,0 +1,172 @@
+import { useSignal } from '@preact/signals';
+import { Eye } from 'lucide';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
+
+import { secrets } from '../../src/api/builtin.ts';
+import { gitRepositoryLabel } from '../../src/api/git.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { valueAt } from '../../src/base/json-object.ts';
+import { schemaOf } from '../api/discovery.ts';
+import { listUsers } from '../api/relations.ts';
+import { describeError } from '../api/request.ts';
+import { findObstacle } from '../api/rights.ts';
+import { mergePatch, readObject, writeChanges } from '../api/write.ts';
+import {
+  editablePart,
+  formatPath,
+  listChanges,
+  listFineChanges,
+  toMergePatch,
+  type Change,
+} from '../model/changes.ts';
+import { beginDraft, rebase, settleClash, type Draft } from '../model/draft.ts';
+import { isSameResource, referTo, type AnyResource } from '../model/kinds.ts';
+import { listOwners } from '../model/owners.ts';
+import type { Schema } from '../model/schema.ts';
+import { count, formatValue } from '../model/words.ts';
+import { rememberUndo } from '../objects/change.ts';
+import { withOwners } from '../objects/history.tsx';
+import { Button } from '../widgets/button.tsx';
+import { Loading } from '../widgets/lazy.tsx';
+import { Card, Notice } from '../widgets/parts.tsx';
+import { attempt, tell } from '../widgets/toasts.tsx';
+import { ChangeTable } from './change-table.tsx';
+import { AllFields } from './object-form.tsx';
+import { keepUnsaved, readUnsaved } from './unsaved.ts';
+import { Workbench } from './workbench.tsx';
+
+interface EditProps {
+  readonly resource: AnyResource;
+  readonly object: KubernetesObject;
+}
+
+export function EditObject({ resource, object }: EditProps) {
+  const { value: schema, error } = schemaOf(resource);
+  if (schema === undefined)
+    return error === undefined ? <Loading /> : <Notice tone="bad">{describeError(error)}</Notice>;
+  const Editing = isSameResource(resource, secrets) ? SecretEditor : Editor;
+  return <Editing resource={resource} object={object} schema={schema} />;
+}
+
+/** Lists have no values. They are fetched when somebody asks, and go with this view. */
+function SecretEditor({ resource, object, schema }: EditProps & { readonly schema: Schema }) {
+  const whole = useSignal<KubernetesObject | undefined>(undefined);
+  const reveal = async (): Promise<void> => void (whole.value = await readObject(resource, object.metadata));
+  useEffect(() => {
+    if (whole.peek() !== undefined) attempt(reveal);
+  }, [object]);
+  if (whole.value !== undefined) return <Editor resource={resource} object={whole.value} schema={schema} />;
+  return (
+    <Button
+      label="Show the values"
+      icon={Eye}
+      whyNot={findObstacle({ verb: 'get', resource, ...object.metadata })}
+      onPress={reveal}
+    />
+  );
+}
+
+function Editor({ resource, object, schema }: EditProps & { readonly schema: Schema }) {
+  const { uid = '', name, namespace } = object.metadata;
+  const draft = useSignal(resume(readUnsaved(resource, uid), object));
+  const update = (next: Draft): void => {
+    draft.value = next;
+    const { base, edited } = next;
+    keepUnsaved(resource, uid, listChanges(base, edited).length > 0 ? { base, edited } : undefined);
+  };
+  useLayoutEffect(() => update(rebase(draft.peek(), editablePart(object))), [object]);
+  const { base, edited, theirs, clashes } = draft.value;
+  const changes = listChanges(base, edited);
+  const obstacle = findObstacle({ verb: 'patch', resource, name, namespace });
+  const onEdit = (next: KubernetesObject): void => update({ ...draft.value, edited: next });
+  const save = async (): Promise<void> => {
+    const saved = await writeChanges(resource, object, changes);
+    update(beginDraft(editablePart(saved)));
+    // What the API has made of them is what an undo has to find.
+    const made = changes.map((change) => ({ ...change, after: valueAt(saved, change.path) }));
+    tell({
+      text: `${name} is saved.`,
+      undo: isSameResource(resource, secrets) ? undefined : rememberUndo(resource, saved, made),
+    });
+  };
+  const unsettled = clashes.length > 0 ? 'Say first whose value counts.' : undefined;
+  return (
+    <Workbench
+      {...{ edited, schema, theirs, onEdit }}
+      drawForm={(help) => <AllFields {...{ edited, schema, help, onEdit }} />}
+      dryRun={
+        changes.length === 0 || obstacle !== undefined
+          ? undefined
+          : () => mergePatch(resource, object, toMergePatch(changes), { isDryRun: true })
+      }
+      submit={{
+        label: 'Save',
+        whyNot: obstacle ?? unsettled ?? (changes.length === 0 ? 'Nothing is changed.' : undefined),
+        run: save,
+      }}
+      onDiscard={changes.length === 0 ? undefined : () => update(beginDraft(base))}
+    >
+      {clashes.map((clash) => (
+        <Clash
+          key={formatPath(clash.path)}
+          clash={clash}
+          onSettle={(winner) => update(settleClash(draft.value, clash, winner))}
+        />
+      ))}
+      {changes.length > 0 && (
+        <Changes resource={resource} object={object} changes={listFineChanges(base, edited)} />
+      )}
+    </Workbench>
+  );
+}
+
+function resume(unsaved: unknown, object: KubernetesObject): Draft {
+  return { ...beginDraft(editablePart(object)), ...(unsaved as Partial<Draft> | undefined) }; // as `update` has kept it
+}
+
+function Clash({
+  clash: { path, after },
+  onSettle,
+}: {
+  readonly clash: Change;
+  readonly onSettle: (winner: 'mine' | 'theirs') => void;
+}) {
+  return (
+    <div class="notice warn stack" role="alert">
+      <p>
+        Somebody else has {after === undefined ? 'removed' : 'changed'} <code>{formatPath(path)}</code>
+        {after === undefined ? '' : ` to ${formatValue(after)}`} meanwhile.
+      </p>
+      <div class="buttons">
+        <Button label="Keep mine" onPress={() => onSettle('mine')} />
+        <Button label="Take theirs" onPress={() => onSettle('theirs')} />
+      </div>
+    </div>
+  );
+}
+
+function Changes({ resource, object, changes }: EditProps & { readonly changes: readonly Change[] }) {
+  const reference = referTo(resource, object);
+  const repository = object.metadata.labels?.[gitRepositoryLabel];
+  const touched = listUsers(reference).filter((user) => user.resource.kind === 'Instance');
+  return (
+    <Card title="Changes">
+      <ChangeTable changes={changes} owners={listOwners(withOwners(reference))} />
+      {repository !== undefined && (
+        <Notice tone="warn">
+          It comes from the Git repository {repository}. What stands there is put back: change it there.
+        </Notice>
+      )}
+      {touched.length > 0 && (
+        <p class="hint">
+          This concerns {count(touched.length, 'instance')}:{' '}
+          {touched
+            .slice(0, 10)
+            .map(({ name }) => name)
+            .join(', ')}
+          {touched.length > 10 && ', …'}
+        </p>
+      )}
+    </Card>
+  );
+}

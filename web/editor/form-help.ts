@@ -1,0 +1,63 @@
+import type { StatusCause } from '../../src/api/api-error.ts';
+import { namespaces } from '../../src/api/builtin.ts';
+import { instanceProfiles } from '../../src/api/defaults.ts';
+import * as kinds from '../../src/api/generated/resources.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { valueAt } from '../../src/base/json-object.ts';
+import { listNames } from '../api/objects.ts';
+import { profilesBeside } from '../api/relations.ts';
+import { formatPath, type Change, type Path } from '../model/changes.ts';
+import type { AnyResource } from '../model/kinds.ts';
+import { parseFieldPath } from '../model/schema.ts';
+import { capitalize, formatValue } from '../model/words.ts';
+import type { FormHelp } from './schema-form.tsx';
+
+/** By the name of a field: whose names fit there. */
+const named = new Map<string, AnyResource>([
+  ['acls', kinds.networkACLs],
+  ['cluster', kinds.clusterLinks],
+  ['clusterGroup', kinds.clusterGroups],
+  ['image', kinds.images],
+  ['instance', kinds.instances],
+  ['member', kinds.members],
+  ['namespace', namespaces],
+  ['namespaces', namespaces],
+  ['network', kinds.networks],
+  ['placementGroup', kinds.placementGroups],
+  ['pool', kinds.storagePools],
+  ['profiles', kinds.profiles],
+  ['remote', kinds.imageRemotes],
+  ['volume', kinds.storageVolumes],
+]);
+
+export function buildFormHelp(
+  edited: KubernetesObject,
+  causes: readonly StatusCause[],
+  theirs: readonly Change[],
+): FormHelp {
+  const isAt = (a: Path, b: Path): boolean => formatPath(a) === formatPath(b);
+  return {
+    errorAt(path) {
+      const cause = causes.find(({ field = '' }) => isAt(parseFieldPath(field), path));
+      return cause && capitalize(cause.message);
+    },
+    newsAt(path) {
+      const change = theirs.find((one) => isAt(one.path, path));
+      if (change === undefined) return undefined;
+      return `Somebody has just ${change.after === undefined ? 'removed this' : `set this to ${formatValue(change.after)}`}.`;
+    },
+    inheritedAt(path) {
+      if (edited.kind !== kinds.instances.kind || path[0] !== 'spec' || path[1] === 'description')
+        return undefined;
+      const given = valueAt(edited, ['spec', 'profiles']);
+      const names = instanceProfiles({ profiles: Array.isArray(given) ? given.map(String) : undefined });
+      return names
+        .map((name) => ({ value: valueAt(profilesBeside(edited)(name), path), from: `profile ${name}` }))
+        .findLast(({ value }) => value !== undefined);
+    },
+    suggest(path) {
+      const resource = named.get(path.findLast((key) => !/^\d+$/.test(key)) ?? '');
+      return resource && listNames(resource, edited.metadata.namespace);
+    },
+  };
+}

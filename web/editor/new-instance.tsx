@@ -1,0 +1,127 @@
+import { imageType } from '../../src/api/defaults.ts';
+import type { Instance } from '../../src/api/generated/instance.ts';
+import { imageRemotes, images, instances } from '../../src/api/generated/resources.ts';
+import { isApiError } from '../../src/api/api-error.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/remote-word.ts';
+import { withoutHistory } from '../../src/api/without-history.ts';
+import { valueAt } from '../../src/base/json-object.ts';
+import { readQuery } from '../api/address.ts';
+import { namespaceForNew } from '../api/namespace.ts';
+import { getObject, listNames, listObjects } from '../api/objects.ts';
+import { create } from '../api/write.ts';
+import { withValue } from '../model/changes.ts';
+import { standingOf } from '../model/standing.ts';
+import { AllFields, FieldAt, type FormProps } from './object-form.tsx';
+import { Field, Fold } from './schema-form.tsx';
+
+/** One that can be made as it stands: `?image=` says of what, `?from=` like which other. Undefined until that is known. */
+export function proposeInstance(): Instance | undefined {
+  const namespace = namespaceForNew();
+  const [known, taken] = [listObjects(images, namespace), listObjects(instances, namespace)];
+  if (!known.isLoaded || !taken.isLoaded) return undefined;
+  const usable = known.items.filter((one) => standingOf(one).tone === 'good');
+  const image =
+    getObject(images, readQuery('image'), namespace) ?? usable.find((one) => imageType(one) === 'container');
+  const like = getObject(instances, readQuery('from'), namespace);
+  const spec = {
+    image: image?.metadata.name ?? 'images:debian/13',
+    ...(image?.spec.type === 'virtual-machine' ? { type: image.spec.type } : {}),
+  };
+  const stem = (like?.metadata.name ?? image?.metadata.name ?? 'debian')
+    .replace(/-\d+$|[^a-z0-9-]/g, '')
+    .slice(0, 50);
+  let number = 1;
+  while (taken.get(`${namespace}/${stem}-${number}`) !== undefined) number += 1;
+  const { apiVersion, kind } = instances;
+  return {
+    apiVersion,
+    kind,
+    metadata: { name: `${stem}-${number}`, namespace },
+    spec: like === undefined ? spec : withoutHistory(like.spec),
+  };
+}
+
+/** For `images:debian/13` the Image is made first, as `muster launch` does it. */
+export async function createInstance(edited: KubernetesObject, isDryRun: boolean): Promise<KubernetesObject> {
+  const [given, type] = ['image', 'type'].map((key) => valueAt(edited, ['spec', key]));
+  const source = typeof given === 'string' ? parseRemoteWord(given) : undefined;
+  if (source === undefined) return create<KubernetesObject>(instances, edited, { isDryRun });
+  const word = { ...source, vm: type === 'virtual-machine' };
+  const name = nameRemoteImage(word);
+  const instance = withValue(edited, ['spec', 'image'], name);
+  const checked = await create<KubernetesObject>(instances, instance, { isDryRun: true });
+  if (isDryRun) return checked;
+  const spec = { source, ...typeFor(word), autoUpdate: true, cached: true };
+  await create(images, { metadata: { name, namespace: checked.metadata.namespace ?? '' }, spec }).catch(
+    (error: unknown) => {
+      if (!isApiError(error, 'AlreadyExists')) throw error;
+    },
+  );
+  return create<KubernetesObject>(instances, instance);
+}
+
+const imageHint = 'An image of this namespace, or one of a remote, such as images:debian/13.';
+const userData = ['spec', 'cloudInit', 'userData'];
+const keyConfig = /^#cloud-config\nssh_authorized_keys:\n {2}- (".*")\n$/;
+
+/** Name, image and size; the rest is folded. */
+export function InstanceForm(form: FormProps) {
+  const { edited, help, onEdit } = form;
+  const suggestImages = (): readonly string[] => [
+    ...listNames(images, edited.metadata.namespace),
+    ...(listNames(imageRemotes).includes('images') ? ['images:debian/13', 'images:alpine/edge'] : []),
+  ];
+  const written = valueAt(edited, userData);
+  const [, key] = (typeof written === 'string' && keyConfig.exec(written)) || [];
+  return (
+    <>
+      <div class="pair">
+        <FieldAt {...form} path={['metadata', 'name']} />
+        <FieldAt {...form} path={['metadata', 'namespace']} />
+      </div>
+      <div class="pair">
+        <FieldAt
+          {...form}
+          path={['spec', 'image']}
+          schema={withValue(
+            form.schema,
+            ['properties', 'spec', 'properties', 'image', 'description'],
+            imageHint,
+          )}
+          help={{ ...help, suggest: suggestImages }}
+        />
+        <FieldAt {...form} path={['spec', 'type']} />
+      </div>
+      <div class="pair">
+        <FieldAt {...form} path={['spec', 'resources', 'cpus']} />
+        <FieldAt {...form} path={['spec', 'resources', 'memory']} />
+      </div>
+      {(written === undefined || key !== undefined) && (
+        <Field
+          {...{ help, label: 'SSH key', path: ['ssh-key'], value: key?.slice(1, -1) }}
+          schema={{ description: 'A public key that may log in. It takes an image with cloud-init.' }}
+          onChange={(value) => {
+            const text = typeof value === 'string' ? value.replace(/["\\]/g, '') : '';
+            onEdit(
+              withValue(
+                edited,
+                userData,
+                text === '' ? undefined : `#cloud-config\nssh_authorized_keys:\n  - "${text}"\n`,
+              ),
+            );
+          }}
+        />
+      )}
+      <Fold
+        label="Everything else"
+        path={[]}
+        schema={{}}
+        value="profiles, devices, placement, snapshots, cloud-init"
+        help={help}
+      >
+        <AllFields {...form} without={['image', 'type']} />
+      </Fold>
+    </>
+  );
+}

@@ -1,0 +1,94 @@
+import { useSignal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+
+import { instances } from '../../src/api/generated/resources.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { navigate } from '../api/address.ts';
+import { schemaOf } from '../api/discovery.ts';
+import { namespaceForNew } from '../api/namespace.ts';
+import { describeError } from '../api/request.ts';
+import { findObstacle } from '../api/rights.ts';
+import { create } from '../api/write.ts';
+import { isSameResource, referTo, type AnyResource } from '../model/kinds.ts';
+import { linkTo } from '../model/links.ts';
+import { buildBlank, type Schema } from '../model/schema.ts';
+import { spellWithin } from '../model/words.ts';
+import { Loading } from '../widgets/lazy.tsx';
+import { Notice, PageHead } from '../widgets/parts.tsx';
+import { createInstance, InstanceForm, proposeInstance } from './new-instance.tsx';
+import { AllFields, FieldAt, type FormProps } from './object-form.tsx';
+import { keepUnsaved, readUnsaved } from './unsaved.ts';
+import { Workbench } from './workbench.tsx';
+
+export function NewObject({ resource }: { readonly resource: AnyResource }) {
+  const { value: schema, error } = schemaOf(resource);
+  const proposed =
+    schema && (isSameResource(resource, instances) ? proposeInstance() : proposeBlank(resource, schema));
+  return (
+    <div class="page">
+      <PageHead title={`New ${spellWithin(resource.kind)}`} />
+      {schema !== undefined && proposed !== undefined ? (
+        <Maker resource={resource} schema={schema} proposed={proposed} />
+      ) : error === undefined ? (
+        <Loading />
+      ) : (
+        <Notice tone="bad">{describeError(error)}</Notice>
+      )}
+    </div>
+  );
+}
+
+function proposeBlank({ apiVersion, kind, namespaced }: AnyResource, schema: Schema): KubernetesObject {
+  const metadata = { name: '', ...(namespaced ? { namespace: namespaceForNew() } : {}) };
+  const { metadata: _metadata, ...required } = buildBlank(schema) as Record<string, unknown>; // of an object
+  return Object.assign({ apiVersion, kind, metadata }, required, { apiVersion, kind });
+}
+
+interface MakerProps {
+  readonly resource: AnyResource;
+  readonly schema: Schema;
+  readonly proposed: KubernetesObject;
+}
+
+function Maker({ resource, schema, proposed }: MakerProps) {
+  const first = useRef(proposed).current;
+  const id = first.metadata.namespace ?? '';
+  const state = useSignal((readUnsaved(resource, id) as KubernetesObject | undefined) ?? first); // as `onEdit` has kept it
+  const edited = state.value;
+  const onEdit = (next: KubernetesObject): void => {
+    state.value = next;
+    keepUnsaved(resource, id, next === first ? undefined : next);
+  };
+  useEffect(() => document.querySelector<HTMLInputElement>('[name="metadata.name"]')?.select(), []);
+  const isInstance = isSameResource(resource, instances);
+  const make = (isDryRun: boolean) =>
+    isInstance ? createInstance(edited, isDryRun) : create(resource, edited, { isDryRun });
+  const { name, namespace } = edited.metadata;
+  const whyNot =
+    findObstacle({ verb: 'create', resource, namespace }) ?? (name ? undefined : 'Give it a name first.');
+  const run = async (): Promise<void> => {
+    const made = await make(false);
+    keepUnsaved(resource, id, undefined);
+    navigate(linkTo(referTo(resource, made)));
+  };
+  const Form = isInstance ? InstanceForm : PlainForm;
+  return (
+    <Workbench
+      {...{ edited, schema, onEdit }}
+      drawForm={(help) => <Form {...{ edited, schema, help, onEdit, resource }} />}
+      dryRun={whyNot === undefined ? () => make(true) : undefined}
+      submit={{ label: 'Create', whyNot, run }}
+      onDiscard={edited === first ? undefined : () => onEdit(first)}
+    />
+  );
+}
+
+function PlainForm({ resource, ...form }: FormProps & { readonly resource: AnyResource }) {
+  return (
+    <>
+      <FieldAt {...form} path={['metadata', 'name']} />
+      {resource.namespaced && <FieldAt {...form} path={['metadata', 'namespace']} />}
+      <AllFields {...form} />
+    </>
+  );
+}

@@ -1,0 +1,285 @@
+import { useSignal } from '@preact/signals';
+import { Plus, X } from 'lucide';
+import type { ComponentChildren } from 'preact';
+import { useId } from 'preact/hooks';
+
+import { isJsonObject, ownProperty, type JsonObject } from '../../src/base/json-object.ts';
+import { formatPath, listFineChanges, withValue, type Path } from '../model/changes.ts';
+import { buildBlank, schemaAt, type Schema } from '../model/schema.ts';
+import { formatValue, spellOut } from '../model/words.ts';
+import { TextInput } from '../widgets/ask.tsx';
+import { Button } from '../widgets/button.tsx';
+
+/** What a form knows beside the schema. */
+export interface FormHelp {
+  /** Why the API refuses this field. */
+  readonly errorAt: (path: Path) => string | undefined;
+  /** What somebody else has just made of it. */
+  readonly newsAt: (path: Path) => string | undefined;
+  /** What holds while it is empty, and from where. */
+  readonly inheritedAt: (path: Path) => { readonly value: unknown; readonly from: string } | undefined;
+  readonly suggest: (path: Path) => readonly string[] | undefined;
+}
+
+export interface FieldProps {
+  readonly label: string;
+  readonly path: Path;
+  readonly schema: Schema;
+  readonly value: unknown;
+  readonly help: FormHelp;
+  /** Undefined leaves the field out. */
+  readonly onChange: (value: unknown) => void;
+}
+
+/** The control for any field of any kind. What has no shape in its schema is left to the YAML. */
+export function Field(props: FieldProps) {
+  const { schema } = props;
+  if (schema.type !== 'array' && schema.type !== 'object') return <Scalar {...props} />;
+  if (schema.type === 'object' && !schema.properties && typeof schema.additionalProperties !== 'object')
+    return null;
+  const Inner = schema.type === 'array' ? Items : schema.properties === undefined ? Entries : Properties;
+  return (
+    <Fold {...props}>
+      <Inner {...props} />
+    </Fold>
+  );
+}
+
+/** Closed, it says what is set. Its fields exist only while it is open: an Instance has hundreds. */
+export function Fold({
+  label,
+  path,
+  schema,
+  value,
+  help,
+  children,
+}: Omit<FieldProps, 'onChange'> & { readonly children: ComponentChildren }) {
+  const isOpen = useSignal(false);
+  const inherited = help.inheritedAt(path);
+  const [error, news] = [help.errorAt(path), help.newsAt(path)];
+  const summary =
+    value === undefined && inherited
+      ? `${summarize(inherited.value)}, from ${inherited.from}`
+      : summarize(value);
+  return (
+    <details class="fold" onToggle={({ currentTarget }) => (isOpen.value = currentTarget.open)}>
+      <summary>
+        <span>{label}</span>
+        <span class={value === undefined ? 'muted' : ''}>{summary.slice(0, 200)}</span>
+      </summary>
+      {isOpen.value && (
+        <div class="stack">
+          {schema.description !== undefined && <p class="hint">{schema.description}</p>}
+          {error !== undefined && <p class="field-error">{error}</p>}
+          {news !== undefined && <p class="field-news">{news}</p>}
+          {children}
+        </div>
+      )}
+    </details>
+  );
+}
+
+function summarize(value: unknown): string {
+  if (!isJsonObject(value)) return formatValue(value);
+  const fields = listFineChanges({}, value).slice(0, 8);
+  return fields.map(({ path, after }) => `${path.at(-1) ?? ''} ${formatValue(after)}`).join(', ');
+}
+
+/** What has become empty goes, so that clearing a field leaves the object as it was. */
+function withField(object: unknown, key: string, value: unknown): JsonObject | undefined {
+  const changed = withValue(isJsonObject(object) ? object : {}, [key], value);
+  return Object.keys(changed).length === 0 ? undefined : changed;
+}
+
+/** What people change most, in whichever kind it stands. */
+const leading = [
+  'description',
+  'cpus',
+  'memory',
+  'resources',
+  'devices',
+  'profiles',
+  'placement',
+  'snapshots',
+  'cloudInit',
+];
+
+export function Properties({
+  path,
+  schema,
+  value,
+  help,
+  onChange,
+  without = [],
+}: Omit<FieldProps, 'label'> & { readonly without?: readonly string[] }) {
+  const isFolded = ({ type }: Schema): number => Number(type === 'object' || type === 'array');
+  const rankOf = ([key, inner]: readonly [string, Schema]): number =>
+    schema.required?.includes(key) === true
+      ? -100
+      : leading.includes(key)
+        ? leading.indexOf(key) - leading.length
+        : isFolded(inner);
+  const fields = Object.entries(schema.properties ?? {}).filter(([key]) => !without.includes(key));
+  return (
+    <>
+      {fields
+        .toSorted((a, b) => rankOf(a) - rankOf(b))
+        .map(([key, inner]) => (
+          <Field
+            key={key}
+            {...{ help, label: spellOut(key), path: [...path, key], schema: inner }}
+            value={isJsonObject(value) ? ownProperty(value, key) : undefined}
+            onChange={(changed) => onChange(withField(value, key, changed))}
+          />
+        ))}
+    </>
+  );
+}
+
+function Removable({ onRemove, ...field }: FieldProps & { readonly onRemove: () => void }) {
+  return (
+    <div class="removable">
+      <Field {...field} schema={{ ...field.schema, description: '' }} />
+      <Button label={`Remove ${field.label}`} icon={X} isIconOnly look="quiet" onPress={onRemove} />
+    </div>
+  );
+}
+
+function Items({ label, path, schema, value, help, onChange }: FieldProps) {
+  const items: readonly unknown[] = Array.isArray(value) ? value : [];
+  const inner = schema.items ?? {};
+  return (
+    <>
+      {items.map((item, index) => (
+        <Removable
+          {...{
+            help,
+            label: `${label} ${index + 1}`,
+            path: [...path, `${index}`],
+            schema: inner,
+            value: item,
+          }}
+          onChange={(changed) => onChange(items.with(index, changed ?? buildBlank(inner)))}
+          onRemove={() => onChange(items.length === 1 ? undefined : items.toSpliced(index, 1))}
+        />
+      ))}
+      <div>
+        <Button
+          label={`Add to ${label.toLowerCase()}`}
+          icon={Plus}
+          onPress={() => onChange([...items, buildBlank(inner)])}
+        />
+      </div>
+    </>
+  );
+}
+
+function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
+  const [name, id] = [useSignal(''), useId()];
+  const entries = isJsonObject(value) ? value : {};
+  const inner = schemaAt(schema, ['']) ?? {};
+  const inherited = help.inheritedAt(path)?.value;
+  const add = (): void => {
+    // One that a profile has begins as it is there: an own device takes the place of its namesake as a whole.
+    onChange(
+      withField(value, name.value, help.inheritedAt([...path, name.value])?.value ?? buildBlank(inner)),
+    );
+    name.value = '';
+  };
+  const whyNot =
+    name.value === ''
+      ? 'Give it a name first.'
+      : Object.hasOwn(entries, name.value)
+        ? 'That one is there.'
+        : undefined;
+  return (
+    <>
+      {Object.entries(entries).map(([key, entry]) => (
+        <Removable
+          key={key}
+          {...{ help, label: key, path: [...path, key], schema: inner, value: entry }}
+          onChange={(changed) => onChange(withField(value, key, changed ?? buildBlank(inner)))}
+          onRemove={() => onChange(withField(value, key, undefined))}
+        />
+      ))}
+      <div
+        class="adder"
+        onKeyDown={(event) => {
+          if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return;
+          event.preventDefault();
+          if (whyNot === undefined) add();
+        }}
+      >
+        <label class="unseen" for={id}>
+          Name to add to {label.toLowerCase()}
+        </label>
+        <TextInput
+          {...{ id, value: name.value, placeholder: 'name' }}
+          suggestions={isJsonObject(inherited) ? Object.keys(inherited) : undefined}
+          onInput={({ currentTarget }) => (name.value = currentTarget.value)}
+        />
+        <Button label={`Add to ${label.toLowerCase()}`} icon={Plus} whyNot={whyNot} onPress={add} />
+      </div>
+    </>
+  );
+}
+
+function Scalar({ label, path, schema, value, help, onChange }: FieldProps) {
+  const id = useId();
+  const [error, news, inherited] = [help.errorAt(path), help.newsAt(path), help.inheritedAt(path)];
+  const choices = schema.enum ?? (schema.type === 'boolean' ? [true, false] : undefined);
+  const text = formatValue(value);
+  const common = {
+    ...{
+      id,
+      name: formatPath(path),
+      value: text,
+      'aria-invalid': error !== undefined,
+      'aria-describedby': `${id}-hint`,
+    },
+    onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
+      onChange(readInput(schema, choices, currentTarget.value)),
+  };
+  const placeholder = inherited && formatValue(inherited.value);
+  const isLong = text.includes('\n') || (schema.maxLength ?? 0) > 8_192;
+  return (
+    <div class={news === undefined ? 'field' : 'field changed'}>
+      <label for={id}>{label}</label>
+      {choices !== undefined ? (
+        <select {...common}>
+          <option value="">{placeholder === undefined ? 'not set' : `not set (${placeholder})`}</option>
+          {choices.map((choice) => (
+            <option>{formatValue(choice)}</option>
+          ))}
+        </select>
+      ) : isLong ? (
+        <textarea {...common} rows={6} placeholder={placeholder} spellcheck={false} />
+      ) : (
+        <TextInput {...common} placeholder={placeholder} suggestions={help.suggest(path)} />
+      )}
+      <div id={`${id}-hint`}>
+        {error !== undefined && <p class="field-error">{error}</p>}
+        {news !== undefined && <p class="field-news">{news}</p>}
+        {inherited !== undefined && (
+          <p class="hint inherited">
+            {inherited.from} has {placeholder}
+          </p>
+        )}
+        {schema.description && (
+          <p class="hint clamped" title={schema.description}>
+            {schema.description}
+          </p>
+        )}
+      </div>
+    </div>
+  );
+}
+
+/** What is no number stays a text, of which the API then says what is wrong. */
+function readInput(schema: Schema, choices: readonly unknown[] | undefined, text: string): unknown {
+  if (text === '') return undefined;
+  if (choices !== undefined) return choices.find((choice) => formatValue(choice) === text);
+  const takesNumber =
+    ['integer', 'number'].includes(schema.type ?? '') || schema['x-kubernetes-int-or-string'] === true;
+  return takesNumber && `${Number(text)}` === text && Number.isFinite(Number(text)) ? Number(text) : text;
+}

@@ -1,0 +1,24 @@
+import { dump, loadAll } from 'js-yaml';
+
+import { isJsonObject, type JsonObject } from '../../src/base/json-object.ts';
+
+export function formatYaml(value: unknown): string {
+  return dump(value, { lineWidth: -1, noRefs: true });
+}
+
+export type Parsed =
+  { readonly documents: readonly JsonObject[] } | { readonly error: string; readonly line: number };
+
+export function parseYaml(text: string): Parsed {
+  try {
+    // Aliases of aliases can stand for gigabytes.
+    const all = loadAll(text, { maxAliases: 20 }).filter((one) => one !== null && one !== undefined);
+    const documents = all.filter(isJsonObject);
+    if (documents.length === all.length) return { documents };
+    return { error: 'Each document has to be an object, with apiVersion, kind and metadata.', line: 0 };
+  } catch (error) {
+    const { reason, message, mark } = error as { reason?: string; message: string; mark?: { line: number } }; // js-yaml's
+    const line = mark?.line ?? 0;
+    return { error: `Line ${line + 1} is no YAML: ${reason ?? message}.`, line };
+  }
+}

@@ -1,0 +1,71 @@
+import { ownProperty } from '../../src/base/json-object.ts';
+import type { Path } from './changes.ts';
+
+/** What forms and completion read of an OpenAPI schema. */
+export interface Schema {
+  readonly type?: string;
+  readonly description?: string;
+  readonly enum?: readonly unknown[];
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly additionalProperties?: Schema | boolean;
+  readonly items?: Schema;
+  readonly required?: readonly string[];
+  readonly maxLength?: number;
+  readonly 'x-kubernetes-int-or-string'?: boolean;
+  readonly 'x-kubernetes-group-version-kind'?: readonly { readonly kind: string }[];
+}
+
+const texts = (description: string): Schema => ({
+  type: 'object',
+  description,
+  additionalProperties: { type: 'string' },
+});
+
+/** What people write of `metadata`. */
+export const metadataFields = {
+  name: { type: 'string', description: 'Lower-case letters, digits and dashes. It cannot be changed.' },
+  namespace: { type: 'string', description: 'Whose it is.' },
+  labels: texts('Words to filter, group and select by.'),
+  annotations: texts('Notes for people and programs.'),
+} as const satisfies Record<string, Schema>;
+
+/** The schema of a kind as people write it. */
+export function toEditable(schema: Schema): Schema {
+  const { status: _status, ...properties } = schema.properties ?? {};
+  return {
+    ...schema,
+    properties: { ...properties, metadata: { type: 'object', properties: metadataFields } },
+  };
+}
+
+export function schemaAt(schema: Schema | undefined, [key, ...rest]: Path): Schema | undefined {
+  if (schema === undefined || key === undefined) return schema;
+  const named = ownProperty(schema.properties ?? {}, key) as Schema | undefined; // of `properties`
+  const other = typeof schema.additionalProperties === 'object' ? schema.additionalProperties : undefined;
+  return schemaAt(schema.items ?? named ?? other, rest);
+}
+
+/** The least that has the shape: what is required, each as empty as it can be. */
+export function buildBlank(schema: Schema | undefined): unknown {
+  if (schema?.enum !== undefined) return schema.enum[0];
+  switch (schema?.type) {
+    case 'object':
+      return Object.fromEntries(
+        (schema.required ?? []).map((key) => [key, buildBlank(schemaAt(schema, [key]))]),
+      );
+    case 'array':
+      return [];
+    case 'boolean':
+      return false;
+    case 'integer':
+    case 'number':
+      return 0;
+    default:
+      return '';
+  }
+}
+
+/** The steps of a field as the API names it in a refusal: `spec.devices[eth0].nic`, `spec.profiles[1]`. */
+export function parseFieldPath(field: string): Path {
+  return [...field.matchAll(/\[([^\]]*)\]|[^.[]+/g)].map(([whole, inner]) => inner ?? whole);
+}

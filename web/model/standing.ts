@@ -1,0 +1,101 @@
+import type { Event } from '../../src/api/builtin.ts';
+import { findCondition, isTrue } from '../../src/api/conditions.ts';
+import type { Instance } from '../../src/api/generated/instance.ts';
+import type { Member } from '../../src/api/generated/member.ts';
+import { musterApiVersion, type Condition, type KubernetesObject } from '../../src/api/meta.ts';
+import { describeMove } from '../../src/api/move.ts';
+import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
+import { memoize } from './memoize.ts';
+
+/** The five colours of the page. `busy` ends by itself; `warn` and `bad` want a person. */
+export type Tone = 'bad' | 'busy' | 'good' | 'idle' | 'warn';
+
+/** How an object is, in a word and a sentence. */
+export interface Standing {
+  readonly tone: Tone;
+  /** Empty where the kind reports nothing. */
+  readonly word: string;
+  readonly reason?: string | undefined;
+}
+
+/** Beside `Ready`: it works, and somebody should look. */
+const warnings = ['Healthy', 'Fresh', 'Compliant'];
+
+export const standingOf = memoize((object: KubernetesObject): Standing => {
+  const standing = judge(object);
+  if (object.metadata.deletionTimestamp === undefined) return standing;
+  const conditions = listConditions(object);
+  const held = conditions.find(({ type, status }) => type === 'InUse' && status === 'True');
+  return {
+    tone: standing.tone === 'bad' ? 'bad' : 'busy',
+    word: 'Deleting',
+    reason: held?.message ?? standing.reason,
+  };
+});
+
+export function isProblem(object: KubernetesObject): boolean {
+  const { tone } = standingOf(object);
+  return tone === 'bad' || tone === 'warn';
+}
+
+/** A kind of somebody's own may have anything under this name. */
+export function listConditions(object: KubernetesObject): Condition[] {
+  const found = valueAt(object, ['status', 'conditions']);
+  const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
+  return (Array.isArray(found) ? found : []).filter(isJsonObject).map((one) => ({
+    type: textOf(one['type']),
+    status: one['status'] === 'True' || one['status'] === 'False' ? one['status'] : 'Unknown',
+    reason: textOf(one['reason']),
+    message: textOf(one['message']),
+    lastTransitionTime: textOf(one['lastTransitionTime']),
+  }));
+}
+
+function judge(object: KubernetesObject): Standing {
+  const kind = [musterApiVersion, 'v1'].includes(object.apiVersion) ? object.kind : '';
+  if (kind === 'Instance') return judgeInstance(object as Instance); // its kind says so
+  if (kind === 'Member') return judgeMember(object as Member); // its kind says so
+  if (kind !== 'Event') return judgeConditions(listConditions(object));
+  const { type, reason = '' } = object as Event; // its kind says so
+  return { tone: type === 'Warning' ? 'warn' : 'idle', word: reason };
+}
+
+function judgeConditions(conditions: Condition[]): Standing {
+  const ready = findCondition({ conditions }, 'Ready');
+  const stalled = findCondition({ conditions }, 'Stalled');
+  if (stalled?.status === 'True') return { tone: 'bad', word: 'Stalled', reason: stalled.message };
+  if (ready !== undefined && ready.status !== 'True')
+    return { tone: ready.status === 'False' ? 'busy' : 'warn', word: 'Not ready', reason: ready.message };
+  const warning = conditions.find(({ type, status }) => warnings.includes(type) && status === 'False');
+  if (warning !== undefined)
+    return { tone: 'warn', word: `Not ${warning.type.toLowerCase()}`, reason: warning.message };
+  return ready === undefined ? { tone: 'idle', word: '' } : { tone: 'good', word: 'Ready' };
+}
+
+function judgeInstance(instance: Instance): Standing {
+  const { state: word = 'Pending', move, conditions = [] } = instance.status ?? {};
+  const { tone, reason } = judgeConditions(conditions);
+  if (word === 'Error' || word === 'Unknown' || tone === 'bad') return { tone: 'bad', word, reason };
+  if (move !== undefined) return { tone: 'busy', word, reason: describeMove(move) };
+  if (tone !== 'good') return { tone: tone === 'idle' ? 'busy' : tone, word, reason };
+  const waiting = findRestartReason(instance);
+  if (waiting !== undefined) return { tone: 'warn', word, reason: waiting };
+  return { tone: word === 'Running' ? 'good' : 'idle', word };
+}
+
+/** What takes effect only at its next start. */
+export function findRestartReason({ status }: Instance): string | undefined {
+  const prepared = findCondition(status, 'Prepared');
+  return prepared?.reason === 'RestartNeeded' ? prepared.message : undefined;
+}
+
+function judgeMember({ status }: Member): Standing {
+  const { state: word = 'Joining', message: reason, strays = [] } = status ?? {};
+  if (word === 'Offline' || word === 'Blocked' || isTrue(status, 'Stalled'))
+    return { tone: 'bad', word, reason };
+  if (word === 'Evacuated') return { tone: 'idle', word };
+  if (word !== 'Online') return { tone: 'busy', word, reason };
+  if (strays.length > 0)
+    return { tone: 'warn', word, reason: 'its host has instances that the cluster does not' };
+  return { tone: 'good', word };
+}

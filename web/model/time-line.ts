@@ -1,0 +1,71 @@
+import type { Event } from '../../src/api/builtin.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { identify, type Reference } from './kinds.ts';
+import { listOwnedFields, listOwners, pageManagerPrefix } from './owners.ts';
+import { listConditions, type Tone } from './standing.ts';
+
+export interface Moment {
+  readonly atMs: number;
+  readonly of: Reference;
+  readonly tone: Tone;
+  readonly title: string;
+  readonly text: string;
+  readonly by?: string | undefined;
+  /** A member has failed, which concerns everything beside it. */
+  readonly isOutage?: boolean;
+}
+
+export interface Lane {
+  readonly reference: Reference;
+  /** With `managedFields`, where its writers are to be told. */
+  readonly object: KubernetesObject | undefined;
+}
+
+export function timeOf({ lastTimestamp, eventTime, metadata }: Event): number {
+  return Date.parse(lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? '');
+}
+
+/** What is known of the past of these objects, newest first: Events, the last turn of Ready, and each writer's last write. */
+export function buildTimeLine(lanes: readonly Lane[], events: readonly Event[]): readonly Moment[] {
+  const byId = new Map(lanes.map((lane) => [identify(lane.reference), lane]));
+  const told = events.flatMap((event): readonly Moment[] => {
+    const { kind = '', namespace = '', name = '', uid } = event.involvedObject;
+    const lane = byId.get(`${kind}/${namespace}/${name}`);
+    // Those of a namesake that was deleted are not this one's past.
+    if (lane === undefined || (uid !== undefined && uid !== (lane.object?.metadata.uid ?? uid))) return [];
+    const { type, reason: title = '', message: text = '', source } = event;
+    const tone = type === 'Warning' ? 'warn' : 'idle';
+    const isOutage = kind === 'Member' && type === 'Warning' && title.includes('Offline');
+    return [{ atMs: timeOf(event), of: lane.reference, tone, title, text, by: source?.host, isOutage }];
+  });
+  return [...lanes.flatMap(listOwnMoments), ...told]
+    .filter(({ atMs }) => Number.isFinite(atMs))
+    .reverse()
+    .sort((a, b) => b.atMs - a.atMs);
+}
+
+function listOwnMoments({ reference: of, object }: Lane): readonly Moment[] {
+  if (object === undefined) return [];
+  const writes = listOwners(object).map((owner): Moment => {
+    const { time = '', manager = '' } = owner;
+    const isPage = manager.startsWith(pageManagerPrefix);
+    const by = isPage ? `${manager.slice(pageManagerPrefix.length)}, on this page` : manager;
+    return {
+      atMs: Date.parse(time),
+      of,
+      tone: 'idle',
+      title: 'Written',
+      text: listOwnedFields(owner).join(', '),
+      by,
+    };
+  });
+  const turns = listConditions(object)
+    .filter(({ type }) => type === (of.resource.kind === 'Member' ? 'Online' : 'Ready'))
+    .map(({ type, status, message: text, lastTransitionTime }): Moment => {
+      const atMs = Date.parse(lastTransitionTime);
+      if (status === 'True') return { atMs, of, tone: 'good', title: type, text };
+      return { atMs, of, tone: 'bad', title: `Not ${type.toLowerCase()}`, text, isOutage: type === 'Online' };
+    });
+  const atMs = Date.parse(object.metadata.creationTimestamp ?? '');
+  return [{ atMs, of, tone: 'idle', title: 'Created', text: '' }, ...writes, ...turns];
+}

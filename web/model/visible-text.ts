@@ -1,0 +1,11 @@
+const mostCharacters = 10_000;
+// Control characters but tab and line feed, and those that change the direction of what follows or hide in it.
+const unseen = /[\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]/g;
+
+/** A text that anybody may have written, so that it reads as what it is and cannot stall the page. */
+export function toVisibleText(text: string): string {
+  const shown = text
+    .slice(0, mostCharacters + 1)
+    .replace(unseen, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return shown.length > mostCharacters ? `${shown.slice(0, mostCharacters - 1)}…` : shown;
+}

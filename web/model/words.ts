@@ -1,0 +1,84 @@
+import { sayBytes } from '../../src/api/quantity.ts';
+
+export function pluralOf(word: string): string {
+  return word.replace(/(?<![aeiou])y$/, 'ie').replace(/s$/, 'se') + 's';
+}
+
+/** `1 member`, `1,200 instances`. */
+export function count(amount: number, one: string, many = pluralOf(one)): string {
+  return `${amount.toLocaleString('en')} ${amount === 1 ? one : many}`;
+}
+
+export function formatSize(bytes: number | undefined): string {
+  return bytes === undefined ? '' : sayBytes(Math.round(bytes)).replace(/(?<=\d)(?=[A-Z])/, ' ');
+}
+
+/** 100 % is one processor. */
+export function formatCpu(cpuCount: number | undefined): string {
+  return cpuCount === undefined ? '' : `${Math.round(cpuCount * 100)} %`;
+}
+
+const spans = [
+  ['y', 31_557_600],
+  ['d', 86_400],
+  ['h', 3_600],
+  ['min', 60],
+] as const;
+
+/** `5 min`, in the largest unit that fits. */
+export function formatSpan(ms: number): string {
+  const seconds = Math.abs(ms) / 1_000;
+  const [unit, length] = spans.find(([, one]) => seconds >= one) ?? ['s', 1];
+  return `${Math.floor(seconds / length)} ${unit}`;
+}
+
+export function formatTime(atMs: number): string {
+  return new Date(atMs).toLocaleTimeString('en-GB');
+}
+
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+const abbreviations = new Map(
+  'ACLs ACME BGP CA CPU CPUs DHCP DNS GPU GPUs ID IPv4 IPv6 MTU NAT NIC OIDC OVN PCI TPM URL USB VLAN'
+    .split(' ')
+    .map((word) => [word.toLowerCase(), word]),
+);
+
+/** `Storage pool` for `StoragePool`, `Network ACL` for `NetworkACL`. */
+export function spellOut(name: string): string {
+  const spaced = name.replace(/(?<=[a-z\d])(?=[A-Z])/g, ' ');
+  const words = spaced
+    .split(' ')
+    .map(
+      (word) => abbreviations.get(word.toLowerCase()) ?? (/^.[A-Z]/.test(word) ? word : word.toLowerCase()),
+    );
+  return capitalize(words.join(' '));
+}
+
+/** The same in the middle of a sentence. */
+export function spellWithin(name: string): string {
+  return spellOut(name).replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase());
+}
+
+/** A value of a field, in one text. */
+export function formatValue(value: unknown): string {
+  if (value === undefined) return '';
+  if (typeof value === 'string') return value;
+  const isPlainList =
+    Array.isArray(value) && value.length > 0 && value.every((one) => typeof one !== 'object');
+  return isPlainList ? value.join(', ') : JSON.stringify(value);
+}
+
+/** A command line that a shell reads back as these words. */
+export function formatCommand(words: readonly string[]): string {
+  const quote = (word: string): string =>
+    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+  return words.map(quote).join(' ');
+}
+
+/** Sorts as people count: `web-2` before `web-10`. */
+export function toSortKey(text: string): string {
+  return text.slice(0, 400).replace(/\d+/g, (digits) => digits.padStart(12, '0'));
+}

@@ -1,0 +1,176 @@
+import { Ellipsis, Pencil, Trash2 } from 'lucide';
+
+import { gitRepositoryLabel } from '../../src/api/git.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { formatKey } from '../../src/api/resource.ts';
+import { navigate, pathname } from '../api/address.ts';
+import { listUsers } from '../api/relations.ts';
+import { findObstacle } from '../api/rights.ts';
+import { remove } from '../api/write.ts';
+import { referTo, type AnyResource } from '../model/kinds.ts';
+import { linkTo, linkToList } from '../model/links.ts';
+import { count, spellWithin } from '../model/words.ts';
+import { ask } from '../widgets/ask.tsx';
+import { Button } from '../widgets/button.tsx';
+import { openMenu, type MenuItem } from '../widgets/menu.tsx';
+import { Notice } from '../widgets/parts.tsx';
+import { tell } from '../widgets/toasts.tsx';
+import { forEach, nameAll } from './change.ts';
+import type { Action, Some, View } from './view.ts';
+
+/** What can be done to these objects, each for those of them to which it applies. */
+export function listOffers(
+  view: View,
+  objects: readonly KubernetesObject[],
+  isWanted: (action: Action<KubernetesObject>) => boolean = () => true,
+): readonly MenuItem[] {
+  const all = [
+    ...(view.actions ?? []),
+    editing(view),
+    ...(view.hasOwnRemoval === true ? [] : [deleting(view)]),
+  ];
+  return all.filter(isWanted).flatMap((action) => {
+    const [first, ...rest] = objects.filter((object) => action.applies?.(object) ?? true);
+    if (first === undefined || (objects.length > 1 && action.isForMany !== true)) return [];
+    const { label, icon, key, isDanger, right } = action;
+    const { name, namespace } = first.metadata;
+    const whyNot =
+      findObstacle({ resource: view.resource, ...right, name, namespace }) ?? action.whyNot?.(first);
+    return [{ label, icon, key, isDanger, whyNot, run: () => action.run([first, ...rest]) }];
+  });
+}
+
+export function findKeyAction(
+  view: View,
+  objects: readonly KubernetesObject[],
+  key: string,
+): (() => unknown) | undefined {
+  const offer = listOffers(view, objects, (action) => action.key === key)[0];
+  const whyNot = offer?.whyNot;
+  return whyNot === undefined ? offer?.run : () => tell({ text: whyNot });
+}
+
+interface ActionsProps {
+  readonly view: View;
+  readonly objects: Some<KubernetesObject>;
+  /** In a row: icons, whose labels name the object. */
+  readonly isCompact?: boolean;
+  readonly more?: readonly MenuItem[];
+}
+
+export function Actions({ view, objects, isCompact = false, more = [] }: ActionsProps) {
+  const whose = isCompact ? ` ${nameAll(objects)}` : '';
+  const look = isCompact ? 'quiet' : undefined;
+  return (
+    <>
+      {listOffers(view, objects, ({ isProminent }) => isProminent === true).map(
+        ({ label, icon, whyNot, run }) => (
+          <Button
+            key={label}
+            label={label + whose}
+            icon={icon}
+            isIconOnly={isCompact}
+            look={look}
+            whyNot={whyNot}
+            onPress={run}
+          />
+        ),
+      )}
+      <Button
+        label={`More for ${nameAll(objects)}`}
+        icon={Ellipsis}
+        isIconOnly
+        opensMenu
+        look={look}
+        onPress={(button) => openMenu(button, () => [...more, ...listOffers(view, objects)])}
+      />
+    </>
+  );
+}
+
+/** `-n NAMESPACE`, where it has one. */
+export function inNamespace({ metadata: { namespace } }: KubernetesObject): readonly string[] {
+  return namespace === undefined ? [] : ['-n', namespace];
+}
+
+/** A command for them all, where they are few and in one namespace. */
+export function commandFor(objects: Some<KubernetesObject>, ...words: readonly string[]) {
+  const [first] = objects;
+  if (objects.length > 10 || objects.some(({ metadata }) => metadata.namespace !== first.metadata.namespace))
+    return {};
+  return {
+    command: () => [...words, ...objects.map(({ metadata }) => metadata.name), ...inNamespace(first)],
+  };
+}
+
+function editing({ resource }: View): Action<KubernetesObject> {
+  return {
+    ...{ label: 'Edit', icon: Pencil, key: 'e', right: { verb: 'patch' } },
+    run: ([object]) => navigate(linkTo(referTo(resource, object), 'yaml')),
+  };
+}
+
+function deleting({ resource, loses }: View): Action<KubernetesObject> {
+  const run = (objects: Some<KubernetesObject>): void => {
+    const mustBe = objects.length === 1 ? objects[0].metadata.name : `delete ${objects.length}`;
+    ask({
+      title: `Delete ${nameAll(objects)}?`,
+      text: <Consequences resource={resource} objects={objects} loses={loses} />,
+      prompts: loses === undefined ? [] : [{ name: 'name', label: `Type “${mustBe}” to go on`, mustBe }],
+      confirm: 'Delete',
+      isDanger: true,
+      ...commandFor(objects, 'kubectl', 'delete', resource.plural),
+      async run() {
+        await forEach(objects, (object) => remove(resource, object));
+        tell({ text: `Deleting ${nameAll(objects)}.` });
+        const page = linkTo(referTo(resource, objects[0]));
+        if (`${pathname.peek()}/`.startsWith(`${page}/`)) navigate(linkToList(resource));
+      },
+    });
+  };
+  return {
+    label: 'Delete',
+    icon: Trash2,
+    key: 'Delete',
+    right: { verb: 'delete' },
+    isForMany: true,
+    isDanger: true,
+    run,
+  };
+}
+
+interface ConsequencesProps {
+  readonly resource: AnyResource;
+  readonly objects: Some<KubernetesObject>;
+  readonly loses: string | undefined;
+}
+
+const mostNames = 8;
+
+function Consequences({ resource, objects, loses }: ConsequencesProps) {
+  const users =
+    objects.length > mostNames ? [] : objects.flatMap((object) => listUsers(referTo(resource, object)));
+  const repository = objects.map(({ metadata }) => metadata.labels?.[gitRepositoryLabel]).find(Boolean);
+  const some = (names: readonly string[]): string =>
+    names.slice(0, mostNames).join(', ') + (names.length > mostNames ? ', …' : '');
+  return (
+    <>
+      {objects.length > 1 && <p>{some(objects.map(({ metadata }) => metadata.name))}</p>}
+      <p>
+        {loses === undefined ? 'This cannot be undone.' : `This destroys ${loses}, and cannot be undone.`}
+      </p>
+      {[...Map.groupBy(users, (one) => one.resource.kind)].map(([kind, own]) => (
+        <Notice key={kind} tone="warn">
+          It concerns {count(own.length, spellWithin(kind))}:{' '}
+          {some(
+            own.map((one) => (one.namespace === objects[0].metadata.namespace ? one.name : formatKey(one))),
+          )}
+          .
+        </Notice>
+      ))}
+      {repository !== undefined && (
+        <Notice tone="warn">While it is in the Git repository {repository}, it is made anew.</Notice>
+      )}
+    </>
+  );
+}

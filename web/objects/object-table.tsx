@@ -1,0 +1,212 @@
+import { useSignal, type Signal } from '@preact/signals';
+import { ArrowDown, ArrowUp, PanelRight } from 'lucide';
+import { Component } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { keyOf } from '../../src/api/resource.ts';
+import { setQuery } from '../api/address.ts';
+import type { Row } from '../model/rows.ts';
+import { Icon } from '../widgets/icon.tsx';
+import { useKeys } from '../widgets/keys.ts';
+import { Actions, findKeyAction } from './actions.tsx';
+import type { Column, View } from './view.ts';
+
+// As in lists.css. All rows are of one height, so that only those in sight have to exist.
+const rowPixels = 48;
+const spareRows = 4;
+
+interface TableProps {
+  readonly view: View;
+  readonly title: string;
+  readonly rows: readonly Row<KubernetesObject>[];
+  /** The same array for as long as they are the same columns. */
+  readonly columns: readonly Column<KubernetesObject>[];
+  readonly sort: string;
+  readonly openKey: string;
+  /** By uid: a namesake that is made meanwhile was not chosen. */
+  readonly selection: Signal<ReadonlySet<string | undefined>>;
+  readonly selected: readonly KubernetesObject[];
+}
+
+export function ObjectTable({ view, title, rows, columns, sort, openKey, selection, selected }: TableProps) {
+  const { scroller, start, end } = useWindow(rows.length);
+  const objectCount = rows.reduce((sum, { kind }) => sum + (kind === 'object' ? 1 : 0), 0);
+  const listObjects = () => rows.flatMap((row) => (row.kind === 'object' ? [row.object] : []));
+  useRowKeys({ view, rows, selection, selected }, scroller);
+  const spacer = (count: number) =>
+    count > 0 && <tr aria-hidden="true" style={{ height: `${count * rowPixels}px` }} />;
+  return (
+    <div ref={scroller} class="table-scroller">
+      <table class="objects" aria-label={title} aria-rowcount={rows.length + 1}>
+        <thead>
+          <tr aria-rowindex={1}>
+            <td class="pick">
+              <input
+                type="checkbox"
+                aria-label="Select all"
+                checked={objectCount > 0 && selected.length === objectCount}
+                onChange={({ currentTarget: { checked } }) =>
+                  (selection.value = new Set(
+                    checked ? listObjects().map(({ metadata }) => metadata.uid) : [],
+                  ))
+                }
+              />
+            </td>
+            {columns.map((column) => (
+              <Head key={column.key} column={column} sort={sort} />
+            ))}
+            <th class="row-actions" style={{ width: `${1.25 + 2 * countButtons(view)}rem` }}>
+              <span class="unseen">Actions</span>
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {spacer(start)}
+          {rows.slice(start, end).map((row, offset) =>
+            row.kind === 'group' ? (
+              <tr key={`group ${row.title}`} class="group" aria-rowindex={start + offset + 2}>
+                <th colSpan={columns.length + 2} scope="rowgroup">
+                  {row.title} <span class="count">{row.count}</span>
+                </th>
+              </tr>
+            ) : (
+              <ObjectRow
+                key={keyOf(row.object)}
+                {...{ view, columns, selection, object: row.object, index: start + offset }}
+                isOpen={keyOf(row.object) === openKey}
+              />
+            ),
+          )}
+          {spacer(rows.length - end)}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+/** Of two that exclude each other, such as start and stop, one shows. */
+function countButtons({ actions = [] }: View): number {
+  return 1 + Math.min(3, actions.filter(({ isProminent }) => isProminent).length);
+}
+
+function useWindow(rowCount: number) {
+  const scroller = useRef<HTMLDivElement>(null);
+  const first = useSignal(0);
+  const shown = useSignal(Math.ceil(innerHeight / rowPixels));
+  useLayoutEffect(() => {
+    const element = scroller.current;
+    if (element === null) return undefined;
+    element.onscroll = () => (first.value = Math.floor(element.scrollTop / rowPixels));
+    const observer = new ResizeObserver(() => (shown.value = Math.ceil(element.clientHeight / rowPixels)));
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
+  const start = Math.max(0, Math.min(first.value, rowCount - shown.value) - spareRows);
+  return { scroller, start, end: Math.min(rowCount, start + shown.value + 2 * spareRows) };
+}
+
+function Head({
+  column: { key, title, width, isNumber },
+  sort,
+}: {
+  readonly column: Column<KubernetesObject>;
+  readonly sort: string;
+}) {
+  const order = sort === key ? 'ascending' : sort === `-${key}` ? 'descending' : undefined;
+  return (
+    <th
+      scope="col"
+      class={isNumber === true ? 'number' : ''}
+      style={width === undefined ? {} : { width: `${width}rem` }}
+      aria-sort={order}
+    >
+      <button onClick={() => setQuery({ sort: order === 'ascending' ? `-${key}` : key })}>
+        {title}
+        {order !== undefined && <Icon of={order === 'ascending' ? ArrowUp : ArrowDown} />}
+      </button>
+    </th>
+  );
+}
+
+function toggle(selection: TableProps['selection'], { metadata: { uid } }: KubernetesObject): void {
+  selection.value = selection.peek().symmetricDifference(new Set([uid]));
+}
+
+interface RowProps extends Pick<TableProps, 'columns' | 'selection' | 'view'> {
+  readonly object: KubernetesObject;
+  readonly index: number;
+  readonly isOpen: boolean;
+}
+
+/** A class, for only that can decline to be drawn again when the list moves around it. */
+class ObjectRow extends Component<RowProps> {
+  override shouldComponentUpdate(next: RowProps): boolean {
+    return (['object', 'index', 'isOpen', 'columns'] as const).some((key) => next[key] !== this.props[key]);
+  }
+
+  override render() {
+    return <RowCells {...this.props} />;
+  }
+}
+
+function RowCells({ view, columns, selection, object, index, isOpen }: RowProps) {
+  const isSelected = selection.value.has(object.metadata.uid);
+  const lookInside = (): void => setQuery({ open: isOpen ? '' : keyOf(object) });
+  return (
+    <tr
+      class={isOpen || isSelected ? 'marked' : ''}
+      aria-rowindex={index + 2}
+      onClick={({ target }) => {
+        const isPlain = target instanceof Element && target.closest('a, button, input') === null;
+        if (isPlain && getSelection()?.isCollapsed !== false) lookInside();
+      }}
+    >
+      <td class="pick">
+        <input
+          type="checkbox"
+          aria-label={`Select ${object.metadata.name}`}
+          checked={isSelected}
+          onChange={() => toggle(selection, object)}
+        />
+      </td>
+      {columns.map((column) => (
+        <td key={column.key} class={column.isNumber === true ? 'number' : ''}>
+          {column.draw === undefined ? column.text(object) : column.draw(object)}
+        </td>
+      ))}
+      <td class="row-actions">
+        <Actions
+          view={view}
+          objects={[object]}
+          isCompact
+          more={[{ label: 'Look inside', icon: PanelRight, key: 'o', run: lookInside }]}
+        />
+      </td>
+    </tr>
+  );
+}
+
+/** j and k move the focus from row to row. Other keys act on the selection, or else on the row with the focus. */
+function useRowKeys(
+  { view, rows, selection, selected }: Pick<TableProps, 'rows' | 'selected' | 'selection' | 'view'>,
+  scroller: { readonly current: HTMLElement | null },
+): void {
+  useKeys((key) => {
+    const focused = document.activeElement?.closest('.objects tbody tr');
+    const index = focused ? Number(focused.ariaRowIndex) - 2 : -1;
+    const step = { j: 1, k: -1, ...(focused && { ArrowDown: 1, ArrowUp: -1 }) }[key];
+    if (step !== undefined) {
+      const next = rows[index + step]?.kind === 'group' ? index + 2 * step : index + step;
+      const tr = scroller.current?.querySelector(
+        focused ? `[aria-rowindex="${next + 2}"]` : 'tbody tr:has(a)',
+      );
+      return () => (tr?.querySelector('a') ?? tr?.querySelector('input'))?.focus();
+    }
+    const row = rows[index] ?? (rows.length === 1 ? rows[0] : undefined);
+    const object = row?.kind === 'object' ? row.object : undefined;
+    if (object !== undefined && key === 'x') return () => toggle(selection, object);
+    if (object !== undefined && key === 'o') return () => setQuery({ open: keyOf(object) });
+    return findKeyAction(view, selected.length > 0 || object === undefined ? selected : [object], key);
+  });
+}

@@ -1,0 +1,136 @@
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { valueAt } from '../../src/base/json-object.ts';
+import { findCauses, listUsers, needsOf, standingAt } from '../api/relations.ts';
+import { listFineChanges } from '../model/changes.ts';
+import { identify, referTo, type Reference } from '../model/kinds.ts';
+import { linkToList } from '../model/links.ts';
+import { listConditions, standingOf } from '../model/standing.ts';
+import { capitalize, formatValue, spellOut } from '../model/words.ts';
+import { Ago, Badge, Card, Dot, Facts, Notice, ObjectLink, SmallTable } from '../widgets/parts.tsx';
+import type { View } from './view.ts';
+
+interface OverviewProps {
+  readonly view: View;
+  readonly object: KubernetesObject;
+}
+
+export function Overview({ view, object }: OverviewProps) {
+  const conditions = listConditions(object);
+  return (
+    <div class="cards">
+      <Why object={object} />
+      {view.drawCards?.(object)}
+      <About view={view} object={object} />
+      <Relations view={view} object={object} />
+      {conditions.length > 0 && (
+        <Card title="Conditions" isWide>
+          <SmallTable
+            heads={['Condition', 'Holds', 'Because', 'Since']}
+            rows={conditions.map(({ type, status, reason, message, lastTransitionTime }) => [
+              type,
+              status,
+              message || reason,
+              <Ago at={lastTransitionTime} />,
+            ])}
+          />
+        </Card>
+      )}
+    </div>
+  );
+}
+
+/** Its own reason, then that of what it waits for, and so on to the first cause. */
+function Why({ object }: { readonly object: KubernetesObject }) {
+  const { tone, reason } = standingOf(object);
+  if (reason === undefined) return null;
+  const causes = findCauses(object);
+  // Many reasons end with that of their cause, which has the next line.
+  const before = (text = '', index: number): string => {
+    const told = `: ${causes[index]?.standing.reason ?? '\0'}`;
+    return text.endsWith(told) ? text.slice(0, -told.length) : text;
+  };
+  return (
+    <section class="wide" aria-label="Why">
+      <Notice tone={tone}>
+        <ol class="chain">
+          <li>{capitalize(before(reason, 0))}</li>
+          {causes.map(({ reference, standing }, index) => (
+            <li key={identify(reference)}>
+              {spellOut(reference.resource.kind)} <ObjectLink to={reference} /> <Badge standing={standing} />{' '}
+              {before(standing.reason, index + 1)}
+            </li>
+          ))}
+        </ol>
+      </Notice>
+    </section>
+  );
+}
+
+const mostFacts = 60;
+
+/** For a kind without cards of its own, each field that is set. */
+function About({ view, object }: OverviewProps) {
+  const { apiVersion: _apiVersion, kind: _kind, metadata, ...rest } = object;
+  const description = valueAt(rest, ['spec', 'description']);
+  const fields = view.drawCards === undefined ? listFineChanges({}, rest) : [];
+  const labels = Object.entries(metadata.labels ?? {}).map((pair) => pair.join('='));
+  return (
+    <Card title="About">
+      <Facts
+        facts={[
+          ['Namespace', metadata.namespace],
+          ['Description', fields.length === 0 && formatValue(description)],
+          ['Created', <Ago at={metadata.creationTimestamp} />],
+          [
+            'Labels',
+            labels.length > 0 && (
+              <span class="chips">
+                {labels.map((label) => (
+                  <a key={label} class="chip" href={linkToList(view.resource, { q: `label:${label}` })}>
+                    {label}
+                  </a>
+                ))}
+              </span>
+            ),
+          ],
+          ...fields
+            .filter(({ path }) => !['conditions', 'observedGeneration'].includes(path[1] ?? ''))
+            .slice(0, mostFacts)
+            .map(({ path, after }) => [path.join('.').replace(/^spec\./, ''), formatValue(after)] as const),
+        ]}
+      />
+    </Card>
+  );
+}
+
+const mostRelated = 12;
+
+function Relations({ view, object }: OverviewProps) {
+  const [needs, users] = [needsOf(object), listUsers(referTo(view.resource, object))];
+  if (needs.length + users.length === 0) return null;
+  const side = (title: string, references: readonly Reference[]) =>
+    references.length > 0 && (
+      <div>
+        <h3>{title}</h3>
+        <ul aria-label={title}>
+          {references.slice(0, mostRelated).map((reference) => (
+            <li key={identify(reference)}>
+              <Dot tone={standingAt(reference).tone} />
+              <span class="muted">{spellOut(reference.resource.kind)}</span> <ObjectLink to={reference} />
+            </li>
+          ))}
+          {references.length > mostRelated && (
+            <li class="muted">and {references.length - mostRelated} more</li>
+          )}
+        </ul>
+      </div>
+    );
+  return (
+    <Card title="What belongs together">
+      <div class="relations">
+        {side('Needs', needs)}
+        {side('Used by', users)}
+      </div>
+    </Card>
+  );
+}

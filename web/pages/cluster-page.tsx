@@ -1,0 +1,170 @@
+import { allocatableOf } from '../../src/api/allocatable.ts';
+import { events } from '../../src/api/builtin.ts';
+import type { Instance } from '../../src/api/generated/instance.ts';
+import type { Member } from '../../src/api/generated/member.ts';
+import { instances, members, storagePools } from '../../src/api/generated/resources.ts';
+import { namespace } from '../api/namespace.ts';
+import { listObjects } from '../api/objects.ts';
+import { problems, type Problem } from '../api/relations.ts';
+import { session } from '../api/session.ts';
+import { usageOf } from '../api/usage.ts';
+import { referTo } from '../model/kinds.ts';
+import { linkToList, linkToPage } from '../model/links.ts';
+import { standingOf, type Tone } from '../model/standing.ts';
+import { timeOf } from '../model/time-line.ts';
+import { count, formatCpu, formatSize, spellOut } from '../model/words.ts';
+import { stateColumn } from '../objects/columns.tsx';
+import { Involved } from '../views/event-view.tsx';
+import { PoolFill } from '../views/storage/pool-views.tsx';
+import { Loading } from '../widgets/lazy.tsx';
+import { Ago, Badge, Card, Dot, Facts, Meter, ObjectLink, PageHead, SmallTable } from '../widgets/parts.tsx';
+import { ClusterMap } from './cluster-map.tsx';
+
+export function ClusterPage() {
+  const [all, placed] = [listObjects(members), listObjects(instances, namespace.value)];
+  if (!all.isLoaded || !placed.isLoaded)
+    return (
+      <div class="page">
+        <PageHead title="Cluster" />
+        <Loading />
+      </div>
+    );
+  const { tone, text } = sumUp(all.items, placed.items);
+  const found = problems.value;
+  return (
+    <div class="page">
+      <PageHead title="Cluster" />
+      <p class="headline">
+        <Dot tone={tone} /> {text}
+      </p>
+      <div class="cards">
+        {found.length > 0 && (
+          <Card
+            title="Problems"
+            isWide
+            more={found.length > 5 && <a href={linkToPage('problems')}>All {found.length}</a>}
+          >
+            <ProblemTable found={found.slice(0, 5)} />
+          </Card>
+        )}
+        {all.items.length > 0 && <ClusterMap all={all.items} placed={placed.items} />}
+        {all.items.length > 0 && <Capacity all={all.items} />}
+        <LastChanges />
+      </div>
+    </div>
+  );
+}
+
+/** Of members only to those who may see them. */
+function sumUp(
+  all: readonly Member[],
+  placed: readonly Instance[],
+): { readonly tone: Tone; readonly text: string } {
+  if (session.value?.hasQuorum === false)
+    return { tone: 'bad', text: 'The cluster has no quorum. This is how it was when it last had one.' };
+  const away = all.filter((one) => standingOf(one).tone === 'bad').length;
+  const running = placed.filter(({ status }) => status?.state === 'Running').length;
+  const open = problems.value.length;
+  const parts = [
+    ...(all.length === 0
+      ? []
+      : [`${(all.length - away).toLocaleString('en')} of ${count(all.length, 'member')} online`]),
+    `${running.toLocaleString('en')} of ${count(placed.length, 'instance')} running`,
+  ];
+  const verdict = open === 0 ? 'All is well' : count(open, 'thing needs', 'things need') + ' a look';
+  return { tone: away > 0 ? 'bad' : open > 0 ? 'warn' : 'good', text: `${verdict}: ${parts.join(', ')}.` };
+}
+
+function ProblemTable({ found }: { readonly found: readonly Problem[] }) {
+  return (
+    <div class="problems">
+      <SmallTable
+        heads={['What', 'Why']}
+        rows={found.slice(0, 200).map(({ resource, object }) => [
+          <>
+            <span class="muted">{spellOut(resource.kind)}</span> <ObjectLink to={referTo(resource, object)} />
+          </>,
+          stateColumn.draw?.(object),
+        ])}
+        empty="Nothing needs a look."
+      />
+    </div>
+  );
+}
+
+export function ProblemsPage() {
+  const found = problems.value;
+  const more = found.length > 200 && (
+    <a href={linkToList(instances, { q: 'is:problem' })}>All instances with a problem</a>
+  );
+  return (
+    <div class="page">
+      <PageHead title="Problems" note={<span class="count">{found.length}</span>} />
+      <Card title="Causes first" more={more}>
+        <ProblemTable found={found} />
+      </Card>
+    </div>
+  );
+}
+
+function Capacity({ all }: { readonly all: readonly Member[] }) {
+  const measured = all.filter((member) => usageOf(member) !== undefined);
+  const sumOf = (read: (member: Member) => number | undefined): number =>
+    measured.reduce((sum, one) => sum + (read(one) ?? 0), 0);
+  const [cpus, busy] = [sumOf((one) => allocatableOf(one).cpus), sumOf((one) => usageOf(one)?.cpuCount)];
+  const [bytes, used] = [
+    sumOf(({ status }) => status?.capacity?.memoryBytes),
+    sumOf((one) => usageOf(one)?.memoryBytes),
+  ];
+  return (
+    <Card title="Capacity">
+      <Facts
+        facts={[
+          [
+            'CPU',
+            cpus > 0 && (
+              <Meter
+                label="CPU"
+                share={busy / cpus}
+                text={`${formatCpu(busy / cpus)} of ${count(cpus, 'CPU')}`}
+              />
+            ),
+          ],
+          [
+            'Memory',
+            bytes > 0 && (
+              <Meter
+                label="Memory"
+                share={used / bytes}
+                text={`${formatSize(used)} of ${formatSize(bytes)}`}
+              />
+            ),
+          ],
+          ...listObjects(storagePools).items.map(
+            (pool) => [`Pool ${pool.metadata.name}`, <PoolFill pool={pool} />] as const,
+          ),
+        ]}
+      />
+    </Card>
+  );
+}
+
+function LastChanges() {
+  const timed = listObjects(events, namespace.value).items.map((event) => ({ event, atMs: timeOf(event) }));
+  return (
+    <Card title="Last changes" more={<a href={linkToList(events)}>All events</a>}>
+      <SmallTable
+        heads={['Object', 'What', 'When']}
+        rows={timed
+          .sort((a, b) => b.atMs - a.atMs)
+          .slice(0, 6)
+          .map(({ event, atMs }) => [
+            <Involved event={event} />,
+            <Badge standing={standingOf(event)} />,
+            <Ago at={atMs} />,
+          ])}
+        empty="Nothing has happened lately."
+      />
+    </Card>
+  );
+}

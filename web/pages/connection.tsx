@@ -1,0 +1,79 @@
+import { computed } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+
+import { members } from '../../src/api/generated/resources.ts';
+import { listObjects, staleSinceMs } from '../api/objects.ts';
+import { session, silentSinceMs } from '../api/session.ts';
+import { formatTime } from '../model/words.ts';
+import { Button } from '../widgets/button.tsx';
+import { Dot } from '../widgets/parts.tsx';
+import { tell } from '../widgets/toasts.tsx';
+
+const notLiveSinceMs = computed(() =>
+  Math.min(silentSinceMs.value ?? Infinity, ...staleSinceMs.value.values()),
+);
+
+/** Whether what the page shows is how things are now, and who says so. */
+export function Pulse() {
+  const { member = '', hasQuorum = true } = session.value ?? {};
+  const told = useRef(member);
+  useEffect(() => {
+    if (told.current !== member)
+      tell({
+        text: `${told.current} does not answer, or has lost the others. The page goes on with ${member}.`,
+        stays: true,
+      });
+    told.current = member;
+  }, [member]);
+  const isLive = notLiveSinceMs.value === Infinity;
+  return (
+    <span class="pulse" role="status" aria-label="Connection">
+      <Dot tone={!isLive ? 'bad' : hasQuorum ? 'good' : 'warn'} />
+      {isLive
+        ? `${hasQuorum ? 'Live' : 'Read-only'} · ${member}`
+        : `Not live since ${formatTime(notLiveSinceMs.value)}`}
+    </span>
+  );
+}
+
+/** What concerns every view, in a sentence with what helps. */
+export function Banner() {
+  const { member = '', version = '', hasQuorum = true, isForwarded = false } = session.value ?? {};
+  const loadedVersion = useRef(version).current;
+  const known = listObjects(members).items;
+  if (silentSinceMs.value !== undefined) {
+    const others = isForwarded
+      ? []
+      : known.filter(({ metadata, status }) => metadata.name !== member && status?.state === 'Online');
+    return (
+      <p class="notice bad banner" role="alert">
+        {isForwarded ? 'No member answers, or “muster ui” has ended.' : `${member} does not answer.`} This is
+        what was last heard; the page keeps trying.
+        {others.slice(0, 4).map(({ metadata: { name }, spec }) => (
+          <a key={name} href={`https://${spec.address}${location.pathname}${location.search}`}>
+            Go on at {name}
+          </a>
+        ))}
+      </p>
+    );
+  }
+  if (!hasQuorum) {
+    const voters = known
+      .filter(({ status }) => status?.databaseRole === 'voter')
+      .map(({ metadata }) => metadata.name);
+    return (
+      <p class="notice warn banner" role="alert">
+        The cluster has no quorum: instances run on, and nothing can be changed. {member} has to reach most of
+        the voters
+        {voters.length > 0 && ` (${voters.join(', ')})`}. If they are lost for good, see
+        docs/disaster-recovery.md.
+      </p>
+    );
+  }
+  if (version === loadedVersion) return null;
+  return (
+    <p class="notice busy banner" role="status">
+      {member} runs Muster {version} now. <Button label="Reload the page" onPress={() => location.reload()} />
+    </p>
+  );
+}

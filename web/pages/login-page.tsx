@@ -1,0 +1,76 @@
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+
+import { webPaths, type SessionState } from '../../src/api/web-session.ts';
+import { describeError, withQuery } from '../api/request.ts';
+import { signIn } from '../api/session.ts';
+import { capitalize } from '../model/words.ts';
+import { Button, Command } from '../widgets/button.tsx';
+import { Logo } from './logo.tsx';
+
+/** It stands in place of the view and leaves the address alone, so that afterwards the person is where they were. */
+export function LoginPage({
+  state,
+  error,
+}: {
+  readonly state: SessionState;
+  readonly error: string | undefined;
+}) {
+  const [token, refusal] = [useSignal(''), useSignal<string | undefined>(undefined)];
+  useEffect(() => void (document.title = 'Sign in · Muster'), []);
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    signIn({ token: token.value.trim() }).catch(
+      (failure: unknown) => (refusal.value = describeError(failure)),
+    );
+  };
+  const problem = refusal.value ?? error;
+  return (
+    <main class="login stack">
+      <Logo />
+      <h1>Sign in</h1>
+      {problem !== undefined && (
+        <p class="notice bad" role="alert">
+          {capitalize(problem)}
+        </p>
+      )}
+      {!state.hasQuorum && (
+        <p class="notice warn">
+          The cluster has no quorum, and until it has, nobody can sign in here. “muster ui” works all the
+          same.
+        </p>
+      )}
+      <p>Where you have a kubeconfig, this opens the page signed in:</p>
+      <Command text="muster ui" />
+      {state.isForwarded !== true && (
+        <>
+          <p>On a host without a browser, this prints a link that is good once:</p>
+          <Command text="muster ui --link" />
+          {state.hasOidc && (
+            <a
+              class="button primary"
+              target="_self"
+              href={withQuery(webPaths.signOn, { next: location.pathname + location.search })}
+            >
+              Single sign-on
+            </a>
+          )}
+          <form class="field" onSubmit={submit}>
+            <label for="token">Or paste a token</label>
+            <div class="adder">
+              <input
+                id="token"
+                type="password"
+                autocomplete="off"
+                required
+                onInput={({ currentTarget }) => (token.value = currentTarget.value)}
+              />
+              <Button label="Sign in" />
+            </div>
+          </form>
+        </>
+      )}
+      <p class="hint">Member {state.member}</p>
+    </main>
+  );
+}

@@ -1,0 +1,152 @@
+import { useSignal } from '@preact/signals';
+import { ArrowRight, type IconNode } from 'lucide';
+import { useLayoutEffect } from 'preact/hooks';
+
+import * as kinds from '../../src/api/generated/resources.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { navigate } from '../api/address.ts';
+import { namespace } from '../api/namespace.ts';
+import { listObjects } from '../api/objects.ts';
+import { referTo, type AnyResource } from '../model/kinds.ts';
+import { linkTo, linkToPage } from '../model/links.ts';
+import { spellOut } from '../model/words.ts';
+import { listOffers } from '../objects/actions.tsx';
+import { listMakers } from '../objects/object-list.tsx';
+import type { View } from '../objects/view.ts';
+import { findView, places, sections } from '../views/sections.ts';
+import { closeDialog, Dialog } from '../widgets/dialog.tsx';
+import { Icon } from '../widgets/icon.tsx';
+import { stepBy } from '../widgets/menu.tsx';
+import { attempt, tell } from '../widgets/toasts.tsx';
+
+interface Hit {
+  readonly label: string;
+  readonly note?: string | undefined;
+  readonly icon?: IconNode | undefined;
+  readonly whyNot?: string | undefined;
+  readonly run: () => unknown;
+}
+
+const mostHits = 12;
+const searched: readonly AnyResource[] = [
+  kinds.instances,
+  kinds.members,
+  kinds.images,
+  kinds.profiles,
+  kinds.storagePools,
+  kinds.storageVolumes,
+  kinds.networks,
+];
+
+/** A whole name first, then those that begin so, then those that have it anywhere. */
+function findObjects(text: string): readonly { readonly view: View; readonly object: KubernetesObject }[] {
+  const rankOf = ({ metadata: { name } }: KubernetesObject): number =>
+    name === text ? 0 : name.startsWith(text) ? 1 : 2;
+  return searched
+    .flatMap((resource) => {
+      const view = findView(resource) ?? { resource };
+      const { items } = listObjects(resource, namespace.value);
+      return items.filter(({ metadata }) => metadata.name.includes(text)).map((object) => ({ view, object }));
+    })
+    .sort((a, b) => rankOf(a.object) - rankOf(b.object))
+    .slice(0, mostHits);
+}
+
+function describe({ kind, metadata }: KubernetesObject): string {
+  return spellOut(kind) + (metadata.namespace === undefined ? '' : ` in ${metadata.namespace}`);
+}
+
+/** `web` finds an object or a page; `sh web` and `evacuate n1` do something to one. */
+function findHits(input: string): readonly Hit[] {
+  const text = input.trim().toLowerCase();
+  const words = text.split(/\s+/);
+  const verb = words.slice(0, -1).join(' ');
+  const deeds = (verb === '' ? [] : findObjects(words.at(-1) ?? '')).flatMap(({ view, object }) =>
+    listOffers(view, [object], ({ label }) => label.toLowerCase().startsWith(verb)).map((offer) => ({
+      ...offer,
+      label: `${offer.label} ${object.metadata.name}`,
+      note: describe(object),
+    })),
+  );
+  const others = [
+    { label: 'Problems', href: linkToPage('problems') },
+    { label: 'Apply YAML', href: linkToPage('apply') },
+    { label: 'Account and keys', href: linkToPage('account') },
+  ];
+  const pages: readonly Hit[] = [
+    ...sections.map(({ title, icon, places: [first] }) => ({
+      label: title,
+      icon,
+      run: () => navigate(first?.href ?? ''),
+    })),
+    ...[...others, ...places].map(({ label, href }) => ({ label, run: () => navigate(href) })),
+    ...places.flatMap(({ view }) => (view === undefined ? [] : listMakers(view))),
+  ];
+  const fitting = pages.filter(
+    ({ label }, index) =>
+      label.toLowerCase().includes(text) && pages.findIndex((one) => one.label === label) === index,
+  );
+  const objects = (text === '' ? [] : findObjects(text)).map(({ view, object }) => ({
+    ...{ label: object.metadata.name, note: describe(object) },
+    run: () => navigate(linkTo(referTo(view.resource, object))),
+  }));
+  const isExact = ({ label }: Hit): number => Number(label.toLowerCase() === text);
+  return [...deeds, ...objects, ...fitting].sort((a, b) => isExact(b) - isExact(a)).slice(0, mostHits);
+}
+
+export function Palette() {
+  const [text, chosen] = [useSignal(''), useSignal(0)];
+  const hits = findHits(text.value);
+  const index = Math.min(chosen.value, hits.length - 1);
+  useLayoutEffect(
+    () => document.getElementById(`hit-${index}`)?.scrollIntoView({ block: 'nearest' }),
+    [index],
+  );
+  const take = (hit: Hit | undefined): void => {
+    if (hit === undefined) return;
+    closeDialog();
+    if (hit.whyNot === undefined) attempt(hit.run);
+    else tell({ text: hit.whyNot });
+  };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    // Asked anew: Enter may come before the last letter is drawn.
+    if (event.key === 'Enter') take(findHits(text.peek())[Math.min(chosen.peek(), Math.max(index, 0))]);
+    else if (event.key.startsWith('Arrow') && stepBy(event.key, index, hits.length) !== undefined)
+      chosen.value = stepBy(event.key, index, hits.length) || 0;
+    else return;
+    event.preventDefault();
+  };
+  return (
+    <Dialog title="Find or do anything" look="palette">
+      <input
+        type="text"
+        role="combobox"
+        aria-label="Find or do anything"
+        aria-expanded={hits.length > 0}
+        aria-controls="hits"
+        aria-activedescendant={index < 0 ? undefined : `hit-${index}`}
+        placeholder="A name, a page, or “shell web”, “evacuate n1”"
+        autocomplete="off"
+        spellcheck={false}
+        onInput={({ currentTarget }) => ((text.value = currentTarget.value), (chosen.value = 0))}
+        onKeyDown={onKeyDown}
+      />
+      <ul id="hits" role="listbox" aria-label="Found" hidden={hits.length === 0}>
+        {hits.map((hit, at) => (
+          <li
+            id={`hit-${at}`}
+            role="option"
+            aria-selected={at === index}
+            aria-disabled={hit.whyNot !== undefined}
+            onClick={() => take(hit)}
+          >
+            <Icon of={hit.icon ?? ArrowRight} />
+            <span>{hit.label}</span>
+            <span class="muted">{hit.whyNot ?? hit.note}</span>
+          </li>
+        ))}
+      </ul>
+      {hits.length === 0 && <p class="empty">Nothing fits.</p>}
+    </Dialog>
+  );
+}

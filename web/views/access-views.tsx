@@ -1,0 +1,148 @@
+import { KeyRound } from 'lucide';
+
+import * as builtIn from '../../src/api/builtin.ts';
+import { identities, restrictions, sessions } from '../../src/api/generated/resources.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { resourcePath } from '../../src/api/resource.ts';
+import { isJsonObject, ownProperty, valueAt } from '../../src/base/json-object.ts';
+import { request } from '../api/request.ts';
+import { formatValue } from '../model/words.ts';
+import { descriptionColumn, fieldColumn, stateColumn, timeColumn } from '../objects/columns.tsx';
+import type { Column, View } from '../objects/view.ts';
+import { ask } from '../widgets/ask.tsx';
+import { Command } from '../widgets/button.tsx';
+import { Card, SmallTable } from '../widgets/parts.tsx';
+
+function askForToken({ metadata }: KubernetesObject): void {
+  ask({
+    title: `A token for ${metadata.name}`,
+    text: 'Whoever has it has the rights of this account, until it expires or the account is deleted.',
+    prompts: [{ name: 'hours', label: 'Good for how many hours', initial: '24' }],
+    confirm: 'Make it',
+    async run({ values: { hours } }) {
+      if (!/^[1-9]\d{0,5}$/.test(hours))
+        throw new Error(`“${hours}” is no number of hours: write one such as 24`);
+      const body = {
+        apiVersion: 'authentication.k8s.io/v1',
+        kind: 'TokenRequest',
+        spec: { expirationSeconds: Number(hours) * 3_600 },
+      };
+      const path = `${resourcePath(builtIn.serviceAccounts, metadata)}/token`;
+      const { status } = await request<{ status: { token: string } }>(path, { method: 'POST', body });
+      return (
+        <>
+          <p>It is shown only now.</p>
+          <Command text={status.token} />
+        </>
+      );
+    },
+  });
+}
+
+const bindingColumns: readonly Column<builtIn.RoleBinding>[] = [
+  fieldColumn('Role', 'roleRef.name', { width: 13 }),
+  { key: 'to', title: 'Given to', text: ({ subjects = [] }) => subjects.map(({ name }) => name).join(', ') },
+];
+
+export function RuleTable({
+  rules,
+}: {
+  readonly rules: readonly Partial<Record<keyof builtIn.PolicyRule, readonly string[] | undefined>>[];
+}) {
+  const rows = rules.map(({ verbs, resources = [], nonResourceURLs = [], resourceNames = [] }) => [
+    formatValue(verbs),
+    [...resources, ...nonResourceURLs].join(', ') +
+      (resourceNames.length > 0 ? `: only ${resourceNames.join(', ')}` : ''),
+  ]);
+  return <SmallTable heads={['May', 'What']} rows={rows} empty="Nothing." />;
+}
+
+function roleView(resource: typeof builtIn.roles): View<builtIn.Role> {
+  return {
+    resource,
+    columns: [
+      {
+        key: 'description',
+        title: 'Description',
+        text: ({ metadata }) => metadata.annotations?.['muster.dev/description'],
+      },
+    ],
+    drawCards: ({ rules = [] }) => (
+      <Card title="Rules" isWide>
+        <RuleTable rules={rules} />
+      </Card>
+    ),
+  };
+}
+
+function listLimits(quota: KubernetesObject): readonly (readonly string[])[] {
+  const [hard, used] = [valueAt(quota, ['spec', 'hard']), valueAt(quota, ['status', 'used'])];
+  return Object.entries(isJsonObject(hard) ? hard : {}).map(([name, limit]) => [
+    name,
+    formatValue(isJsonObject(used) ? ownProperty(used, name) : undefined) || '0',
+    formatValue(limit),
+  ]);
+}
+
+export const accessViews: readonly View[] = [
+  {
+    resource: identities,
+    title: 'Logins',
+    columns: [fieldColumn('Groups', 'spec.groups'), descriptionColumn],
+  },
+  {
+    resource: sessions,
+    makers: [],
+    columns: [
+      fieldColumn('User', 'spec.user'),
+      fieldColumn('By', 'spec.by', { width: 8 }),
+      fieldColumn('From', 'spec.address', { width: 9 }),
+      timeColumn('Expires', 'spec.expiresAt'),
+    ],
+  },
+  {
+    resource: builtIn.serviceAccounts,
+    columns: [],
+    actions: [
+      {
+        label: 'Make a token for',
+        icon: KeyRound,
+        isProminent: true,
+        right: { verb: 'create', subresource: 'token' },
+        run: ([account]) => askForToken(account),
+      },
+    ],
+  },
+  { resource: builtIn.clusterRoleBindings, title: 'Cluster grants', columns: bindingColumns },
+  { resource: builtIn.roleBindings, title: 'Grants', columns: bindingColumns },
+  roleView(builtIn.clusterRoles),
+  roleView(builtIn.roles),
+  {
+    resource: builtIn.namespaces,
+    loses: 'everything in it, with all disks',
+    columns: [fieldColumn('Phase', 'status.phase')],
+  },
+  {
+    resource: builtIn.resourceQuotas,
+    title: 'Quotas',
+    columns: [
+      {
+        key: 'used',
+        title: 'Used',
+        text: (quota) =>
+          listLimits(quota)
+            .map(([name, used, limit]) => `${name ?? ''} ${used ?? ''} of ${limit ?? ''}`)
+            .join(', '),
+      },
+    ],
+    drawCards: (quota) => (
+      <Card title="Limits">
+        <SmallTable heads={['Of', 'Used', 'Limit']} rows={listLimits(quota)} />
+      </Card>
+    ),
+  },
+  {
+    resource: restrictions,
+    columns: [stateColumn, fieldColumn('Violations', 'status.violationCount', { width: 7, isNumber: true })],
+  },
+];

@@ -1,0 +1,59 @@
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
+
+import type { Image } from '../../../src/api/generated/image.ts';
+import { images } from '../../../src/api/generated/resources.ts';
+import { importerOf } from '../../../src/api/image-source.ts';
+import { resourcePath } from '../../../src/api/resource.ts';
+import { upload, withQuery } from '../../api/request.ts';
+import { create, remove, waitFor } from '../../api/write.ts';
+
+export type ShowProgress = (text: string) => void;
+
+export interface Content {
+  readonly blob: Blob;
+  /** Of an image that is two files, the size of the first one. */
+  readonly metadataBytes?: number | undefined;
+  /** Worked out unless it is known; the member checks it. */
+  readonly digest?: string;
+  /** Who is to have it; the cluster chooses unless said. */
+  readonly member?: string | undefined;
+}
+
+const pieceBytes = 4 * 2 ** 20;
+
+/** Piece by piece: the browser's own function takes only what is in memory as a whole. */
+export async function digestOf(blob: Blob, showProgress: ShowProgress): Promise<string> {
+  const hash = sha256.create();
+  for (let at = 0; at < blob.size; at += pieceBytes) {
+    showProgress(`Reading: ${Math.floor((100 * at) / blob.size)} %`);
+    hash.update(new Uint8Array(await blob.slice(at, at + pieceBytes).arrayBuffer()));
+  }
+  return `sha256:${bytesToHex(hash.digest())}`;
+}
+
+/** Resolves when its member has the content. */
+export async function sendImage(
+  metadata: Image['metadata'],
+  spec: Omit<Image['spec'], 'source'>,
+  content: Content,
+  showProgress: ShowProgress,
+): Promise<Image> {
+  const { blob, metadataBytes, member, digest = await digestOf(blob, showProgress) } = content;
+  const image = await create(images, {
+    metadata,
+    spec: { ...spec, source: { file: 'upload', member }, digest },
+  });
+  try {
+    await waitFor(images, image, importerOf);
+    const address = withQuery(`${resourcePath(images, metadata)}/content`, {
+      metadataBytes: metadataBytes?.toString(),
+    });
+    await upload(address, blob, (share) => showProgress(`Sending: ${Math.floor(100 * share)} %`));
+    return image;
+  } catch (error) {
+    // Nobody else would bring what is missing.
+    await remove(images, image);
+    throw error;
+  }
+}

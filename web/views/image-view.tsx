@@ -1,0 +1,172 @@
+import { CloudDownload, Plus, RefreshCw, Upload } from 'lucide';
+
+import { imageType } from '../../src/api/defaults.ts';
+import type { Image } from '../../src/api/generated/image.ts';
+import { imageRemotes, images, instances } from '../../src/api/generated/resources.ts';
+import { nameSource } from '../../src/api/image-source.ts';
+import type { RemoteImageList } from '../../src/api/remote-images.ts';
+import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/remote-word.ts';
+import { resourcePath } from '../../src/api/resource.ts';
+import { navigate } from '../api/address.ts';
+import { asked } from '../api/asked.ts';
+import { namespaceForNew } from '../api/namespace.ts';
+import { listNames } from '../api/objects.ts';
+import { create, mergePatch } from '../api/write.ts';
+import { referTo } from '../model/kinds.ts';
+import { linkTo, linkToNew } from '../model/links.ts';
+import { formatSize } from '../model/words.ts';
+import { forEach, nameAll } from '../objects/change.ts';
+import { descriptionColumn, stateColumn } from '../objects/columns.tsx';
+import type { View } from '../objects/view.ts';
+import { ask } from '../widgets/ask.tsx';
+import { Ago, Card, Facts } from '../widgets/parts.tsx';
+import { tell } from '../widgets/toasts.tsx';
+import { PartsCard, partsColumn } from './member-parts.tsx';
+
+const typePrompt = {
+  name: 'type',
+  label: 'For',
+  initial: 'container',
+  choices: ['container', 'virtual-machine'],
+} as const;
+
+/** First the remotes; a remote is asked what it has only once somebody has typed its name. */
+function suggestRemoteImages({ image }: { readonly image: string }): readonly string[] {
+  const remotes = listNames(imageRemotes);
+  const { remote = '' } = parseRemoteWord(image) ?? {};
+  if (!remotes.includes(remote)) return remotes.map((name) => `${name}:`);
+  const { items = [] } =
+    asked<RemoteImageList>(`${resourcePath(imageRemotes, { name: remote })}/images`, 300_000).value ?? {};
+  return [...new Set(items.flatMap(({ aliases }) => aliases.map((alias) => `${remote}:${alias}`)))].filter(
+    (word) => word.startsWith(image),
+  );
+}
+
+function askToFetch(): void {
+  ask({
+    title: 'Fetch an image',
+    prompts: [
+      {
+        name: 'image',
+        label: 'Image',
+        hint: 'Such as images:debian/13, or the address of a file.',
+        suggest: suggestRemoteImages,
+      },
+      typePrompt,
+    ],
+    confirm: 'Fetch',
+    async run({ values: { image, type } }) {
+      const word = parseRemoteWord(image);
+      if (word === undefined)
+        throw new Error(`“${image}” names no remote: write one such as images:${image}`);
+      const vm = type === 'virtual-machine';
+      const isAddress = /^https?:\/\//.test(image);
+      const name = nameRemoteImage(
+        isAddress ? { remote: '', alias: image.split('/').at(-1) ?? '', vm } : { ...word, vm },
+      );
+      const spec = {
+        ...(isAddress ? { source: { url: image } } : { source: word, autoUpdate: true }),
+        ...typeFor({ vm }),
+      };
+      navigate(
+        linkTo(
+          referTo(images, await create(images, { metadata: { name, namespace: namespaceForNew() }, spec })),
+        ),
+      );
+    },
+  });
+}
+
+function askToUpload(): void {
+  ask({
+    title: 'Upload an image',
+    prompts: [
+      { name: 'name', label: 'Name' },
+      {
+        name: 'files',
+        label: 'Files',
+        type: 'file',
+        hint: 'One unified tarball, or two files: the metadata and the root file system.',
+      },
+      typePrompt,
+    ],
+    confirm: 'Upload',
+    async run({ values: { name, type }, files, showProgress }) {
+      if (files.length > 2) throw new Error('an image is one file, or two');
+      // Of two, the metadata are the small one.
+      const parts = files.toSorted((a, b) => a.size - b.size);
+      const { sendImage } = await import('./disks/send-image.ts');
+      const content = {
+        blob: new Blob(parts),
+        metadataBytes: parts.length === 2 ? parts[0]?.size : undefined,
+      };
+      const image = await sendImage(
+        { name, namespace: namespaceForNew() },
+        typeFor({ vm: type === 'virtual-machine' }),
+        content,
+        showProgress,
+      );
+      navigate(linkTo(referTo(images, image)));
+    },
+  });
+}
+
+export const imageView: View<Image> = {
+  resource: images,
+  makers: [
+    { label: 'Fetch an image', icon: CloudDownload, run: askToFetch },
+    { label: 'Upload', icon: Upload, run: askToUpload },
+  ],
+  columns: [
+    stateColumn,
+    { key: 'type', title: 'For', width: 8.5, text: imageType },
+    {
+      key: 'size',
+      title: 'Size',
+      width: 6.5,
+      isNumber: true,
+      text: ({ status }) => formatSize(status?.sizeBytes),
+      number: ({ status }) => status?.sizeBytes,
+    },
+    partsColumn,
+    { ...descriptionColumn, isExtra: true },
+  ],
+  actions: [
+    {
+      ...{
+        label: 'New instance of',
+        icon: Plus,
+        isProminent: true,
+        right: { verb: 'create', resource: instances },
+      },
+      run: ([{ metadata }]) =>
+        navigate(linkToNew(instances, { image: metadata.name, ns: metadata.namespace })),
+    },
+    {
+      ...{ label: 'Look for a newer one', icon: RefreshCw, right: { verb: 'patch' }, isForMany: true },
+      applies: ({ spec }) => spec.source.remote !== undefined,
+      async run(all) {
+        await forEach(all, (image) => mergePatch(images, image, { spec: { refresh: crypto.randomUUID() } }));
+        tell({ text: `Looking for a newer version of ${nameAll(all)}.` });
+      },
+    },
+  ],
+  drawCards: (image) => (
+    <>
+      <PartsCard object={image} />
+      <Card title="Image">
+        <Facts
+          facts={[
+            ['Source', nameSource(image)],
+            ['For', imageType(image)],
+            ['Architecture', image.status?.architecture],
+            ['Size', formatSize(image.status?.sizeBytes)],
+            ['Digest', image.status?.digest && <code>{image.status.digest}</code>],
+            ['Checked', image.status?.checkedAt && <Ago at={image.status.checkedAt} />],
+            ...Object.entries(image.status?.properties ?? {}),
+          ]}
+        />
+      </Card>
+    </>
+  ),
+};

@@ -1,0 +1,143 @@
+import { instanceProfiles, instanceType } from '../../../src/api/defaults.ts';
+import { describeHealed } from '../../../src/api/describe-healed.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { images, members } from '../../../src/api/generated/resources.ts';
+import { valueAt } from '../../../src/base/json-object.ts';
+import { profilesBeside } from '../../api/relations.ts';
+import { formatPath, listFineChanges, type Path } from '../../model/changes.ts';
+import { refer } from '../../model/kinds.ts';
+import { capitalize, formatValue } from '../../model/words.ts';
+import { Ago, Badge, Card, Facts, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
+import { UsageCard } from '../usage-card.tsx';
+
+export function InstanceCards({ instance }: { readonly instance: Instance }) {
+  const { metadata, spec, status = {} } = instance;
+  const { member, addresses = [], startedAt, standby } = status;
+  return (
+    <>
+      <UsageCard object={instance} />
+      <Card title="Instance">
+        <Facts
+          facts={[
+            ['Type', capitalize(instanceType(spec)).replace('-', ' ')],
+            ['Image', spec.image && <ObjectLink to={refer(images, spec.image, metadata.namespace)} />],
+            ['Member', member && <ObjectLink to={refer(members, member)} />],
+            [
+              'Addresses',
+              addresses.length > 0 &&
+                addresses.map((one) => (
+                  <p>
+                    <code>{one.address}</code> <span class="muted">{one.interface}</span>
+                  </p>
+                )),
+            ],
+            ['Started', startedAt && <Ago at={startedAt} />],
+            ['Snapshots', spec.snapshots?.schedule],
+            [
+              'Standby copy',
+              standby && (
+                <>
+                  on {standby.member} <Ago at={standby.copy?.at} />
+                </>
+              ),
+            ],
+          ]}
+        />
+      </Card>
+      <Placement instance={instance} />
+      <Settings instance={instance} />
+    </>
+  );
+}
+
+/** What the controller wrote down when it decided; for one that waits, when it last tried. */
+function Placement({ instance: { status = {} } }: { readonly instance: Instance }) {
+  const { member, placement, healed, epoch, lastMove } = status;
+  const chosen = placement?.member;
+  const rows = (placement?.passedOver ?? [])
+    .toReversed()
+    .map(({ reason, suitable, members: names, count }) => [
+      names.join(', ') + (count > names.length ? ` and ${count - names.length} more` : ''),
+      <Badge
+        standing={suitable ? { tone: 'idle', word: 'suitable' } : { tone: 'warn', word: 'unsuitable' }}
+      />,
+      reason,
+    ]);
+  const winner = [
+    chosen,
+    <Badge standing={{ tone: 'good', word: 'chosen' }} />,
+    'meets every requirement, and no other ranks higher',
+  ];
+  return (
+    <Card title={member === undefined ? 'Why on no member' : `Why on ${member}`}>
+      {healed !== undefined && healed.epoch === epoch ? (
+        <p>
+          {healed.from} failed: it was {describeHealed(healed)}.
+        </p>
+      ) : (
+        lastMove?.result === 'Moved' && (
+          <p>
+            It was moved there <Ago at={lastMove.endedAt} /> ({lastMove.reason.toLowerCase()}).
+          </p>
+        )
+      )}
+      <SmallTable
+        heads={['Member', 'Verdict', 'Reason']}
+        rows={chosen === undefined ? rows : [winner, ...rows]}
+        empty={
+          member === undefined
+            ? 'Nobody has looked at it yet.'
+            : 'No choice was made, as when a member is named.'
+        }
+      />
+    </Card>
+  );
+}
+
+const layeredParts = ['resources', 'boot', 'security', 'readiness', 'migration', 'config'];
+
+/** Each limit and device that holds, where it comes from, and what it takes the place of. */
+function Settings({ instance }: { readonly instance: Instance }) {
+  const layers = [
+    { from: 'its own', spec: instance.spec },
+    ...instanceProfiles(instance.spec)
+      .toReversed()
+      .map((name) => ({ from: `profile ${name}`, spec: profilesBeside(instance)(name)?.spec })),
+  ];
+  const paths = layers.flatMap(({ spec }): readonly Path[] => [
+    ...layeredParts.flatMap((part) =>
+      listFineChanges({}, spec === undefined ? {} : (valueAt(spec, [part]) ?? {})).map(({ path }) => [
+        part,
+        ...path,
+      ]),
+    ),
+    ...Object.keys(spec?.devices ?? {}).map((name) => ['devices', name]),
+  ]);
+  const rows = [...new Map(paths.map((path) => [formatPath(path), path]))]
+    .sort(([a], [b]) => a.localeCompare(b))
+    .map(([name, path]) => {
+      const [holding, hidden] = layers
+        .map(({ from, spec }) => ({ from, value: valueAt(spec, path) }))
+        .filter(({ value }) => value !== undefined);
+      return [
+        <code>{name}</code>,
+        describeSetting(holding?.value),
+        <span class="muted">
+          {holding?.from}
+          {hidden !== undefined && `, in place of ${describeSetting(hidden.value)} of ${hidden.from}`}
+        </span>,
+      ];
+    });
+  return (
+    <Card title="Limits and devices" isWide>
+      <SmallTable heads={['Setting', 'Value', 'From']} rows={rows} empty="It has no limits and no devices." />
+    </Card>
+  );
+}
+
+function describeSetting(value: unknown): string {
+  const type = valueAt(value, ['type']);
+  if (typeof type !== 'string') return formatValue(value);
+  const fields = listFineChanges({}, value).filter(({ path }) => path.length > 1);
+  return [type, ...fields.map(({ path, after }) => `${path.at(-1) ?? ''} ${formatValue(after)}`)].join(' · ');
+}

@@ -1,0 +1,117 @@
+import { ArrowRightLeft, Copy, Layers, Undo2 } from 'lucide';
+
+import { expandPresent } from '../../../src/api/expand-instance.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { images, instances, members, storagePools } from '../../../src/api/generated/resources.ts';
+import { isHandedOver } from '../../../src/api/move.ts';
+import { withoutHistory } from '../../../src/api/without-history.ts';
+import { navigate } from '../../api/address.ts';
+import { listNames } from '../../api/objects.ts';
+import { profilesBeside } from '../../api/relations.ts';
+import { create } from '../../api/write.ts';
+import { referTo } from '../../model/kinds.ts';
+import { linkTo } from '../../model/links.ts';
+import { inNamespace } from '../../objects/actions.tsx';
+import { changeAll, nameAll } from '../../objects/change.ts';
+import type { Action } from '../../objects/view.ts';
+import { ask } from '../../widgets/ask.tsx';
+import { takePassingSnapshot } from '../storage/take-snapshot.ts';
+
+/** Its root disk keeps its other settings, also those that a profile gives it. */
+function onPool(instance: Instance, pool: string): object {
+  const { devices } = expandPresent(instance, profilesBeside(instance));
+  const [name = 'root', root] = [...devices].find(([, { disk }]) => disk?.path === '/') ?? [];
+  return { devices: { [name]: { type: 'disk', disk: { ...root?.disk, path: '/', pool } } } };
+}
+
+/** `snapshot` answers the name of the Snapshot that it is made from. */
+export function askForCopy(instance: Instance, snapshot: () => Promise<string>): void {
+  const { name: source, namespace = '' } = instance.metadata;
+  ask({
+    title: `Copy ${source}`,
+    text: 'The copy has the same settings and the same disk, and is not started.',
+    prompts: [{ name: 'name', label: 'Name of the copy', initial: `${source}-copy` }],
+    confirm: 'Copy',
+    async run({ values: { name }, showProgress }) {
+      const copy = {
+        metadata: { name, namespace },
+        spec: { ...withoutHistory(instance.spec), running: false },
+      };
+      await create(instances, copy, { isDryRun: true });
+      showProgress('Taking a snapshot…');
+      const from = { kind: 'Snapshot', name: await snapshot() } as const;
+      navigate(
+        linkTo(referTo(instances, await create(instances, { ...copy, spec: { ...copy.spec, from } }))),
+      );
+    },
+  });
+}
+
+export function askForImage({ metadata, spec: { type } }: Instance, snapshot: () => Promise<string>): void {
+  ask({
+    title: `Publish ${metadata.name} as an image`,
+    prompts: [{ name: 'name', label: 'Name of the image', initial: metadata.name }],
+    confirm: 'Publish',
+    async run({ values: { name }, showProgress }) {
+      showProgress('Taking a snapshot…');
+      const spec = { source: { snapshot: await snapshot() }, type };
+      const image = await create(images, { metadata: { name, namespace: metadata.namespace ?? '' }, spec });
+      navigate(linkTo(referTo(images, image)));
+    },
+  });
+}
+
+export const copyActions: readonly Action<Instance>[] = [
+  {
+    ...{ label: 'Move', icon: ArrowRightLeft, key: 'm', right: { verb: 'patch' }, isForMany: true },
+    run(all) {
+      const [first] = all;
+      ask<'member' | 'pool'>({
+        title: `Move ${nameAll(all)}`,
+        text: 'The disk is copied while it runs. A container stops for the rest; a machine moves live if its settings say so.',
+        prompts: [
+          { name: 'member', label: 'To member', suggest: () => listNames(members) },
+          {
+            name: 'pool',
+            label: 'To pool',
+            hint: 'Empty: the same as now.',
+            isOptional: true,
+            suggest: () => listNames(storagePools),
+          },
+        ],
+        confirm: 'Move',
+        ...(all.length === 1 && {
+          command: ({ member, pool }) => [
+            'muster',
+            'move',
+            first.metadata.name,
+            '--target',
+            member || 'MEMBER',
+            ...(pool ? ['--storage', pool] : []),
+            ...inNamespace(first),
+          ],
+        }),
+        run: ({ values: { member, pool } }) =>
+          changeAll(instances, all, `Moving ${nameAll(all)} to ${member}.`, (one) => ({
+            spec: { placement: { member }, ...(pool === '' ? {} : onPool(one, pool)) },
+          })),
+      });
+    },
+  },
+  {
+    ...{ label: 'Cancel the move', icon: Undo2, right: { verb: 'patch' } },
+    applies: ({ status }) => status?.move?.reason === 'Requested' && !isHandedOver(status.move),
+    run: (all) =>
+      changeAll(instances, all, `${nameAll(all)} stays.`, ({ status }) => ({
+        spec: { placement: { member: status?.member } },
+      })),
+  },
+  {
+    ...{ label: 'Copy', icon: Copy, right: { verb: 'create' } },
+    run: ([instance]) => askForCopy(instance, () => takePassingSnapshot(instance, 'copy')),
+  },
+  {
+    ...{ label: 'Publish as image', icon: Layers, right: { verb: 'create', resource: images } },
+    run: ([instance]) => askForImage(instance, () => takePassingSnapshot(instance, 'publish')),
+  },
+];

@@ -1,0 +1,163 @@
+import { useSignal } from '@preact/signals';
+import { File, Folder, Trash2, Upload } from 'lucide';
+import { useEffect } from 'preact/hooks';
+
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { instances } from '../../../src/api/generated/resources.ts';
+import { resourcePath } from '../../../src/api/resource.ts';
+import { readQuery } from '../../api/address.ts';
+import type { Answer } from '../../api/asked.ts';
+import { describeError, request, send, upload, withQuery } from '../../api/request.ts';
+import { findObstacle, may } from '../../api/rights.ts';
+import { referTo } from '../../model/kinds.ts';
+import { linkTo } from '../../model/links.ts';
+import { capitalize, formatSize } from '../../model/words.ts';
+import { ask } from '../../widgets/ask.tsx';
+import { Button } from '../../widgets/button.tsx';
+import { Icon } from '../../widgets/icon.tsx';
+import { Loading } from '../../widgets/lazy.tsx';
+import { Ago, Card, Notice, SmallTable } from '../../widgets/parts.tsx';
+
+interface Entry {
+  readonly name: string;
+  readonly type: string;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+  readonly mode: number;
+  readonly user: number;
+  readonly group: number;
+}
+
+/** What is there, if it is a folder. A file of any size can stand behind a link, and is not read. */
+async function listFolder(address: string): Promise<readonly Entry[] | 'file'> {
+  const response = await send(address);
+  if (response.headers.get('muster-file-type') === 'directory') {
+    const { entries } = (await response.json()) as { entries: Entry[] }; // see docs/web-api.md
+    const rankOf = ({ type }: Entry): number => Number(type !== 'directory');
+    // A guest names its entries, and a name that leads elsewhere would be deleted there.
+    const plain = entries.filter(({ name }) => !/^\.{0,2}$|\//.test(name));
+    return plain.sort((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name));
+  }
+  await response.body?.cancel();
+  return 'file';
+}
+
+export function Files({ instance }: { readonly instance: Instance }) {
+  const steps = readQuery('path').split('/').filter(Boolean);
+  const pathOf = (...more: string[]): string => `/${[...steps, ...more].join('/')}`;
+  const addressOf = (path: string, more = {}): string =>
+    withQuery(`${resourcePath(instances, instance.metadata)}/files`, { path, ...more });
+  const linkOf = (path: string): string => linkTo(referTo(instances, instance), 'files', { path });
+  const rightTo = (verb: string) => ({
+    verb,
+    resource: instances,
+    subresource: 'files',
+    ...instance.metadata,
+  });
+  const [answer, round] = [
+    useSignal<Answer<readonly Entry[] | 'file'> & { path?: string }>({}),
+    useSignal(0),
+  ];
+  const [here, mayRead] = [pathOf(), may(rightTo('get'))];
+  useEffect(() => {
+    let isCurrent = true;
+    const show = (found: typeof answer.value): void => {
+      if (isCurrent) answer.value = { ...found, path: here };
+    };
+    if (mayRead === true)
+      listFolder(addressOf(here)).then(
+        (value) => show({ value }),
+        (error: unknown) => show({ error }),
+      );
+    return () => void (isCurrent = false);
+  }, [here, mayRead, round.value]);
+  if (mayRead === false) return <p class="empty">{findObstacle(rightTo('get'))}</p>;
+  const { value: entries, error } =
+    answer.value.path === here ? answer.value : { value: undefined, error: undefined };
+  const reload = (): void => void (round.value += 1);
+  const drawEntry = (entry: Entry) => {
+    const path = pathOf(entry.name);
+    const isFile = entry.type === 'file';
+    return [
+      <a
+        class="with-icon"
+        href={isFile ? addressOf(path) : linkOf(path)}
+        download={isFile ? entry.name : undefined}
+      >
+        <Icon of={entry.type === 'directory' ? Folder : File} /> {entry.name}
+      </a>,
+      isFile && formatSize(entry.sizeBytes),
+      <code>{`${entry.mode.toString(8)} ${entry.user}:${entry.group}`}</code>,
+      <Ago at={entry.modifiedMs} />,
+      <Button
+        {...{
+          label: `Delete ${entry.name}`,
+          icon: Trash2,
+          isIconOnly: true,
+          whyNot: findObstacle(rightTo('delete')),
+        }}
+        look="quiet"
+        onPress={() => askToDelete(entry, path, addressOf(path, { recursive: 'true' }), reload)}
+      />,
+    ];
+  };
+  const uploading = () => askToUpload(here, (name) => addressOf(pathOf(name)), reload);
+  return (
+    <Card
+      title="Files"
+      more={
+        <Button label="Upload" icon={Upload} whyNot={findObstacle(rightTo('update'))} onPress={uploading} />
+      }
+    >
+      <p class="crumbs">
+        {['root', ...steps].map((step, index) => (
+          <a href={linkOf(`/${steps.slice(0, index).join('/')}`)}>
+            {index === 0 ? instance.metadata.name : step}
+          </a>
+        ))}
+      </p>
+      {error !== undefined ? (
+        <Notice tone="bad">{capitalize(describeError(error))}</Notice>
+      ) : entries === undefined ? (
+        <Loading />
+      ) : entries === 'file' ? (
+        <a href={addressOf(here)} download={steps.at(-1)}>
+          Download {here}
+        </a>
+      ) : (
+        <SmallTable
+          heads={['Name', 'Size', 'Mode', 'Changed', 'Delete']}
+          rows={entries.map(drawEntry)}
+          empty="It is empty."
+          mostRows={1_000}
+        />
+      )}
+    </Card>
+  );
+}
+
+function askToDelete({ name, type }: Entry, path: string, address: string, onDone: () => void): void {
+  const isFolder = type === 'directory';
+  ask({
+    title: `Delete ${path}?`,
+    text: isFolder ? 'This destroys all that is in it, and cannot be undone.' : 'This cannot be undone.',
+    prompts: isFolder ? [{ name: 'name', label: `Type “${name}” to go on`, mustBe: name }] : [],
+    ...{ confirm: 'Delete', isDanger: true },
+    run: () => request(address, { method: 'DELETE' }).then(onDone),
+  });
+}
+
+function askToUpload(folder: string, addressOf: (name: string) => string, onDone: () => void): void {
+  ask({
+    title: `Upload into ${folder}`,
+    prompts: [{ name: 'files', label: 'Files', type: 'file', hint: 'Files of the same names are replaced.' }],
+    confirm: 'Upload',
+    async run({ files, showProgress }) {
+      for (const file of files)
+        await upload(addressOf(file.name), file, (share) =>
+          showProgress(`${file.name}: ${Math.floor(100 * share)} %`),
+        );
+      onDone();
+    },
+  });
+}

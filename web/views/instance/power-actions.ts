@@ -1,0 +1,91 @@
+import { CircleStop, OctagonX, Pause, Play, RotateCw } from 'lucide';
+
+import { wantsRunning } from '../../../src/api/defaults.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { instances } from '../../../src/api/generated/resources.ts';
+import { judgeStopBegun } from '../../../src/api/instance-progress.ts';
+import { buildRunPatch } from '../../../src/api/run-patch.ts';
+import { mergePatch, waitFor } from '../../api/write.ts';
+import { commandFor } from '../../objects/actions.tsx';
+import { changeAll, forEach, nameAll } from '../../objects/change.ts';
+import type { Action } from '../../objects/view.ts';
+import { ask } from '../../widgets/ask.tsx';
+import { tell } from '../../widgets/toasts.tsx';
+
+const usual = { right: { verb: 'patch' }, isForMany: true };
+
+export function whyNotRunning({ status }: Instance): string | undefined {
+  if (status?.state === 'Unknown') return `Its member ${status.member ?? ''} does not answer.`;
+  return status?.state === 'Running' ? undefined : 'It does not run.';
+}
+
+function isWantedAwake({ spec }: Instance): boolean {
+  return wantsRunning(spec) && spec.frozen !== true;
+}
+
+/** As `muster restart`: it is wished stopped only until its member has begun, which carries that to the end. */
+async function restart(instance: Instance): Promise<void> {
+  // The browser asks before it leaves the page: in between, the instance would stay stopped.
+  const hold = (event: Event): void => event.preventDefault();
+  addEventListener('beforeunload', hold);
+  try {
+    await mergePatch(instances, instance, buildRunPatch(instance, false));
+    await waitFor(instances, instance, (now) => judgeStopBegun(now).kind === 'done' || undefined);
+  } finally {
+    removeEventListener('beforeunload', hold);
+    await mergePatch(instances, instance, buildRunPatch(instance, true)).catch((cause: unknown) => {
+      throw new Error(`${instance.metadata.name} may stay stopped: start it.`, { cause });
+    });
+  }
+}
+
+export const powerActions: readonly Action<Instance>[] = [
+  {
+    ...{ ...usual, label: 'Start', icon: Play, key: 's', isProminent: true },
+    applies: (instance) => !isWantedAwake(instance),
+    whyNot: ({ spec }) => spec.hold && `It is held: ${spec.hold}`,
+    run: (all) => changeAll(instances, all, `Starting ${nameAll(all)}.`, (one) => buildRunPatch(one, true)),
+  },
+  {
+    ...{ ...usual, label: 'Stop', icon: CircleStop, key: 's', isProminent: true },
+    applies: isWantedAwake,
+    run: (all) =>
+      ask({
+        ...{ title: `Stop ${nameAll(all)}?`, confirm: 'Stop', ...commandFor(all, 'muster', 'stop') },
+        run: () => changeAll(instances, all, `Stopping ${nameAll(all)}.`, (one) => buildRunPatch(one, false)),
+      }),
+  },
+  {
+    ...{ ...usual, label: 'Restart', icon: RotateCw, key: 'r', isProminent: true },
+
+    whyNot: whyNotRunning,
+    run: (all) =>
+      ask({
+        ...{ title: `Restart ${nameAll(all)}?`, confirm: 'Restart', ...commandFor(all, 'muster', 'restart') },
+        async run() {
+          await forEach(all, restart);
+          tell({ text: `Restarting ${nameAll(all)}.` });
+        },
+      }),
+  },
+  {
+    ...{ ...usual, label: 'Pause', icon: Pause },
+    applies: isWantedAwake,
+    whyNot: whyNotRunning,
+    run: (all) => changeAll(instances, all, `Pausing ${nameAll(all)}.`, () => ({ spec: { frozen: true } })),
+  },
+  {
+    ...{ ...usual, label: 'Force off', icon: OctagonX },
+    applies: ({ status }) => status?.pid !== undefined,
+    run: (all) =>
+      ask({
+        title: `Force ${nameAll(all)} off?`,
+        text: 'Like pulling the plug: what is not written to the disk yet is lost.',
+        ...{ confirm: 'Force off', isDanger: true, ...commandFor(all, 'muster', 'stop', '--force') },
+        run: () =>
+          changeAll(instances, all, `Stopping ${nameAll(all)}.`, (one) =>
+            buildRunPatch(one, false, { force: true }),
+          ),
+      }),
+  },
+];

@@ -1,0 +1,102 @@
+import { Play, RefreshCw } from 'lucide';
+
+import type { ClusterLink } from '../../src/api/generated/cluster-link.ts';
+import type { GitRepository } from '../../src/api/generated/git-repository.ts';
+import * as kinds from '../../src/api/generated/resources.ts';
+import { shortenCommit, syncRequestAnnotation } from '../../src/api/git.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { mergePatch } from '../api/write.ts';
+import type { AnyResource } from '../model/kinds.ts';
+import { forEach, nameAll } from '../objects/change.ts';
+import { fieldColumn, linkColumn, stateColumn, timeColumn } from '../objects/columns.tsx';
+import type { Action, View } from '../objects/view.ts';
+import { Badge, Card, SmallTable } from '../widgets/parts.tsx';
+import { tell } from '../widgets/toasts.tsx';
+
+/** Each new value of a request has it done once more. */
+function requesting(
+  resource: AnyResource,
+  look: Pick<Action<KubernetesObject>, 'icon' | 'label'>,
+  patchFor: (request: string) => object,
+): Action<KubernetesObject> {
+  return {
+    ...{ ...look, isProminent: true, isForMany: true, right: { verb: 'patch' } },
+    async run(all) {
+      await forEach(all, (object) => mergePatch(resource, object, patchFor(new Date().toISOString())));
+      tell({ text: `Asked ${nameAll(all)} to ${look.label.toLowerCase()}.` });
+    },
+  };
+}
+
+const linkView: View<ClusterLink> = {
+  resource: kinds.clusterLinks,
+  title: 'Links',
+  columns: [
+    stateColumn,
+    fieldColumn('Type', 'status.type', { width: 9 }),
+    fieldColumn('Members', 'status.activeMembers', { width: 7 }),
+    fieldColumn('Addresses', 'status.addresses'),
+  ],
+  drawCards: ({ status }) => (
+    <Card title="Its members" isWide>
+      <SmallTable
+        heads={['Member', 'Address', 'State', 'Note']}
+        rows={(status?.members ?? []).map(({ name, address, state: word, message }) => [
+          name,
+          address,
+          <Badge standing={{ word, tone: word === 'Active' ? 'good' : 'bad' }} />,
+          message,
+        ])}
+        empty="None is known yet."
+      />
+    </Card>
+  ),
+};
+
+const gitView: View<GitRepository> = {
+  resource: kinds.gitRepositories,
+  columns: [
+    stateColumn,
+    fieldColumn('URL', 'spec.url'),
+    {
+      key: 'commit',
+      title: 'Commit',
+      width: 8,
+      text: ({ status }) => shortenCommit(status?.applied?.id ?? ''),
+    },
+    fieldColumn('Objects', 'status.objectCount', { width: 6, isNumber: true }),
+  ],
+  actions: [
+    requesting(kinds.gitRepositories, { label: 'Sync', icon: RefreshCw }, (request) => ({
+      metadata: { annotations: { [syncRequestAnnotation]: request } },
+    })),
+  ],
+};
+
+export const linkViews: readonly View[] = [
+  linkView,
+  {
+    resource: kinds.replicators,
+    columns: [
+      stateColumn,
+      linkColumn('To', 'spec.cluster', kinds.clusterLinks),
+      fieldColumn('Schedule', 'spec.schedule', { width: 8 }),
+      timeColumn('Copied', 'status.copiedAt'),
+    ],
+    actions: [
+      requesting(kinds.replicators, { label: 'Run', icon: Play }, (request) => ({
+        spec: { run: { request, restore: null } },
+      })),
+    ],
+  },
+  {
+    resource: kinds.transfers,
+    columns: [
+      stateColumn,
+      fieldColumn('Of', 'spec.of.name'),
+      fieldColumn('Mode', 'spec.mode', { width: 7 }),
+      fieldColumn('Phase', 'status.phase', { width: 8 }),
+    ],
+  },
+  gitView,
+];

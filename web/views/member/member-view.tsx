@@ -1,0 +1,245 @@
+import { Ban, CircleCheck, LogIn, LogOut, Plus, Trash2 } from 'lucide';
+
+import { isApiError } from '../../../src/api/api-error.ts';
+import { secrets } from '../../../src/api/builtin.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
+import { memberSettings } from '../../../src/api/defaults.ts';
+import type { Member } from '../../../src/api/generated/member.ts';
+import { instances, members } from '../../../src/api/generated/resources.ts';
+
+import { systemNamespace } from '../../../src/api/names.ts';
+import { navigate } from '../../api/address.ts';
+import { create, readObject, waitFor } from '../../api/write.ts';
+import { usageOf } from '../../api/usage.ts';
+import { referTo } from '../../model/kinds.ts';
+import { linkTo, linkToList } from '../../model/links.ts';
+import { count, formatCpu, formatSize, formatCommand } from '../../model/words.ts';
+import { changeAll, nameAll } from '../../objects/change.ts';
+import { fieldColumn, stateColumn } from '../../objects/columns.tsx';
+import type { Action, View } from '../../objects/view.ts';
+import { ask } from '../../widgets/ask.tsx';
+import { Command } from '../../widgets/button.tsx';
+import { Ago, Card, Facts, Meter, SmallTable } from '../../widgets/parts.tsx';
+import { UsageCard } from '../usage-card.tsx';
+import { Maintenance, Plan, Removal } from './plans.tsx';
+
+function askForMember(): void {
+  ask({
+    title: 'Add a member',
+    prompts: [
+      { name: 'name', label: 'Name of the new member' },
+      {
+        name: 'address',
+        label: 'Its address',
+        hint: 'Where the other members reach it, such as 192.0.2.14:8443.',
+      },
+    ],
+    confirm: 'Make a token',
+    async run({ values: { name, address } }) {
+      const isWaiting = ({ status }: Member): true | undefined =>
+        findCondition(status, 'Joined')?.reason === 'WaitingForHost' || undefined;
+      // Somebody who has lost the command asks again.
+      const made = await create(members, { metadata: { name }, spec: { address } }).catch(
+        async (error: unknown) => {
+          const known = isApiError(error, 'AlreadyExists') ? await readObject(members, { name }) : undefined;
+          if (known === undefined || !isWaiting(known)) throw error;
+          return known;
+        },
+      );
+      await waitFor(members, made, isWaiting);
+      const { data } = await readObject(secrets, { namespace: systemNamespace, name: `join-token-${name}` });
+      return (
+        <>
+          <p>Run this as root on the new host. The token is good once.</p>
+          <Command
+            text={formatCommand([
+              'muster',
+              'join',
+              '--address',
+              made.spec.address,
+              '--token',
+              atob(data?.['token'] ?? ''),
+            ])}
+          />
+        </>
+      );
+    },
+  });
+}
+
+function toTab(tab: string): Action<Member>['run'] {
+  return ([member]) => navigate(linkTo(referTo(members, member), tab));
+}
+
+export function drawLoad(member: Member, what: 'cpu' | 'memory') {
+  const [used, { cpus = 0, memoryBytes = 0 } = {}] = [usageOf(member), member.status?.capacity];
+  if (used === undefined) return null;
+  const label = `${what === 'cpu' ? 'CPU' : 'Memory'} of ${member.metadata.name}`;
+  return what === 'cpu' ? (
+    <Meter
+      label={label}
+      share={used.cpuCount / cpus}
+      text={`${formatCpu(used.cpuCount / cpus)} of ${count(cpus, 'CPU')}`}
+    />
+  ) : (
+    <Meter
+      label={label}
+      share={used.memoryBytes / memoryBytes}
+      text={`${formatSize(used.memoryBytes)} of ${formatSize(memoryBytes)}`}
+    />
+  );
+}
+
+function MemberCards({ member }: { readonly member: Member }) {
+  const { metadata, spec, status = {} } = member;
+  const { failureDomain, groups, scheduling } = memberSettings(spec);
+  const { capacity, hardware = [], strays = [] } = status;
+  return (
+    <>
+      <UsageCard object={member} />
+      <Card title="Member">
+        <Facts
+          facts={[
+            ['Address', spec.address && <code>{spec.address}</code>],
+            ['Roles', status.roles?.join(', ')],
+            ['Failure domain', failureDomain],
+            ['Groups', groups.join(', ')],
+            [
+              'Takes instances',
+              { all: 'any', group: 'those of its groups', manual: 'only those that name it' }[scheduling],
+            ],
+            [
+              'Instances',
+              <a href={linkToList(instances, { q: `member:${metadata.name}`, ns: '' })}>
+                {count(status.instanceCount ?? 0, 'instance')}
+              </a>,
+            ],
+            [`${status.state ?? 'There'} since`, status.since && <Ago at={status.since} />],
+            ['Healing', status.healing?.message],
+          ]}
+        />
+      </Card>
+      <Card title="Host">
+        <Facts
+          facts={[
+            ['Muster', status.version],
+            ['Kernel', status.kernel],
+            ['Architecture', status.architecture],
+            ['Processors', capacity?.cpus],
+            ['Memory', formatSize(capacity?.memoryBytes)],
+            [
+              'Virtual machines',
+              { kvm: 'by KVM', tcg: 'only emulated', none: 'cannot run' }[status.virtualMachines ?? 'none'],
+            ],
+            [
+              'Devices',
+              hardware
+                .map(({ type, vendorId = '', productId = '' }) => `${type} ${vendorId}:${productId}`)
+                .join(', '),
+            ],
+          ]}
+        />
+      </Card>
+      {strays.length > 0 && (
+        <Card title="Instances on its host that the cluster does not have" isWide>
+          <SmallTable
+            heads={['Instance', 'State', 'Why']}
+            rows={strays.map((one) => [`${one.namespace}/${one.name}`, one.state, one.reason])}
+          />
+        </Card>
+      )}
+    </>
+  );
+}
+
+const patching = { right: { verb: 'patch' } };
+
+export const memberView: View<Member> = {
+  resource: members,
+  hasOwnRemoval: true,
+  makers: [{ label: 'Add a member', icon: Plus, run: askForMember }],
+  columns: [
+    stateColumn,
+    { key: 'role', title: 'Roles', width: 9.5, text: ({ status }) => status?.roles?.join(', ') },
+    {
+      key: 'cpu',
+      title: 'CPU',
+      width: 9,
+      text: () => '',
+      number: (one) => usageOf(one)?.cpuCount,
+      draw: (one) => drawLoad(one, 'cpu'),
+    },
+    {
+      key: 'memory',
+      title: 'Memory',
+      width: 11,
+      text: () => '',
+      number: (one) => usageOf(one)?.memoryBytes,
+      draw: (one) => drawLoad(one, 'memory'),
+    },
+    fieldColumn('Instances', 'status.instanceCount', { width: 6.5, isNumber: true }),
+    fieldColumn('Version', 'status.version', { width: 6 }),
+    fieldColumn('Address', 'spec.address', { width: 11, isExtra: true }),
+    {
+      key: 'domain',
+      title: 'Failure domain',
+      width: 9,
+      isExtra: true,
+      text: ({ spec }) => memberSettings(spec).failureDomain,
+    },
+    {
+      key: 'group',
+      title: 'Groups',
+      width: 9,
+      isExtra: true,
+      text: ({ spec }) => memberSettings(spec).groups.join(', '),
+    },
+  ],
+  actions: [
+    {
+      ...patching,
+      label: 'Evacuate',
+      icon: LogOut,
+      isProminent: true,
+      applies: ({ spec }) => spec.evacuated !== true,
+      run: toTab('evacuate'),
+    },
+    {
+      ...patching,
+      label: 'Restore',
+      icon: LogIn,
+      isProminent: true,
+      applies: ({ spec }) => spec.evacuated === true,
+      run: toTab('evacuate'),
+    },
+    {
+      ...{ ...patching, label: 'Take no new instances', icon: Ban, isForMany: true },
+      applies: ({ spec }) => spec.scheduling !== 'manual',
+      run: (all) =>
+        changeAll(members, all, `No new instances come to ${nameAll(all)}.`, () => ({
+          spec: { scheduling: 'manual' },
+        })),
+    },
+    {
+      ...{ ...patching, label: 'Take new instances', icon: CircleCheck, isForMany: true },
+      applies: ({ spec }) => spec.scheduling === 'manual',
+      run: (all) =>
+        changeAll(members, all, `New instances may come to ${nameAll(all)}.`, () => ({
+          spec: { scheduling: null },
+        })),
+    },
+    { label: 'Remove', icon: Trash2, right: { verb: 'delete' }, isDanger: true, run: toTab('remove') },
+  ],
+  tabs: [
+    { path: 'evacuate', label: 'Maintenance', draw: (member) => <Maintenance member={member} /> },
+    {
+      path: 'failure',
+      label: 'If it fails',
+      draw: ({ metadata: { name } }) => (
+        <Plan title={`If ${name} fails`} spec={{ action: 'Fail', member: name }} />
+      ),
+    },
+    { path: 'remove', draw: (member) => <Removal member={member} /> },
+  ],
+  drawCards: (member) => <MemberCards member={member} />,
+};

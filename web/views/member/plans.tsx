@@ -1,0 +1,194 @@
+import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+
+import { findCondition } from '../../../src/api/conditions.ts';
+import type {
+  MaintenanceReviewSpec,
+  MaintenanceReviewStatus,
+} from '../../../src/api/generated/maintenance-review.ts';
+import type { Member } from '../../../src/api/generated/member.ts';
+import { instances, members } from '../../../src/api/generated/resources.ts';
+import { forceRemovalAnnotation } from '../../../src/api/names.ts';
+import { parseKey } from '../../../src/api/resource.ts';
+import { navigate } from '../../api/address.ts';
+import { describeError } from '../../api/request.ts';
+import { findObstacle } from '../../api/rights.ts';
+import { mergePatch, remove } from '../../api/write.ts';
+import { linkToList } from '../../model/links.ts';
+import { capitalize, count } from '../../model/words.ts';
+import { ask } from '../../widgets/ask.tsx';
+import { Button, Command } from '../../widgets/button.tsx';
+import { Loading } from '../../widgets/lazy.tsx';
+import { Card, Notice, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
+import { planFor } from './review.ts';
+
+type Entries = NonNullable<MaintenanceReviewStatus['instances']>;
+
+const deeds: Readonly<Record<Entries[number]['action'], string>> = {
+  Delete: 'is lost',
+  Down: 'stays down',
+  Heal: 'starts anew',
+  Kill: 'is forced off',
+  Move: 'moves',
+  Save: 'stops, and keeps its memory',
+  Start: 'starts',
+  Stay: 'stays',
+  Stop: 'stops',
+};
+
+function PlanTable({ entries }: { readonly entries: Entries }) {
+  return (
+    <SmallTable
+      heads={['Instance', 'What happens', 'Note']}
+      rows={entries.map(({ name, action, to, message }) => [
+        <ObjectLink to={{ resource: instances, ...parseKey(name) }}>{name}</ObjectLink>,
+        deeds[action] + (to === undefined ? '' : ` ${action === 'Move' ? 'to' : 'on'} ${to}`),
+        message,
+      ])}
+      empty="No instance is concerned."
+      mostRows={1_000}
+    />
+  );
+}
+
+interface PlanProps {
+  readonly title: string;
+  readonly spec: MaintenanceReviewSpec;
+  readonly command?: string;
+  readonly drawButton?: (plan: MaintenanceReviewStatus) => ComponentChildren;
+  readonly children?: ComponentChildren;
+}
+
+/** The button is there only once the plan is. */
+export function Plan({ title, spec, command, drawButton, children }: PlanProps) {
+  const { value: plan, error } = planFor(spec);
+  const problems = [plan?.quorumProblem, ...(plan?.obstacles ?? [])].filter((one) => one !== undefined);
+  return (
+    <Card title={title} more={plan && drawButton?.(plan)}>
+      {children}
+      {error !== undefined && <Notice tone="bad">{capitalize(describeError(error))}</Notice>}
+      {plan === undefined && error === undefined && <Loading />}
+      {plan !== undefined && <p>{capitalize(findCondition(plan, 'Ready')?.message ?? '')}.</p>}
+      {problems.map((problem) => (
+        <Notice tone="warn">{capitalize(problem)}.</Notice>
+      ))}
+      {plan !== undefined && <PlanTable entries={plan.instances ?? []} />}
+      {command !== undefined && <Command text={command} />}
+    </Card>
+  );
+}
+
+const modes = {
+  auto: 'as each instance says',
+  migrate: 'move all',
+  stop: 'stop all',
+  'force-stop': 'force all off',
+} as const;
+const noOptions = { mode: null, ignoreQuorum: null, ignoreBudgets: null, skipReturn: null };
+
+/** The plan, then its progress, then the plan for the way back. */
+export function Maintenance({ member }: { readonly member: Member }) {
+  const mode = useSignal<keyof typeof modes>('auto');
+  const { metadata, spec, status = {} } = member;
+  const { name } = metadata;
+  const whyNot = findObstacle({ verb: 'patch', resource: members, name });
+  const write = (evacuated: true | null, options: object) => () =>
+    mergePatch(members, member, { spec: { evacuated, evacuation: { ...noOptions, ...options } } });
+  const isUnderWay =
+    status.observedGeneration !== metadata.generation ||
+    ['Evacuating', 'Restoring'].includes(status.state ?? '');
+  if (isUnderWay) {
+    const stop = <Button label="Stop here" whyNot={whyNot} onPress={write(null, { skipReturn: true })} />;
+    return (
+      <Card title={`${spec.evacuated === true ? 'Evacuating' : 'Restoring'} ${name}`} more={stop}>
+        <p role="status">
+          {count(status.evacuation?.remaining ?? 0, 'instance')} to go. This goes on when you leave the page.
+        </p>
+        <PlanTable entries={status.evacuation?.instances ?? []} />
+      </Card>
+    );
+  }
+  if (spec.evacuated === true)
+    return (
+      <Plan
+        {...{
+          title: `Plan to restore ${name}`,
+          spec: { action: 'Restore', member: name },
+          command: `muster cluster restore ${name}`,
+        }}
+        drawButton={() => (
+          <Button label={`Restore ${name}`} look="primary" whyNot={whyNot} onPress={write(null, {})} />
+        )}
+      >
+        <Notice tone="good">{name} is evacuated. Its host can be switched off.</Notice>
+      </Plan>
+    );
+  const chosen = mode.value === 'auto' ? {} : { mode: mode.value };
+  return (
+    <Plan
+      {...{ title: `Plan to evacuate ${name}`, spec: { action: 'Evacuate', member: name, ...chosen } }}
+      command={`muster cluster evacuate ${name}${mode.value === 'auto' ? '' : ` --action ${mode.value}`}`}
+      drawButton={({ quorumProblem }) => (
+        <Button
+          label={`Evacuate ${name}`}
+          look="primary"
+          whyNot={whyNot ?? quorumProblem}
+          onPress={write(true, chosen)}
+        />
+      )}
+    >
+      <label class="inline">
+        Instances
+        <select
+          value={mode.value}
+          onInput={
+            ({ currentTarget }) => (mode.value = currentTarget.value as keyof typeof modes) /* an option */
+          }
+        >
+          {Object.entries(modes).map(([value, label]) => (
+            <option value={value}>{label}</option>
+          ))}
+        </select>
+      </label>
+    </Plan>
+  );
+}
+
+export function Removal({ member }: { readonly member: Member }) {
+  const { name } = member.metadata;
+  const confirm = (obstacles: readonly string[]): void =>
+    ask({
+      title: `Remove ${name}?`,
+      text:
+        obstacles.length > 0
+          ? `By force, which loses what only it has: ${obstacles.join('; ')}.`
+          : 'Its host makes itself clean, and can join again with a new token.',
+      prompts: [{ name: 'name', label: `Type “${name}” to go on`, mustBe: name }],
+      ...{ confirm: 'Remove', isDanger: true },
+      async run() {
+        if (obstacles.length > 0)
+          await mergePatch(members, member, {
+            metadata: { annotations: { [forceRemovalAnnotation]: 'true' } },
+          });
+        await remove(members, member);
+        navigate(linkToList(members));
+      },
+    });
+  return (
+    <Plan
+      {...{
+        title: `Plan to remove ${name}`,
+        spec: { action: 'Remove', member: name },
+        command: `muster cluster remove ${name}`,
+      }}
+      drawButton={({ obstacles = [], quorumProblem }) => (
+        <Button
+          label={obstacles.length > 0 ? `Remove ${name} by force` : `Remove ${name}`}
+          look="danger"
+          whyNot={findObstacle({ verb: 'delete', resource: members, name }) ?? quorumProblem}
+          onPress={() => confirm(obstacles)}
+        />
+      )}
+    />
+  );
+}

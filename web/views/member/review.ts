@@ -1,0 +1,57 @@
+import type { ReadonlySignal } from '@preact/signals';
+
+import { isTrue } from '../../../src/api/conditions.ts';
+import type {
+  MaintenanceReviewSpec,
+  MaintenanceReviewStatus,
+} from '../../../src/api/generated/maintenance-review.ts';
+import { maintenanceReviews } from '../../../src/api/generated/resources.ts';
+import type { Answer } from '../../api/asked.ts';
+import { onDemand, share } from '../../api/on-demand.ts';
+import { sleep } from '../../api/request.ts';
+import { findObstacle, may } from '../../api/rights.ts';
+import { create, remove, waitFor } from '../../api/write.ts';
+
+const known = new Map<string, ReadonlySignal<Answer<MaintenanceReviewStatus>>>();
+// A review is written to the store, so not more often than somebody may come back to look.
+const everyMs = 30_000;
+
+async function review(spec: MaintenanceReviewSpec): Promise<MaintenanceReviewStatus> {
+  const made = await create(maintenanceReviews, {
+    metadata: { generateName: `${spec.action.toLowerCase()}-` },
+    spec,
+  });
+  try {
+    return await waitFor(maintenanceReviews, made, ({ status }) =>
+      isTrue(status, 'Ready') ? status : undefined,
+    );
+  } finally {
+    remove(maintenanceReviews, made).catch(() => undefined); // the cluster removes old ones by itself
+  }
+}
+
+/** What the controllers would do. An old plan is never shown: it is forgotten as soon as nothing shows it. */
+export function planFor(spec: MaintenanceReviewSpec): Answer<MaintenanceReviewStatus> {
+  const right = { verb: 'create', resource: maintenanceReviews };
+  const obstacle = findObstacle(right);
+  if (obstacle !== undefined) return { error: new Error(`No plan can be made. ${obstacle}`) };
+  if (may(right) === undefined) return {};
+  const key = JSON.stringify(spec);
+  const keep = async (
+    set: (answer: Answer<MaintenanceReviewStatus>) => void,
+    stopped: AbortSignal,
+  ): Promise<void> => {
+    stopped.addEventListener('abort', () => known.delete(key));
+    while (!stopped.aborted) {
+      set(
+        await review(spec).then(
+          (value) => ({ value }),
+          (error: unknown) => ({ error }),
+        ),
+      );
+      await sleep(everyMs);
+      while (document.hidden) await sleep(1_000);
+    }
+  };
+  return share(known, key, () => onDemand({}, keep, { lingers: false })).value;
+}

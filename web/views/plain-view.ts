@@ -1,0 +1,43 @@
+import { customResourceDefinitions } from '../../src/api/builtin.ts';
+import { compileJsonPath } from '../../src/api/json-path.ts';
+import { getObject } from '../api/objects.ts';
+import { share } from '../api/on-demand.ts';
+import { groupOf, type AnyResource } from '../model/kinds.ts';
+import { formatValue } from '../model/words.ts';
+import { stateColumn } from '../objects/columns.tsx';
+import type { Column, View } from '../objects/view.ts';
+
+interface PrinterColumn {
+  readonly name: string;
+  readonly jsonPath: string;
+  readonly priority?: number;
+}
+
+const known = new Map<string, View>();
+
+/** For a kind that the page does not know: the columns that kubectl prints, for whoever may read its definition. */
+export function plainView(resource: AnyResource): View {
+  const group = groupOf(resource);
+  const definition =
+    group === '' ? undefined : getObject(customResourceDefinitions, `${resource.plural}.${group}`);
+  const version = definition?.spec.versions.find(({ name }) => `${group}/${name}` === resource.apiVersion);
+  const printed = (version?.additionalPrinterColumns ?? []) as readonly PrinterColumn[]; // the API server has checked them
+  return share(known, JSON.stringify([resource, printed]), () => ({
+    resource,
+    columns:
+      printed.length === 0
+        ? [stateColumn]
+        : printed.filter(({ jsonPath }) => jsonPath !== '.metadata.creationTimestamp').map(toColumn),
+  }));
+}
+
+function toColumn({ name, jsonPath, priority = 0 }: PrinterColumn): Column<object> {
+  const read = compileJsonPath(jsonPath);
+  const key = name.toLowerCase().replace(/[^a-z0-9]+/g, '-');
+  return {
+    key: ['name', 'namespace', 'labels', 'created'].includes(key) ? `its-${key}` : key,
+    title: name,
+    isExtra: priority > 0,
+    text: (object) => read(object).map(formatValue).join(', '),
+  };
+}

@@ -1,0 +1,132 @@
+import {
+  Activity,
+  Boxes,
+  HardDrive,
+  Layers,
+  LayoutDashboard,
+  Network,
+  Server,
+  Settings,
+  Users,
+  type IconNode,
+} from 'lucide';
+
+import * as kinds from '../../src/api/generated/resources.ts';
+import { isSameResource, type AnyResource } from '../model/kinds.ts';
+import { linkToList, linkToPage } from '../model/links.ts';
+import { descriptionColumn, fieldColumn, linkColumn, stateColumn } from '../objects/columns.tsx';
+import { titleOf } from '../objects/object-list.tsx';
+import type { View } from '../objects/view.ts';
+import { accessViews } from './access-views.tsx';
+import { eventView } from './event-view.tsx';
+import { imageView } from './image-view.tsx';
+import { instanceView } from './instance/instance-view.tsx';
+import { linkViews } from './link-views.tsx';
+import { memberView } from './member/member-view.tsx';
+import { networkViews } from './network-views.tsx';
+import { poolView, volumeView } from './storage/pool-views.tsx';
+import { snapshotView } from './storage/snapshot-view.tsx';
+
+/** A list of a kind, or another page. */
+export interface Place {
+  readonly label: string;
+  readonly href: string;
+  readonly view?: View;
+}
+
+/** One entry on the left. Its places are its tabs. */
+export interface Section {
+  readonly title: string;
+  readonly icon: IconNode;
+  readonly places: readonly Place[];
+}
+
+const list = (view: View): Place => ({ label: titleOf(view), href: linkToList(view.resource), view });
+const page = (label: string, path: string): Place => ({ label, href: linkToPage(path) });
+const number = (title: string, path: string) => fieldColumn(title, path, { width: 6.5, isNumber: true });
+
+const instanceSetView: View = {
+  resource: kinds.instanceSets,
+  loses: 'its instances with their disks',
+  columns: [
+    stateColumn,
+    number('Wanted', 'spec.replicas'),
+    number('Up to date', 'status.updatedReplicas'),
+    number('Ready', 'status.readyReplicas'),
+  ],
+};
+const placementGroupView: View = {
+  resource: kinds.placementGroups,
+  columns: [
+    stateColumn,
+    fieldColumn('Policy', 'spec.policy', { width: 7 }),
+    fieldColumn('Rigor', 'spec.rigor', { width: 8 }),
+    descriptionColumn,
+  ],
+};
+const budgetView: View = {
+  resource: kinds.disruptionBudgets,
+  columns: [
+    stateColumn,
+    number('Available', 'status.available'),
+    number('May go', 'status.disruptionsAllowed'),
+  ],
+};
+const profileView: View = {
+  resource: kinds.profiles,
+  columns: [stateColumn, descriptionColumn, number('Used by', 'status.usedByCount')],
+};
+const remoteView: View = {
+  resource: kinds.imageRemotes,
+  title: 'Remotes',
+  columns: [fieldColumn('URL', 'spec.url'), descriptionColumn],
+};
+const groupView: View = {
+  resource: kinds.clusterGroups,
+  title: 'Groups',
+  columns: [stateColumn, descriptionColumn],
+};
+const fenceView: View = {
+  resource: kinds.fenceDevices,
+  columns: [
+    stateColumn,
+    linkColumn('Member', 'spec.member', kinds.members),
+    fieldColumn('Agent', 'spec.agent'),
+  ],
+};
+
+export const sections: readonly Section[] = [
+  { title: 'Cluster', icon: LayoutDashboard, places: [page('Cluster', '')] },
+  {
+    title: 'Instances',
+    icon: Boxes,
+    places: [instanceView, instanceSetView, profileView, snapshotView, placementGroupView, budgetView].map(
+      list,
+    ),
+  },
+  {
+    title: 'Members',
+    icon: Server,
+    places: [...[memberView, groupView, fenceView].map(list), page('Balance', 'balance')],
+  },
+  { title: 'Images', icon: Layers, places: [imageView, remoteView].map(list) },
+  { title: 'Storage', icon: HardDrive, places: [poolView, volumeView].map(list) },
+  {
+    title: 'Networks',
+    icon: Network,
+    places: networkViews.map(list).toSpliced(1, 0, page('Addresses', 'addresses')),
+  },
+  { title: 'Access', icon: Users, places: accessViews.map(list).toSpliced(1, 0, page('Who may', 'who-may')) },
+  { title: 'Events', icon: Activity, places: [list(eventView)] },
+  {
+    title: 'Settings',
+    icon: Settings,
+    places: [page('Settings', 'settings'), ...linkViews.map(list), page('All kinds', 'kinds')],
+  },
+];
+
+export const places: readonly Place[] = sections.flatMap((section) => section.places);
+
+export function findView(resource: AnyResource): View | undefined {
+  return places.find(({ view }) => view !== undefined && isSameResource(view.resource, resource))?.view;
+}

@@ -1,0 +1,115 @@
+import { Plug } from 'lucide';
+
+import { instances, members, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
+import type { StoragePool, StoragePoolStatusMember } from '../../../src/api/generated/storage-pool.ts';
+import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
+import { isSharedDriver } from '../../../src/api/is-shared-driver.ts';
+import { listNames } from '../../api/objects.ts';
+import { readObject } from '../../api/write.ts';
+import { refer } from '../../model/kinds.ts';
+import { formatSize } from '../../model/words.ts';
+import { changeAll } from '../../objects/change.ts';
+import { descriptionColumn, fieldColumn, linkColumn, stateColumn } from '../../objects/columns.tsx';
+import type { View } from '../../objects/view.ts';
+import { ask } from '../../widgets/ask.tsx';
+import { Meter } from '../../widgets/parts.tsx';
+import { exportAction, importMaker, isoMaker } from '../disks/disk-actions.tsx';
+import { PartsCard, partsColumn } from '../member-parts.tsx';
+import { snapshotAction, snapshotsTab } from './snapshot-view.tsx';
+
+type Fill = Pick<StoragePoolStatusMember, 'totalBytes' | 'usedBytes'>;
+
+/** Of all members together; of a shared pool each tells the same. */
+function fillOf({ spec, status }: StoragePool): Fill {
+  const measured = (status?.members ?? []).filter(({ totalBytes }) => totalBytes !== undefined);
+  const parts = isSharedDriver(spec.driver) ? measured.slice(0, 1) : measured;
+  const sumOf = (key: keyof Fill): number => parts.reduce((sum, part) => sum + (part[key] ?? 0), 0);
+  return { usedBytes: sumOf('usedBytes'), totalBytes: sumOf('totalBytes') };
+}
+
+function drawFill(name: string, { usedBytes = 0, totalBytes = 0 }: Fill) {
+  if (totalBytes === 0) return null;
+  return (
+    <Meter
+      label={`Used of ${name}`}
+      share={usedBytes / totalBytes}
+      text={`${formatSize(usedBytes)} of ${formatSize(totalBytes)}`}
+    />
+  );
+}
+
+export function PoolFill({ pool }: { readonly pool: StoragePool }) {
+  return drawFill(pool.metadata.name, fillOf(pool));
+}
+
+export const poolView: View<StoragePool> = {
+  resource: storagePools,
+  loses: 'the pool on every member, once nothing uses it',
+  columns: [
+    stateColumn,
+    fieldColumn('Driver', 'spec.driver', { width: 6 }),
+    {
+      key: 'used',
+      title: 'Used',
+      width: 13,
+      text: () => '',
+      number: (pool) => fillOf(pool).usedBytes,
+      draw: (pool) => <PoolFill pool={pool} />,
+    },
+    partsColumn,
+    { ...descriptionColumn, isExtra: true },
+  ],
+  drawCards: (pool) => (
+    <PartsCard object={pool} more={{ title: 'Used', draw: (part) => drawFill(part.name, part) }} />
+  ),
+};
+
+function askToAttach({
+  metadata: { name: volume, namespace },
+  spec: { contentType = 'filesystem' },
+}: StorageVolume): void {
+  const pathPrompt = { name: 'path', label: 'Where it appears inside', initial: `/mnt/${volume}` } as const;
+  ask({
+    title: `Attach ${volume}`,
+    prompts: [
+      { name: 'instance', label: 'To instance', suggest: () => listNames(instances, namespace) },
+      ...(contentType === 'filesystem' ? [pathPrompt] : []),
+    ],
+    confirm: 'Attach',
+    async run({ values }) {
+      const instance = await readObject(instances, refer(instances, values.instance, namespace));
+      if (Object.hasOwn(instance.spec.devices ?? {}, volume))
+        throw new Error(`${values.instance} has a device called ${volume} already`);
+      const devices = { [volume]: { type: 'disk', disk: { volume, path: values.path } } };
+      await changeAll(instances, [instance], `Attaching ${volume} to ${values.instance}.`, () => ({
+        spec: { devices },
+      }));
+    },
+  });
+}
+
+export const volumeView: View<StorageVolume> = {
+  resource: storageVolumes,
+  title: 'Volumes',
+  moreMakers: [importMaker, isoMaker],
+  loses: 'all that is on it, and its snapshots',
+  columns: [
+    stateColumn,
+    linkColumn('Pool', 'spec.pool', storagePools),
+    linkColumn('Member', 'status.member', members),
+    fieldColumn('Content', 'spec.contentType', { width: 7 }),
+    fieldColumn('Size', 'spec.size', { width: 6, isNumber: true }),
+  ],
+  actions: [
+    {
+      label: 'Attach',
+      icon: Plug,
+      isProminent: true,
+      right: { verb: 'patch', resource: instances },
+      run: ([volume]) => askToAttach(volume),
+    },
+    snapshotAction,
+    exportAction,
+  ],
+  tabs: [snapshotsTab],
+};

@@ -1,0 +1,209 @@
+import { Camera, Copy, History, Layers } from 'lucide';
+
+import { isTrue } from '../../../src/api/conditions.ts';
+import { images, instances, snapshots } from '../../../src/api/generated/resources.ts';
+import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
+import type { KubernetesObject } from '../../../src/api/meta.ts';
+import { chooseName, shortNameOf, standbyLabel } from '../../../src/api/snapshot-names.ts';
+import { snapshotSources } from '../../../src/api/snapshot-source.ts';
+import { valueAt } from '../../../src/base/json-object.ts';
+import { navigate } from '../../api/address.ts';
+import { getObject, listObjects } from '../../api/objects.ts';
+import { findObstacle } from '../../api/rights.ts';
+import { mergePatch, readObject } from '../../api/write.ts';
+import { findKnownResource, refer, referTo, type AnyResource } from '../../model/kinds.ts';
+import { linkTo } from '../../model/links.ts';
+import { standingOf } from '../../model/standing.ts';
+import { formatValue } from '../../model/words.ts';
+import { Actions } from '../../objects/actions.tsx';
+import { changeAll } from '../../objects/change.ts';
+import { fieldColumn, stateColumn, timeColumn } from '../../objects/columns.tsx';
+import type { Action, ObjectTab, View } from '../../objects/view.ts';
+import { ask } from '../../widgets/ask.tsx';
+import { Button } from '../../widgets/button.tsx';
+import { Ago, Badge, Card, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
+import { tell } from '../../widgets/toasts.tsx';
+import { askForCopy, askForImage } from '../instance/copy-actions.ts';
+import { takeSnapshot } from './take-snapshot.ts';
+
+/** Oldest first, and without the one that is there just for a standby copy. */
+export function listSnapshotsOf({
+  kind,
+  metadata: { name, namespace },
+}: KubernetesObject): readonly Snapshot[] {
+  const timeOf = ({ metadata }: Snapshot): string => metadata.creationTimestamp ?? '';
+  return listObjects(snapshots, namespace)
+    .items.filter(
+      ({ spec: { of }, metadata }) =>
+        of.kind === kind && of.name === name && metadata.labels?.[standbyLabel] === undefined,
+    )
+    .toSorted((a, b) => timeOf(a).localeCompare(timeOf(b)));
+}
+
+export function whyNotKnown({ metadata }: KubernetesObject): string | undefined {
+  const { isLoaded, refusal } = listObjects(snapshots, metadata.namespace);
+  return isLoaded ? refusal : 'Its snapshots are not known yet.';
+}
+
+function resourceOf(source: KubernetesObject): AnyResource {
+  return findKnownResource(source) ?? instances;
+}
+
+export const snapshotAction: Action<KubernetesObject> = {
+  ...{ label: 'Take a snapshot', icon: Camera, right: { verb: 'create', resource: snapshots } },
+  whyNot: whyNotKnown,
+  run: ([source]) =>
+    ask({
+      title: `Take a snapshot of ${source.metadata.name}`,
+      prompts: [
+        { name: 'name', label: 'Name', initial: chooseName(listSnapshotsOf(source)) },
+        { name: 'days', label: 'Days to keep it', hint: 'Empty: until it is deleted.', isOptional: true },
+      ],
+      confirm: 'Take it',
+      async run({ values: { name, days } }) {
+        if (!/^([1-9]\d{0,4})?$/.test(days))
+          throw new Error(`“${days}” is no number of days: write one such as 7`);
+        await takeSnapshot(source, name, days === '' ? undefined : Number(days));
+        navigate(linkTo(referTo(resourceOf(source), source), 'snapshots'));
+      },
+    }),
+};
+
+function whyNotTaken({ status }: Snapshot): string | undefined {
+  return isTrue(status, 'Ready') ? undefined : 'It is not taken yet.';
+}
+
+function askToRestore(snapshot: Snapshot): void {
+  const { name, kind } = snapshot.spec.of;
+  const resource: AnyResource = snapshotSources[kind];
+  ask({
+    title: `Restore ${name} to ${shortNameOf(snapshot)}?`,
+    text: 'All that was written to it since is lost. An instance that runs is stopped for this, and started again.',
+    prompts: [{ name: 'name', label: `Type “${name}” to go on`, mustBe: name }],
+    ...{ confirm: 'Restore', isDanger: true },
+    async run() {
+      const source = await readObject(resource, refer(resource, name, snapshot.metadata.namespace));
+      // The time makes it another wish than the last one for the same snapshot.
+      const restore = { snapshot: snapshot.metadata.name, request: new Date().toISOString() };
+      await mergePatch(resource, source, { spec: { restore } });
+      tell({ text: `Restoring ${name}.` });
+    },
+  });
+}
+
+function making(label: string, resource: AnyResource, askFor: typeof askForCopy): Action<Snapshot> {
+  const sourceOf = ({ spec, metadata }: Snapshot) => getObject(instances, spec.of.name, metadata.namespace);
+  return {
+    ...{
+      label,
+      icon: resource === images ? Layers : Copy,
+      right: { verb: 'create', resource },
+      whyNot: whyNotTaken,
+    },
+    applies: (snapshot) => snapshot.spec.of.kind === 'Instance' && sourceOf(snapshot) !== undefined,
+    run([snapshot]) {
+      const source = sourceOf(snapshot);
+      if (source !== undefined) askFor(source, () => Promise.resolve(snapshot.metadata.name));
+    },
+  };
+}
+
+export const snapshotView: View<Snapshot> = {
+  resource: snapshots,
+  loses: 'what only this snapshot has',
+  makers: [],
+  columns: [
+    stateColumn,
+    fieldColumn('Of', 'spec.of.name', { width: 10 }),
+    timeColumn('Taken', 'status.takenAt'),
+    timeColumn('Expires', 'spec.expiresAt'),
+  ],
+  actions: [
+    {
+      ...{
+        label: 'Restore',
+        icon: History,
+        isProminent: true,
+        right: { verb: 'patch', resource: instances },
+        whyNot: whyNotTaken,
+      },
+      run: ([snapshot]) => askToRestore(snapshot),
+    },
+    making('New instance from it', instances, askForCopy),
+    making('Publish as image', images, askForImage),
+  ],
+};
+
+function askForSchedule(source: KubernetesObject): void {
+  const initialOf = (key: string): string => formatValue(valueAt(source, ['spec', 'snapshots', key]));
+  ask({
+    title: `Snapshots of ${source.metadata.name} by themselves`,
+    prompts: [
+      {
+        name: 'schedule',
+        label: 'When',
+        hint: 'Such as @daily, or five fields as in cron. Empty: never.',
+        initial: initialOf('schedule'),
+        isOptional: true,
+        suggest: () => ['@hourly', '@daily', '@weekly'],
+      },
+      {
+        name: 'expiry',
+        label: 'Kept for',
+        hint: 'Such as 7d or 4w. Empty: until they are deleted.',
+        initial: initialOf('expiry'),
+        isOptional: true,
+      },
+    ],
+    confirm: 'Save',
+    run: ({ values: { schedule, expiry } }) =>
+      changeAll(resourceOf(source), [source], 'The schedule is saved.', () => ({
+        spec: { snapshots: schedule === '' ? null : { schedule, expiry: expiry || null } },
+      })),
+  });
+}
+
+function Snapshots({ source }: { readonly source: KubernetesObject }) {
+  const { name, namespace } = source.metadata;
+  const schedule = formatValue(valueAt(source, ['spec', 'snapshots', 'schedule']));
+  const buttons = (
+    <div class="buttons">
+      <Button
+        label={schedule === '' ? 'Schedule' : `Schedule: ${schedule}`}
+        whyNot={findObstacle({ verb: 'patch', resource: resourceOf(source), name, namespace })}
+        onPress={() => askForSchedule(source)}
+      />
+      <Button
+        label={snapshotAction.label}
+        icon={Camera}
+        whyNot={findObstacle({ verb: 'create', resource: snapshots, namespace })}
+        onPress={() => snapshotAction.run([source])}
+      />
+    </div>
+  );
+  return (
+    <Card title="Snapshots" more={buttons}>
+      <SmallTable
+        heads={['Name', 'State', 'Taken', 'Expires', 'Actions']}
+        rows={listSnapshotsOf(source)
+          .toReversed()
+          .map((one) => [
+            <ObjectLink to={referTo(snapshots, one)}>{shortNameOf(one)}</ObjectLink>,
+            <>
+              <Badge standing={standingOf(one)} /> {standingOf(one).reason}
+            </>,
+            <Ago at={one.status?.takenAt} />,
+            <Ago at={one.spec.expiresAt} />,
+            <Actions view={snapshotView} objects={[one]} isCompact />,
+          ])}
+        empty="It has none."
+      />
+    </Card>
+  );
+}
+
+export const snapshotsTab: ObjectTab<KubernetesObject> = {
+  path: 'snapshots',
+  label: 'Snapshots',
+  draw: (source) => <Snapshots source={source} />,
+};

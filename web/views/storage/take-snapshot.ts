@@ -1,0 +1,44 @@
+import { snapshots } from '../../../src/api/generated/resources.ts';
+import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
+import type { KubernetesObject } from '../../../src/api/meta.ts';
+import { nameSnapshot } from '../../../src/api/snapshot-names.ts';
+import { nameVolumeSnapshot } from '../../../src/api/snapshot-source.ts';
+import { formatTimestamp } from '../../../src/api/timestamp.ts';
+import { create, waitUntilReady } from '../../api/write.ts';
+
+const dayMs = 86_400_000;
+
+export function nameSnapshotOf(
+  { kind, name }: { readonly kind: string; readonly name: string },
+  snapshot: string,
+): string {
+  return kind === 'Instance'
+    ? nameSnapshot({ instance: name, snapshot })
+    : nameVolumeSnapshot(name, snapshot);
+}
+
+/** Of an instance or a volume. Without days it is kept for ever. */
+export function takeSnapshot(
+  { kind, metadata }: KubernetesObject,
+  snapshot: string,
+  days?: number,
+): Promise<Snapshot> {
+  const { name, namespace = '' } = metadata;
+  const isInstance = kind === 'Instance';
+  return create(snapshots, {
+    metadata: {
+      namespace,
+      name: nameSnapshotOf({ kind, name }, snapshot),
+    },
+    spec: {
+      of: { kind: isInstance ? 'Instance' : 'StorageVolume', name },
+      expiresAt: days === undefined ? undefined : formatTimestamp(Date.now() + days * dayMs),
+    },
+  });
+}
+
+/** One that is needed only to make something from it. It expires by itself, whatever becomes of this page. Answers its name. */
+export async function takePassingSnapshot(source: KubernetesObject, purpose: string): Promise<string> {
+  const snapshot = await takeSnapshot(source, `${purpose}-${crypto.randomUUID().slice(0, 6)}`, 1);
+  return (await waitUntilReady(snapshots, snapshot)).metadata.name;
+}

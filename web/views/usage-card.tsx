@@ -1,0 +1,38 @@
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { valueAt } from '../../src/base/json-object.ts';
+import { describeError } from '../api/request.ts';
+import { historyOf, usageOf } from '../api/usage.ts';
+import { standingOf } from '../model/standing.ts';
+import { capitalize, formatCpu, formatSize } from '../model/words.ts';
+import type { Column } from '../objects/view.ts';
+import { UsageCharts } from '../widgets/chart.tsx';
+import { Card } from '../widgets/parts.tsx';
+
+export const usageColumns: readonly Column<KubernetesObject>[] = [
+  {
+    ...{ key: 'cpu', title: 'CPU', width: 4.75, isNumber: true },
+    text: (object) => formatCpu(usageOf(object)?.cpuCount),
+    number: (object) => usageOf(object)?.cpuCount,
+  },
+  {
+    ...{ key: 'memory', title: 'Memory', width: 6.5, isNumber: true },
+    text: (object) => formatSize(usageOf(object)?.memoryBytes),
+    number: (object) => usageOf(object)?.memoryBytes,
+  },
+];
+
+/** Of an instance or a member. Its member has the samples, so there are none while that is away. */
+export function UsageCard({ object }: { readonly object: KubernetesObject }) {
+  const isPlaced = object.kind !== 'Instance' || valueAt(object, ['status', 'member']) !== undefined;
+  if (!isPlaced || ['Unknown', 'Offline', 'Joining', 'Deleting'].includes(standingOf(object).word))
+    return null;
+  const { value, error } = historyOf(object);
+  const now = usageOf(object);
+  const past = (value?.history ?? []).filter(({ atMs }) => atMs < (now?.atMs ?? Infinity));
+  return (
+    <Card title="Use in the last hour" isWide>
+      <UsageCharts samples={now === undefined ? past : [...past, now]} />
+      {error !== undefined && <p class="hint">{capitalize(describeError(error))}</p>}
+    </Card>
+  );
+}

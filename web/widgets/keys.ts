@@ -1,0 +1,28 @@
+import { effect, signal } from '@preact/signals';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+
+import { attempt } from './toasts.tsx';
+
+/** Speech input sets off keys of one letter by mistake, so they can be switched off. */
+export const usesKeys = signal(localStorage.getItem('keys') !== 'off');
+effect(() => localStorage.setItem('keys', usesKeys.value ? 'on' : 'off'));
+
+/** Keys that work wherever nothing is being typed or chosen. `find` answers what a key does, if anything. */
+export function useKeys(find: (key: string) => (() => unknown) | undefined): void {
+  const latest = useRef(find);
+  latest.current = find;
+  useLayoutEffect(() => {
+    const listen = (event: KeyboardEvent): void => {
+      const isTyped = event.target instanceof Element && event.target.closest(takers) !== null;
+      if (isTyped || event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented) return;
+      const run = event.key.length > 1 || usesKeys.peek() ? latest.current(event.key) : undefined;
+      if (run === undefined) return;
+      event.preventDefault();
+      attempt(run);
+    };
+    addEventListener('keydown', listen);
+    return () => removeEventListener('keydown', listen);
+  }, []);
+}
+
+const takers = 'input:not([type=checkbox]), textarea, select, [contenteditable], dialog, [role=menu], .dock';

@@ -1,0 +1,176 @@
+// The small things that every page is put together from.
+import { signal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { useEffect } from 'preact/hooks';
+
+import { linkTo } from '../model/links.ts';
+import type { Reference } from '../model/kinds.ts';
+import type { Standing, Tone } from '../model/standing.ts';
+import { formatSpan } from '../model/words.ts';
+
+interface Children {
+  readonly children?: ComponentChildren;
+}
+
+const nowMs = signal(Date.now());
+setInterval(() => (nowMs.value = Date.now()), 5_000);
+
+export function Ago({ at }: { readonly at: number | string | undefined }) {
+  const date = new Date(at ?? NaN);
+  if (Number.isNaN(date.getTime())) return null;
+  const ms = Math.max(nowMs.value, Date.now()) - date.getTime();
+  const text = ms < -5_000 ? `in ${formatSpan(ms)}` : ms < 5_000 ? 'just now' : `${formatSpan(ms)} ago`;
+  return (
+    <time dateTime={date.toISOString()} title={date.toString()}>
+      {text}
+    </time>
+  );
+}
+
+/** Each tone has a shape too, for those who see no colours. */
+export function Dot({ tone }: { readonly tone: Tone }) {
+  return <span class={`dot ${tone}`} />;
+}
+
+export function Badge({ standing: { tone, word } }: { readonly standing: Standing }) {
+  if (word === '') return null;
+  return (
+    <span class="badge">
+      <Dot tone={tone} />
+      {word}
+    </span>
+  );
+}
+
+export function ObjectLink({ to, children = to.name }: Children & { readonly to: Reference }) {
+  return <a href={linkTo(to)}>{children}</a>;
+}
+
+export function PageHead({
+  title,
+  note,
+  children,
+}: Children & { readonly title: string; readonly note?: ComponentChildren }) {
+  useEffect(() => void (document.title = `${title} · Muster`), [title]);
+  return (
+    <div class="page-head">
+      <h1>{title}</h1>
+      {note}
+      <div class="buttons">{children}</div>
+    </div>
+  );
+}
+
+export interface Tab {
+  readonly label: string;
+  readonly href: string;
+  readonly isCurrent: boolean;
+}
+
+/** Each is a view with an address of its own, and so a link. */
+export function Tabs({ label, tabs }: { readonly label: string; readonly tabs: readonly Tab[] }) {
+  return (
+    <nav class="tabs" aria-label={label}>
+      {tabs.map(({ label: text, href, isCurrent }) => (
+        <a key={href} href={href} aria-current={isCurrent ? 'page' : undefined}>
+          {text}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+interface CardProps extends Children {
+  readonly title: string;
+  readonly more?: ComponentChildren;
+  readonly isWide?: boolean;
+}
+
+export function Card({ title, more, isWide = false, children }: CardProps) {
+  return (
+    <section class={isWide ? 'card wide' : 'card'} aria-label={title}>
+      <div class="card-head">
+        <h2>{title}</h2>
+        {more}
+      </div>
+      {children}
+    </section>
+  );
+}
+
+/** What has no value is left out. */
+export function Facts({ facts }: { readonly facts: readonly (readonly [string, ComponentChildren])[] }) {
+  return (
+    <dl class="facts">
+      {facts
+        .filter(([, value]) => value !== undefined && value !== '' && value !== false)
+        .map(([label, value]) => (
+          <div key={label}>
+            <dt>{label}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+    </dl>
+  );
+}
+
+interface SmallTableProps {
+  readonly heads: readonly string[];
+  readonly rows: readonly (readonly ComponentChildren[])[];
+  readonly empty?: string;
+  readonly mostRows?: number;
+}
+
+/** For a few rows; lists of objects have `ObjectTable`. */
+export function SmallTable({ heads, rows, empty = 'None.', mostRows = 200 }: SmallTableProps) {
+  if (rows.length === 0) return <p class="muted">{empty}</p>;
+  return (
+    <>
+      <table class="small-table">
+        <thead>
+          <tr>
+            {heads.map((head) => (
+              <th key={head}>{head}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.slice(0, mostRows).map((cells) => (
+            <tr>
+              {cells.map((cell) => (
+                <td>{cell}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {rows.length > mostRows && (
+        <p class="muted">and {(rows.length - mostRows).toLocaleString('en')} more</p>
+      )}
+    </>
+  );
+}
+
+export function Meter({
+  label,
+  share,
+  text,
+}: {
+  readonly label: string;
+  readonly share: number;
+  readonly text: string;
+}) {
+  const percent = Number.isFinite(share) ? Math.round(Math.min(Math.max(share, 0), 1) * 100) : 0;
+  return (
+    <span class="meter">
+      <span class="meter-bar" role="meter" aria-label={label} aria-valuenow={percent} aria-valuetext={text}>
+        <span class={percent >= 85 ? 'warn' : ''} style={{ width: `${percent}%` }} />
+      </span>
+      <span class="meter-text">{text}</span>
+    </span>
+  );
+}
+
+export function Notice({ tone, children }: Children & { readonly tone: Tone }) {
+  return <div class={`notice ${tone}`}>{children}</div>;
+}

@@ -1,0 +1,59 @@
+import { signal } from '@preact/signals';
+import { X } from 'lucide';
+
+import { describeError } from '../api/request.ts';
+import { capitalize } from '../model/words.ts';
+import { Icon } from './icon.tsx';
+
+interface Toast {
+  readonly text: string;
+  readonly isError?: boolean;
+  /** Until it is put away, as an error does. */
+  readonly stays?: boolean;
+  readonly undo?: (() => Promise<void>) | undefined;
+}
+
+const toasts = signal<readonly Toast[]>([]);
+const [mostCount, shownMs] = [3, 8_000];
+
+export function tell(toast: Toast): void {
+  toasts.value = [...toasts.peek().filter(({ text }) => text !== toast.text), toast].slice(-mostCount);
+  if (!(toast.stays ?? toast.isError)) setTimeout(() => dismiss(toast), shownMs);
+}
+
+/** Runs what a person has asked for, and tells them if it fails. */
+export function attempt(work: () => unknown): void {
+  new Promise((resolve) => resolve(work())).catch((error: unknown) => {
+    tell({ text: capitalize(describeError(error)), isError: true });
+  });
+}
+
+function dismiss(toast: Toast): void {
+  toasts.value = toasts.peek().filter((one) => one !== toast);
+}
+
+export function Toasts() {
+  return (
+    <div class="toasts" role="status" aria-label="Messages">
+      {toasts.value.map((toast) => (
+        <div key={toast.text} class={toast.isError === true ? 'toast bad' : 'toast'}>
+          <span class="toast-text">{toast.text}</span>
+          {toast.undo !== undefined && (
+            <button
+              class="button"
+              onClick={() => {
+                dismiss(toast);
+                attempt(() => toast.undo?.());
+              }}
+            >
+              Undo
+            </button>
+          )}
+          <button class="button quiet square" aria-label="Dismiss" onClick={() => dismiss(toast)}>
+            <Icon of={X} />
+          </button>
+        </div>
+      ))}
+    </div>
+  );
+}
