@@ -7,6 +7,7 @@ import { type KubectlFigures, measureKubectl } from './api/measure-kubectl.ts';
 import { type MemoryFigures, writeApiReport } from './api/write-report.ts';
 import { startBenchCluster } from './kit/bench-cluster.ts';
 import { readFlags } from '../scripts/read-flags.ts';
+import { waitUntilIdle } from './kit/wait-until-idle.ts';
 
 const flags = readFlags({ quick: { type: 'boolean', default: false } });
 const full = { objects: 10_000, clients: [1, 16, 64], times: { durationMs: 4_000, warmUpMs: 500 } };
@@ -24,7 +25,6 @@ const wanted = {
   all: 'below 2,000 ms',
   memory: 'below 700 MB',
 };
-const idleLimitSeconds = 45;
 /** V8 gives back what a load needed when there was little to do for a while. */
 const restMs = 30_000;
 const fewObjects = 500;
@@ -40,7 +40,7 @@ const memory: MemoryFigures[] = [await readMemory('empty')];
 
 report(`writing ${fewObjects} Instances with a full status`);
 await fillInstances(await leaderTarget(muster), 'few', fewObjects);
-await waitUntilIdle();
+await waitUntilIdle(muster, report);
 const fewLists = [
   await measure({
     ...{ what: `list of ${fewObjects}, no others`, wanted: wanted.list },
@@ -52,7 +52,7 @@ const fewCommands = [await measureCommand('get instances -A', `${fewObjects} Ins
 report(`writing ${plan.objects - fewObjects} more`);
 await fillInstances(await leaderTarget(muster), 'fill', plan.objects - fewObjects);
 done.operations += 2 * plan.objects;
-await waitUntilIdle();
+await waitUntilIdle(muster, report);
 memory.push(await readMemory(`${formatCount(plan.objects)} Instances`, wanted.memory));
 
 const lists = [...fewLists, ...(await measureLists())];
@@ -64,8 +64,7 @@ const kubectl = [
 
 const calls: CallFigures[] = [];
 for (const call of changes) {
-  // The controllers go on after what was created before; what is measured next is not to wait for them.
-  await waitUntilIdle();
+  await waitUntilIdle(muster, report);
   for (const clients of plan.clients) {
     calls.push(
       await measure({
@@ -85,7 +84,7 @@ while (done.operations < operationsWanted) {
 }
 report('removing what was created meanwhile');
 await removeCreated(await leaderTarget(muster));
-await waitUntilIdle();
+await waitUntilIdle(muster, report);
 memory.push(await readMemory(`after ${formatCount(done.operations)} writes, at once`));
 await delay(restMs);
 memory.push(await readMemory('half a minute later', wanted.memory));
@@ -131,18 +130,6 @@ async function measureLists(): Promise<CallFigures[]> {
     await measure({ what: `list of ${plan.objects}`, call: 'list', limit: plan.objects, clients: 1, run }),
     await measure({ what: `table of ${plan.objects}`, call: 'table', limit: plan.objects, clients: 1, run }),
   ];
-}
-
-/** The controllers go on after the last write; what they cost is not what a list costs. */
-async function waitUntilIdle(): Promise<void> {
-  for (let seconds = 0; seconds < idleLimitSeconds; seconds += 1) {
-    const before = await readMemory('');
-    await delay(1_000);
-    const after = await readMemory('');
-    const used = after.cpuSeconds.map((one, index) => one - (before.cpuSeconds[index] ?? 0));
-    if (Math.max(...used) < 0.25) return;
-  }
-  report(`the members are still busy after ${idleLimitSeconds} s`);
 }
 
 async function readMemory(when: string, aim = ''): Promise<MemoryFigures> {

@@ -5,7 +5,7 @@ import { Http2Session, type TlsTarget } from '../store/http2-session.ts';
 const benchNamespace = 'bench-api';
 /** What creates are measured with goes here, so that it can be taken away before the next measurement. */
 const passingNamespace = 'bench-api-passing';
-const prefix = instancesOf(benchNamespace);
+export const prefix = instancesOf(benchNamespace);
 const passing = [instancesOf(passingNamespace), `/api/v1/namespaces/${passingNamespace}/configmaps`] as const;
 const callsPerConnection = 64;
 
