@@ -21,7 +21,7 @@ async function write(keys: readonly string[]): Promise<Buffer> {
     files: new Map([['cluster.crt', 'PEM']]),
     nowMs: 0,
   });
-  const chunks: Buffer[] = [];
+  const chunks: Uint8Array[] = [];
   for await (const chunk of backup.chunks) chunks.push(chunk);
   const archive = Buffer.concat(chunks);
   assert.equal(archive.length, backup.sizeBytes);
