@@ -11,15 +11,8 @@ import { listUsers } from '../api/relations.ts';
 import { describeError } from '../api/request.ts';
 import { findObstacle } from '../api/rights.ts';
 import { mergePatch, readObject, writeChanges } from '../api/write.ts';
-import {
-  editablePart,
-  formatPath,
-  listChanges,
-  listFineChanges,
-  toMergePatch,
-  type Change,
-} from '../model/changes.ts';
-import { beginDraft, rebase, settleClash, type Draft } from '../model/draft.ts';
+import { editablePart, formatPath, listFineChanges, toMergePatch, type Change } from '../model/changes.ts';
+import { afterSaving, beginDraft, listWrites, rebase, settleClash, type Draft } from '../model/draft.ts';
 import { isSameResource, referTo, type AnyResource } from '../model/kinds.ts';
 import { listOwners } from '../model/owners.ts';
 import type { Schema } from '../model/schema.ts';
@@ -67,21 +60,15 @@ function SecretEditor({ resource, object, schema }: EditProps & { readonly schem
 }
 
 function Editor({ resource, object, schema }: EditProps & { readonly schema: Schema }) {
-  const { uid = '', name, namespace } = object.metadata;
-  const draft = useSignal(resume(readUnsaved(resource, uid), object));
-  const update = (next: Draft): void => {
-    draft.value = next;
-    const { base, edited } = next;
-    keepUnsaved(resource, uid, listChanges(base, edited).length > 0 ? { base, edited } : undefined);
-  };
-  useLayoutEffect(() => update(rebase(draft.peek(), editablePart(object))), [object]);
-  const { base, edited, theirs, clashes } = draft.value;
-  const changes = listChanges(base, edited);
+  const { name, namespace } = object.metadata;
+  const { draft, update, takeSaved } = useDraft(resource, object);
+  const { base, edited, theirs, clashes } = draft;
+  const changes = listWrites(draft);
   const obstacle = findObstacle({ verb: 'patch', resource, name, namespace });
-  const onEdit = (next: KubernetesObject): void => update({ ...draft.value, edited: next });
+  const onEdit = (next: KubernetesObject): void => update((now) => ({ ...now, edited: next }));
   const save = async (): Promise<void> => {
     const saved = await writeChanges(resource, object, changes);
-    update(beginDraft(editablePart(saved)));
+    takeSaved(saved, edited);
     // What the API has made of them is what an undo has to find.
     const made = changes.map((change) => ({ ...change, after: valueAt(saved, change.path) }));
     tell({
@@ -104,13 +91,13 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
         whyNot: obstacle ?? unsettled ?? (changes.length === 0 ? 'Nothing is changed.' : undefined),
         run: save,
       }}
-      onDiscard={changes.length === 0 ? undefined : () => update(beginDraft(base))}
+      onDiscard={changes.length === 0 ? undefined : () => update((now) => beginDraft(now.base))}
     >
       {clashes.map((clash) => (
         <Clash
           key={formatPath(clash.path)}
           clash={clash}
-          onSettle={(winner) => update(settleClash(draft.value, clash, winner))}
+          onSettle={(winner) => update((now) => settleClash(now, clash, winner))}
         />
       ))}
       {changes.length > 0 && (
@@ -120,8 +107,26 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
   );
 }
 
-function resume(unsaved: unknown, object: KubernetesObject): Draft {
-  return { ...beginDraft(editablePart(object)), ...(unsaved as Partial<Draft> | undefined) }; // as `update` has kept it
+/** Follows the stored object, and outlives a reload with the questions that are still open. */
+function useDraft(resource: AnyResource, object: KubernetesObject) {
+  const { uid = '', resourceVersion } = object.metadata;
+  const unsaved = readUnsaved(resource, uid) as Draft | undefined; // as `update` has kept it
+  const draft = useSignal(unsaved ?? beginDraft(editablePart(object)));
+  const savedVersion = useSignal(0);
+  const update = (change: (now: Draft) => Draft): void => {
+    const next = change(draft.peek());
+    draft.value = next;
+    keepUnsaved(resource, uid, listWrites(next).length > 0 ? { ...next, theirs: [] } : undefined);
+  };
+  useLayoutEffect(() => {
+    // The watch may still bring what was there before the person's own write.
+    if (Number(resourceVersion) >= savedVersion.value) update((now) => rebase(now, editablePart(object)));
+  }, [object, savedVersion.value]);
+  const takeSaved = (saved: KubernetesObject, sent: KubernetesObject): void => {
+    savedVersion.value = Number(saved.metadata.resourceVersion);
+    update((now) => afterSaving(now, sent, editablePart(saved)));
+  };
+  return { draft: draft.value, update, takeSaved };
 }
 
 function Clash({

@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/hooks';
 
 import { instances } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { navigate } from '../api/address.ts';
+import { navigate, readQuery } from '../api/address.ts';
 import { schemaOf } from '../api/discovery.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { describeError } from '../api/request.ts';
@@ -52,7 +52,8 @@ interface MakerProps {
 
 function Maker({ resource, schema, proposed }: MakerProps) {
   const first = useRef(proposed).current;
-  const id = first.metadata.namespace ?? '';
+  // What was left half typed of another image or instance is not what this link has asked for.
+  const id = useRef([first.metadata.namespace, readQuery('image'), readQuery('from')].join('/')).current;
   const state = useSignal((readUnsaved(resource, id) as KubernetesObject | undefined) ?? first); // as `onEdit` has kept it
   const edited = state.value;
   const onEdit = (next: KubernetesObject): void => {

@@ -1,6 +1,14 @@
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
-import { applyChanges, isSame, listFineChanges, overlaps, withValue, type Change } from './changes.ts';
+import {
+  applyChanges,
+  isSame,
+  listChanges,
+  listFineChanges,
+  overlaps,
+  withValue,
+  type Change,
+} from './changes.ts';
 
 /** An object that a person edits while others may change it. */
 export interface Draft {
@@ -35,6 +43,17 @@ export function rebase(draft: Draft, stored: KubernetesObject): Draft {
     theirs: [...draft.theirs.filter(isUntouched), ...arrived],
     clashes: [...draft.clashes.filter(isUntouched), ...clashing],
   };
+}
+
+/** What saving has to write. Annotations go one by one: beside those that the form shows there may be kubectl's. */
+export function listWrites({ base, edited }: Draft): readonly Change[] {
+  const annotations = edited.metadata.annotations ?? (base.metadata.annotations && {});
+  return listChanges(base, withValue(edited, ['metadata', 'annotations'], annotations));
+}
+
+/** `sent` is stored now. What has changed in the form while that was on its way stays. */
+export function afterSaving(draft: Draft, sent: KubernetesObject, stored: KubernetesObject): Draft {
+  return { ...beginDraft(stored), edited: applyChanges(stored, listFineChanges(sent, draft.edited)) };
 }
 
 export function settleClash(draft: Draft, clash: Change, winner: 'mine' | 'theirs'): Draft {

@@ -15,7 +15,7 @@ import {
   listFineChanges,
   toMergePatch,
 } from '../../../web/model/changes.ts';
-import { beginDraft, rebase, settleClash } from '../../../web/model/draft.ts';
+import { afterSaving, beginDraft, listWrites, rebase, settleClash } from '../../../web/model/draft.ts';
 import { findManagers } from '../../../web/model/owners.ts';
 
 const { tree } = fc.letrec((tie) => ({
@@ -74,6 +74,20 @@ describe('web/model/changes', () => {
 });
 
 describe('web/model/draft', () => {
+  it("removes the last annotation without touching kubectl's", () => {
+    const kept = { 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
+    const stored = { ...build({}), metadata: { name: 'a', annotations: { ...kept, note: 'x' } } };
+    const writes = listWrites({ ...beginDraft(editablePart(stored)), edited: build({}) });
+    assert.deepEqual(findOvertaken(stored, writes), []);
+    assert.deepEqual(applyChanges(stored, writes).metadata.annotations, kept);
+  });
+
+  it('keeps what is typed while a save is on its way, over what the API has made of that', () => {
+    const draft = { ...beginDraft(build({ a: 1 })), edited: build({ a: 2, b: 1 }) };
+    const saved = afterSaving(draft, build({ a: 2 }), build({ a: 2, defaulted: 1 }));
+    assert.deepEqual(listWrites(saved), [{ path: ['spec', 'b'], before: undefined, after: 1 }]);
+  });
+
   const cases = [
     {
       name: 'merges other fields',
