@@ -146,6 +146,16 @@ describe('the web page: instances', function () {
     assert.equal((await cluster().list(instances)).length, 2);
   });
 
+  flow('restarts only those of a selection that run', 'instances', async (visit) => {
+    await cluster().apply(buildInstance('idle', { running: false }));
+    await visit.see(visit.row('idle'), 'Stopped');
+    for (const name of ['db', 'idle']) await visit.click(visit.find('checkbox', `Select ${name}`));
+    await visit.press('Restart');
+    await visit.find('dialog', 'Restart db?').waitFor();
+    await visit.press('Cancel');
+    await cluster().kubectl(['delete', 'instance', 'idle']);
+  });
+
   flow('keeps a whole view in its address', 'instances', async (visit, begin) => {
     await visit.fill('Filter', 'label:app=shop');
     await visit.press('Group');

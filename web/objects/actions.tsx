@@ -30,8 +30,12 @@ export function listOffers(
     ...(view.hasOwnRemoval === true ? [] : [deleting(view)]),
   ];
   return all.filter(isWanted).flatMap((action) => {
-    const [first, ...rest] = objects.filter((object) => action.applies?.(object) ?? true);
-    if (first === undefined || (objects.length > 1 && action.isForMany !== true)) return [];
+    if (objects.length > 1 && action.isForMany !== true) return [];
+    const concerned = objects.filter((object) => action.applies?.(object) ?? true);
+    // A restart of many must not start those that are stopped. Where none can, the first says why.
+    const able = concerned.filter((object) => action.whyNot?.(object) === undefined);
+    const [first, ...rest] = able.length > 0 ? able : concerned;
+    if (first === undefined) return [];
     const { label, icon, key, isDanger, right } = action;
     const { name, namespace } = first.metadata;
     const whyNot =

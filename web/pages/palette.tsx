@@ -56,18 +56,25 @@ function describe({ kind, metadata }: KubernetesObject): string {
   return spellOut(kind) + (metadata.namespace === undefined ? '' : ` in ${metadata.namespace}`);
 }
 
-/** `web` finds an object or a page; `sh web` and `evacuate n1` do something to one. */
-function findHits(input: string): readonly Hit[] {
-  const text = input.trim().toLowerCase();
+/** A whole name means that one alone: where web runs, `start web` and Enter must not start web-2. */
+function findDeeds(text: string): readonly Hit[] {
   const words = text.split(/\s+/);
-  const verb = words.slice(0, -1).join(' ');
-  const deeds = (verb === '' ? [] : findObjects(words.at(-1) ?? '')).flatMap(({ view, object }) =>
+  const [verb, name = ''] = [words.slice(0, -1).join(' '), words.at(-1)];
+  if (verb === '') return [];
+  const found = findObjects(name);
+  const named = found.filter(({ object }) => object.metadata.name === name);
+  return (named.length > 0 ? named : found).flatMap(({ view, object }) =>
     listOffers(view, [object], ({ label }) => label.toLowerCase().startsWith(verb)).map((offer) => ({
       ...offer,
       label: `${offer.label} ${object.metadata.name}`,
       note: describe(object),
     })),
   );
+}
+
+/** `web` finds an object or a page; `sh web` and `evacuate n1` do something to one. */
+function findHits(input: string): readonly Hit[] {
+  const text = input.trim().toLowerCase();
   const others = [
     { label: 'Problems', href: linkToPage('problems') },
     { label: 'Apply YAML', href: linkToPage('apply') },
@@ -91,7 +98,9 @@ function findHits(input: string): readonly Hit[] {
     run: () => navigate(linkTo(referTo(view.resource, object))),
   }));
   const isExact = ({ label }: Hit): number => Number(label.toLowerCase() === text);
-  return [...deeds, ...objects, ...fitting].sort((a, b) => isExact(b) - isExact(a)).slice(0, mostHits);
+  return [...findDeeds(text), ...objects, ...fitting]
+    .sort((a, b) => isExact(b) - isExact(a))
+    .slice(0, mostHits);
 }
 
 export function Palette() {

@@ -32,10 +32,15 @@ async function restart(instance: Instance): Promise<void> {
     await mergePatch(instances, instance, buildRunPatch(instance, false));
     await waitFor(instances, instance, (now) => judgeStopBegun(now).kind === 'done' || undefined);
   } finally {
-    removeEventListener('beforeunload', hold);
-    await mergePatch(instances, instance, buildRunPatch(instance, true)).catch((cause: unknown) => {
-      throw new Error(`${instance.metadata.name} may stay stopped: start it.`, { cause });
-    });
+    await wantAgain(instance).finally(() => removeEventListener('beforeunload', hold));
+  }
+}
+
+async function wantAgain(instance: Instance): Promise<void> {
+  try {
+    await mergePatch(instances, instance, buildRunPatch(instance, true));
+  } catch (cause) {
+    throw new Error(`${instance.metadata.name} may stay stopped: start it.`, { cause });
   }
 }
 
