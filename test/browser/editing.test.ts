@@ -99,6 +99,8 @@ describe('the web page: forms and YAML', function () {
       await patch({ resources: { cpus: 1 }, description: 'by kubectl' });
       await visit.see(visit.find('alert'), 'changed spec.description to by kubectl meanwhile');
       await visit.see(visit.find('group', 'Form'), 'Somebody has just set this to 1.');
+      await visit.page.reload();
+      await visit.see(visit.find('alert'), 'changed spec.description to by kubectl meanwhile');
       assert.equal(await visit.find('button', 'Save').getAttribute('aria-disabled'), 'true');
       await visit.press('Keep mine');
       await visit.page.reload();
@@ -282,7 +284,7 @@ describe('the web page: forms and YAML', function () {
       await eventually('mount', 60_000, async () =>
         assert.match(await cluster().kubectl(['exec', 'web', '--', 'cat', '/proc/mounts']), /\/mnt\/data/),
       );
-      await visit.open('storage');
+      await visit.open('storage?ns=muster-system');
       await visit.see(visit.row('local'), /GiB.*n1/);
       await visit.choose('local', 'Delete');
       await visit.see(visit.find('dialog'), /1 storage volume: default\/data.*instances?: .*default\/web/s);

@@ -9,6 +9,7 @@ import { listNeeds } from '../model/needs.ts';
 import { isProblem, standingOf, type Standing } from '../model/standing.ts';
 import { namespace as chosenNamespace } from './namespace.ts';
 import { findObject, getObject, listObjects } from './objects.ts';
+import { may } from './rights.ts';
 
 export function profilesBeside({ metadata }: KubernetesObject): (name: string) => Profile | undefined {
   return (name) => getObject(kinds.profiles, name, metadata.namespace);
@@ -69,11 +70,13 @@ const needIds = computed(() => {
   return memoize((object: KubernetesObject) => needsOf(object).map(identify));
 });
 
-/** What would feel it if this one changed or went. */
+/** What would feel it if this one changed or went: of a pool or a member, in every namespace that the person may see. */
 export function listUsers(reference: Reference): readonly Reference[] {
   const [id, idsOf] = [identify(reference), needIds.value];
+  const widestFor = (resource: AnyResource): string | undefined =>
+    may({ verb: 'list', resource }) === false ? chosenNamespace.value : undefined;
   return (userKinds.get(reference.resource.kind) ?? []).flatMap((resource) =>
-    listObjects(resource, reference.namespace ?? chosenNamespace.value)
+    listObjects(resource, reference.namespace ?? widestFor(resource))
       .items.filter((object) => idsOf(object).includes(id))
       .map((object) => referTo(resource, object)),
   );
