@@ -1,6 +1,7 @@
 import { computed } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 
+import { clientAddressOf } from '../../src/api/client-address.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { listObjects, staleSinceMs } from '../api/objects.ts';
 import { session, silentSinceMs } from '../api/session.ts';
@@ -49,9 +50,12 @@ export function Banner() {
       <p class="notice bad banner" role="alert">
         {isForwarded ? 'No member answers, or “muster ui” has ended.' : `${member} does not answer.`} This is
         what was last heard; the page keeps trying.
-        {others.slice(0, 4).map(({ metadata: { name }, spec }) => (
-          <a key={name} href={`https://${spec.address}${location.pathname}${location.search}`}>
-            Go on at {name}
+        {others.slice(0, 4).map((other) => (
+          <a
+            key={other.metadata.name}
+            href={`https://${clientAddressOf(other)}${location.pathname}${location.search}`}
+          >
+            Go on at {other.metadata.name}
           </a>
         ))}
       </p>

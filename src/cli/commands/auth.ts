@@ -1,6 +1,7 @@
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { isApiError } from '../../api/api-error.ts';
-import { clientAddressOf, memberAddressOf, virtualAddressOf } from '../../api/client-address.ts';
+import { clientAddressOf, memberAddressOf } from '../../api/client-address.ts';
+import { virtualAddressOf } from '../../api/virtual-address-of.ts';
 import { addDuration, DurationError } from '../../api/duration.ts';
 import type { Identity } from '../../api/generated/identity.ts';
 import { clusters, identities, members } from '../../api/generated/resources.ts';

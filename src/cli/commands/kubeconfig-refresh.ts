@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
-import { clientAddressOf, memberAddressOf, virtualAddressOf } from '../../api/client-address.ts';
+import { clientAddressOf, memberAddressOf } from '../../api/client-address.ts';
+import { virtualAddressOf } from '../../api/virtual-address-of.ts';
 import type { AuthorityAnswer } from '../../api/authority.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { configMaps } from '../../api/builtin.ts';

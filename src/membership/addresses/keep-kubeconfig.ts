@@ -1,4 +1,5 @@
-import { clientAddressOf, memberAddressOf, virtualAddressOf } from '../../api/client-address.ts';
+import { clientAddressOf, memberAddressOf } from '../../api/client-address.ts';
+import { virtualAddressOf } from '../../api/virtual-address-of.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusterName } from '../../api/names.ts';
