@@ -82,7 +82,7 @@ export async function buildExport(
     add(indexEntry, new Blob([JSON.stringify(index, undefined, 2)]));
     return new Blob([...parts, tarEnd], { type: 'application/x-tar' });
   } finally {
-    await remove(snapshots, now);
+    await remove(snapshots, now).catch(() => undefined); // it expires by itself, and must not cost the file
   }
 }
 

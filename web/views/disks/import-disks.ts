@@ -44,7 +44,8 @@ async function withImage<T>(
     showProgress('Unpacking…');
     return await use(await waitUntilReady(images, image));
   } finally {
-    await mergePatch(images, image, { spec: { expiresAt: image.metadata.creationTimestamp } });
+    const spec = { expiresAt: image.metadata.creationTimestamp };
+    await mergePatch(images, image, { spec }).catch(() => undefined); // then it stays for a day
   }
 }
 

@@ -53,7 +53,7 @@ export async function sendImage(
     return image;
   } catch (error) {
     // Nobody else would bring what is missing.
-    await remove(images, image);
+    await remove(images, image).catch(() => undefined); // the first error says more
     throw error;
   }
 }
