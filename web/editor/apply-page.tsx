@@ -17,7 +17,7 @@ import { Badge, Card, ObjectLink, PageHead } from '../widgets/parts.tsx';
 import { attempt } from '../widgets/toasts.tsx';
 import { ChangeTable } from './change-table.tsx';
 import { CodeEditor } from './workbench.tsx';
-import { parseYaml } from './yaml.ts';
+import { parseYaml, type Parsed } from './yaml.ts';
 
 interface Step extends Standing {
   readonly title: string;
@@ -26,42 +26,50 @@ interface Step extends Standing {
   readonly owners?: readonly FieldOwner[];
 }
 
+interface Plan {
+  /** It holds only for these two. */
+  readonly text: string;
+  readonly namespace: string;
+  readonly steps: readonly Step[];
+}
+
+function whyNotRead(parsed: Parsed): string | undefined {
+  if ('error' in parsed) return parsed.error;
+  return parsed.documents.length === 0 ? 'Paste YAML first.' : undefined;
+}
+
+function whyNotApply(steps: readonly Step[]): string | undefined {
+  if (steps.length === 0) return 'See the plan first.';
+  if (steps.some(({ tone }) => tone === 'bad')) return 'Mend what is refused first.';
+  return steps.some(({ tone }) => tone === 'busy' || tone === 'warn') ? undefined : 'Nothing would change.';
+}
+
 /** Any number of documents: first the plan for all of them, then one button. */
 export function ApplyPage() {
-  const [text, isBusy] = [useSignal(''), useSignal(false)];
-  const plan = useSignal<{ readonly text: string; readonly steps: readonly Step[] } | undefined>(undefined);
+  const text = useSignal('');
+  const isBusy = useSignal(false);
+  const plan = useSignal<Plan | undefined>(undefined);
   const [parsed, served, namespace] = [parseYaml(text.value), listServed(), namespaceForNew()];
   const documents = 'error' in parsed ? [] : parsed.documents;
-  const steps = plan.value?.text === text.value ? plan.value.steps : [];
+  const subject = { text: text.value, namespace };
+  const steps =
+    plan.value?.text === subject.text && plan.value.namespace === namespace ? plan.value.steps : [];
   const run = async <T,>(
     all: readonly T[],
-    work: (one: T) => Promise<Step>,
+    work: (one: T, index: number) => Promise<Step>,
     before: readonly Step[],
   ): Promise<void> => {
-    const [planned, done] = [text.value, [] as Step[]];
+    const done: Step[] = [];
     isBusy.value = true;
     for (const one of all) {
-      done.push(await work(one));
-      plan.value = { text: planned, steps: [...done, ...before.slice(done.length)] };
+      done.push(await work(one, done.length));
+      plan.value = { ...subject, steps: [...done, ...before.slice(done.length)] };
     }
     isBusy.value = false;
   };
-  const waiting = steps.filter(({ tone }) => tone === 'busy' || tone === 'warn');
-  const notYet = isBusy.value
-    ? 'It is under way.'
-    : 'error' in parsed
-      ? parsed.error
-      : documents.length === 0
-        ? 'Paste YAML first.'
-        : undefined;
-  const whyNotApply =
-    steps.length === 0
-      ? 'See the plan first.'
-      : steps.some(({ tone }) => tone === 'bad')
-        ? 'Mend what is refused first.'
-        : waiting.length === 0
-          ? 'Nothing would change.'
-          : undefined;
+  const makePlan = () =>
+    run(documents, (one, index) => planStep(one, served ?? [], namespace, documents.slice(0, index)), []);
+  const notYet = isBusy.value ? 'It is under way.' : whyNotRead(parsed);
   const drop = (event: DragEvent): void => {
     const files = [...(event.dataTransfer?.files ?? [])];
     if (files.length === 0) return;
@@ -75,12 +83,12 @@ export function ApplyPage() {
         <Button
           label="Show the plan"
           whyNot={notYet ?? (served === undefined ? 'The kinds are not known yet.' : undefined)}
-          onPress={() => run(documents, (one) => planStep(one, served ?? [], namespace, documents), [])}
+          onPress={makePlan}
         />
         <Button
           label="Apply"
           look="primary"
-          whyNot={notYet ?? whyNotApply}
+          whyNot={notYet ?? whyNotApply(steps)}
           onPress={() => run(steps, applyStep, steps)}
         />
       </PageHead>
@@ -125,11 +133,12 @@ function StepItem({ step }: { readonly step: Step }) {
   );
 }
 
+/** Documents are applied in their order, so only an `earlier` one can bring its namespace. */
 async function planStep(
   document: JsonObject,
   served: readonly AnyResource[],
   namespace: string,
-  all: readonly JsonObject[],
+  earlier: readonly JsonObject[],
 ): Promise<Step> {
   const [apiVersion, kind, name, given] = ['apiVersion', 'kind', 'metadata.name', 'metadata.namespace'].map(
     (path) => textAt(document, path),
@@ -156,7 +165,9 @@ async function planStep(
     if (changes.length === 0) return { title, target, tone: 'idle', word: 'Unchanged' };
     return { title, target, tone: 'busy', word: 'Change', changes, owners: listOwners(before) };
   } catch (error) {
-    const isComing = all.some((one) => one['kind'] === 'Namespace' && textAt(one, 'metadata.name') === home);
+    const isComing = earlier.some(
+      (one) => one['kind'] === 'Namespace' && textAt(one, 'metadata.name') === home,
+    );
     if (!isApiError(error, 'NotFound') || !isComing) return refuse(describeError(error));
     return {
       title,
