@@ -19,6 +19,7 @@ import { Frame } from './pages/frame.tsx';
 import { LoginPage } from './pages/login-page.tsx';
 
 const loginError = signal<string | undefined>(undefined);
+const isLeaving = signal(false);
 
 /** A code stands behind the #, which no server sees. It leaves the address before anything else happens. */
 async function takeFragment(): Promise<void> {
@@ -40,13 +41,20 @@ function followUser(): void {
     const isAnother = known !== null && known !== name;
     if (isAnother) sessionStorage.clear();
     sessionStorage.setItem(key, (known = name));
-    if (isAnother) location.reload();
+    if (isAnother) leave();
     else if (pathname.value === linkToPage('login')) navigate(root, { replaces: true });
     loginError.value = undefined;
   });
 }
 
+/** A reload takes its time, in which the dock would open the last person's shells for this one. */
+function leave(): void {
+  isLeaving.value = true;
+  location.reload();
+}
+
 function Page() {
+  if (isLeaving.value) return null;
   const state = session.value;
   if (state === undefined)
     return silentSinceMs.value === undefined ? null : (

@@ -18,6 +18,8 @@ export async function openWatch<T>(
   accept: string | undefined,
   stopped: AbortSignal,
 ): Promise<Batches<T>> {
+  // A socket would never hear of an abort that is past, and stay open for as long as the page.
+  stopped.throwIfAborted();
   const silence = watchSilence(mostSilenceMs);
   const signal = AbortSignal.any([stopped, silence.signal]);
   const texts =
