@@ -89,8 +89,16 @@ export interface Problem {
 
 /** Causes before their effects. */
 const watchedForProblems: readonly AnyResource[] = [
-  ...[kinds.clusters, kinds.members, kinds.storagePools, kinds.networks, kinds.clusterLinks],
-  ...[kinds.gitRepositories, kinds.replicators, kinds.images, storageVolumes, instances],
+  kinds.clusters,
+  kinds.members,
+  kinds.storagePools,
+  kinds.networks,
+  kinds.clusterLinks,
+  kinds.gitRepositories,
+  kinds.replicators,
+  kinds.images,
+  storageVolumes,
+  instances,
 ];
 
 export const problems = computed((): readonly Problem[] =>

@@ -14,7 +14,9 @@ import type { PaneProps } from './terminal-pane.tsx';
 function openScreen(pane: Pane): object {
   type Handler = ((event: object) => void) | null;
   const socket = {
-    ...{ binaryType: 'arraybuffer', protocol: '', readyState: 'connecting' },
+    binaryType: 'arraybuffer',
+    protocol: '',
+    readyState: 'connecting',
     ...({ onopen: null, onmessage: null, onerror: null, onclose: null } as Record<string, Handler>), // noVNC sets them
     send: (bytes: Uint8Array) => channel.send(channels.stdin, bytes),
     close() {
@@ -58,11 +60,9 @@ async function type(screen: Rfb, text: string): Promise<void> {
 
 export function ScreenPane({ pane }: PaneProps) {
   const holder = useRef<HTMLDivElement>(null);
-  const [connected, round, hasEnded] = [
-    useSignal<Rfb | undefined>(undefined),
-    useSignal(0),
-    useSignal(false),
-  ];
+  const connected = useSignal<Rfb | undefined>(undefined);
+  const round = useSignal(0);
+  const hasEnded = useSignal(false);
   useLayoutEffect(() => {
     if (holder.current === null) return undefined;
     const screen = Object.assign(new Rfb(holder.current, openScreen(pane)), {

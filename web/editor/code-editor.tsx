@@ -40,12 +40,14 @@ export function CodeEditor(props: CodeEditorProps) {
   latest.current = props;
   useLayoutEffect(() => {
     const extensions = [
-      ...[lineNumbers(), history(), highlightSpecialChars(), yaml(), syntaxHighlighting(colours)],
-      ...[
-        EditorView.lineWrapping,
-        placeholder(props.hint ?? ''),
-        keymap.of([...defaultKeymap, ...historyKeymap]),
-      ],
+      lineNumbers(),
+      history(),
+      highlightSpecialChars(),
+      yaml(),
+      syntaxHighlighting(colours),
+      EditorView.lineWrapping,
+      placeholder(props.hint ?? ''),
+      keymap.of([...defaultKeymap, ...historyKeymap]),
       EditorView.contentAttributes.of({ 'aria-label': 'YAML', tabindex: '0' }),
       autocompletion({ override: [(context) => complete(context, latest.current.schema)], icons: false }),
       hoverTooltip((view, at) => describe(view.state, at, latest.current.schema)),

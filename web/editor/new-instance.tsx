@@ -99,7 +99,10 @@ export function InstanceForm(form: FormProps) {
       </div>
       {(written === undefined || key !== undefined) && (
         <Field
-          {...{ help, label: 'SSH key', path: ['ssh-key'], value: key?.slice(1, -1) }}
+          help={help}
+          label="SSH key"
+          path={['ssh-key']}
+          value={key?.slice(1, -1)}
           schema={{ description: 'A public key that may log in. It takes an image with cloud-init.' }}
           onChange={(value) => {
             const text = typeof value === 'string' ? value.replace(/["\\]/g, '') : '';

@@ -16,7 +16,10 @@ export interface FormProps {
 export function FieldAt({ path, edited, schema, help, onEdit }: FormProps & { readonly path: Path }) {
   return (
     <Field
-      {...{ path, help, schema: schemaAt(schema, path) ?? {}, value: valueAt(edited, path) }}
+      path={path}
+      help={help}
+      schema={schemaAt(schema, path) ?? {}}
+      value={valueAt(edited, path)}
       label={spellOut(path.at(-1) ?? '')}
       onChange={(value) => onEdit(withValue(edited, path, value))}
     />
@@ -31,12 +34,20 @@ export function AllFields({ without = [], ...form }: FormProps & { readonly with
     <>
       {spec !== undefined && (
         <Properties
-          {...{ help, without, path: ['spec'], schema: spec, value: valueAt(edited, ['spec']) }}
+          help={help}
+          without={without}
+          path={['spec']}
+          schema={spec}
+          value={valueAt(edited, ['spec'])}
           onChange={(value) => onEdit(withValue(edited, ['spec'], value ?? {}))}
         />
       )}
       <Properties
-        {...{ help, schema, path: [], value: edited, without: ['apiVersion', 'kind', 'metadata', 'spec'] }}
+        help={help}
+        schema={schema}
+        path={[]}
+        value={edited}
+        without={['apiVersion', 'kind', 'metadata', 'spec']}
         onChange={(value) => onEdit(withValue(edited, [], value))}
       />
       <FieldAt {...form} path={['metadata', 'labels']} />

@@ -127,7 +127,10 @@ export function Properties({
         .map(([key, inner]) => (
           <Field
             key={key}
-            {...{ help, label: spellOut(key), path: [...path, key], schema: inner }}
+            help={help}
+            label={spellOut(key)}
+            path={[...path, key]}
+            schema={inner}
             value={isJsonObject(value) ? ownProperty(value, key) : undefined}
             onChange={(changed) => onChange(withField(value, key, changed))}
           />
@@ -152,13 +155,11 @@ function Items({ label, path, schema, value, help, onChange }: FieldProps) {
     <>
       {items.map((item, index) => (
         <Removable
-          {...{
-            help,
-            label: `${label} ${index + 1}`,
-            path: [...path, `${index}`],
-            schema: inner,
-            value: item,
-          }}
+          help={help}
+          label={`${label} ${index + 1}`}
+          path={[...path, `${index}`]}
+          schema={inner}
+          value={item}
           onChange={(changed) => onChange(items.with(index, changed ?? buildBlank(inner)))}
           onRemove={() => onChange(items.length === 1 ? undefined : items.toSpliced(index, 1))}
         />
@@ -175,7 +176,8 @@ function Items({ label, path, schema, value, help, onChange }: FieldProps) {
 }
 
 function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
-  const [name, id] = [useSignal(''), useId()];
+  const name = useSignal('');
+  const id = useId();
   const entries = isJsonObject(value) ? value : {};
   const inner = schemaAt(schema, ['']) ?? {};
   const inherited = help.inheritedAt(path)?.value;
@@ -197,7 +199,11 @@ function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
       {Object.entries(entries).map(([key, entry]) => (
         <Removable
           key={key}
-          {...{ help, label: key, path: [...path, key], schema: inner, value: entry }}
+          help={help}
+          label={key}
+          path={[...path, key]}
+          schema={inner}
+          value={entry}
           onChange={(changed) => onChange(withField(value, key, changed ?? buildBlank(inner)))}
           onRemove={() => onChange(withField(value, key, undefined))}
         />
@@ -214,7 +220,9 @@ function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
           Name to add to {label.toLowerCase()}
         </label>
         <TextInput
-          {...{ id, value: name.value, placeholder: 'name' }}
+          id={id}
+          value={name.value}
+          placeholder="name"
           suggestions={isJsonObject(inherited) ? Object.keys(inherited) : undefined}
           onInput={({ currentTarget }) => (name.value = currentTarget.value)}
         />
@@ -230,13 +238,11 @@ function Scalar({ label, path, schema, value, help, onChange }: FieldProps) {
   const choices = schema.enum ?? (schema.type === 'boolean' ? [true, false] : undefined);
   const text = formatValue(value);
   const common = {
-    ...{
-      id,
-      name: formatPath(path),
-      value: text,
-      'aria-invalid': error !== undefined,
-      'aria-describedby': `${id}-hint`,
-    },
+    id,
+    name: formatPath(path),
+    value: text,
+    'aria-invalid': error !== undefined,
+    'aria-describedby': `${id}-hint`,
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
       onChange(readInput(schema, choices, currentTarget.value)),
   };

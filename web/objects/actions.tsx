@@ -109,7 +109,10 @@ export function commandFor(objects: Some<KubernetesObject>, ...words: readonly s
 
 function editing({ resource }: View): Action<KubernetesObject> {
   return {
-    ...{ label: 'Edit', icon: Pencil, key: 'e', right: { verb: 'patch' } },
+    label: 'Edit',
+    icon: Pencil,
+    key: 'e',
+    right: { verb: 'patch' },
     run: ([object]) => navigate(linkTo(referTo(resource, object), 'yaml')),
   };
 }

@@ -74,7 +74,9 @@ export function listColumns({ resource, columns = [stateColumn] }: View): readon
   });
   const [first = name, ...rest] = columns[0]?.key === 'name' ? columns : [name, ...columns];
   const labels: AnyColumn = {
-    ...{ key: 'labels', title: 'Labels', isExtra: true },
+    key: 'labels',
+    title: 'Labels',
+    isExtra: true,
     text: ({ metadata }) =>
       Object.entries(metadata.labels ?? {})
         .map((pair) => pair.join('='))

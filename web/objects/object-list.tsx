@@ -53,12 +53,10 @@ export function listMakers({ resource, makers, moreMakers = [] }: View): readonl
 
 export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs: ComponentChildren }) {
   const selection = useSignal<ReadonlySet<string | undefined>>(new Set());
-  const [filter, group, chosen, openKey] = [
-    readQuery('q'),
-    readQuery('group'),
-    readQuery('columns'),
-    readQuery('open'),
-  ];
+  const filter = readQuery('q');
+  const group = readQuery('group');
+  const chosen = readQuery('columns');
+  const openKey = readQuery('open');
   const sort = readQuery('sort') || (view.sort ?? '');
   const all = useMemo(() => listColumns(view), [view, namespace.value]);
   const columns = useMemo(() => chooseColumns(all, chosen), [all, chosen]);
@@ -188,7 +186,8 @@ function Arrange({ view, all, objects }: ArrangeProps) {
   const listChoices = (): readonly MenuItem[] => {
     const shown = new Set(chooseColumns(all, readQuery('columns')).map(({ key }) => key));
     return all.slice(1).map(({ key, title: label }) => ({
-      ...{ label, isChecked: shown.has(key) },
+      label,
+      isChecked: shown.has(key),
       run: () => setQuery({ columns: [...shown.symmetricDifference(new Set([key]))].join() }),
     }));
   };
@@ -231,7 +230,10 @@ function showCommand({ resource }: View): void {
   const fields = sayAll('member', (value, not) => `status.member${not ? '!=' : '='}${value}`);
   const scope = namespace.peek() === undefined ? ['-A'] : ['-n', namespace.peek() ?? ''];
   const words = [
-    ...['kubectl', 'get', resource.plural, ...(resource.namespaced ? scope : [])],
+    'kubectl',
+    'get',
+    resource.plural,
+    ...(resource.namespaced ? scope : []),
     ...(labels.length > 0 ? ['-l', labels.join()] : []),
     ...(fields.length > 0 ? ['--field-selector', fields.join()] : []),
   ];

@@ -29,7 +29,8 @@ export function ClusterMap({
   readonly all: readonly Member[];
   readonly placed: readonly Instance[];
 }) {
-  const [pointed, timer] = [useSignal<string | undefined>(undefined), useRef<number>(undefined)];
+  const pointed = useSignal<string | undefined>(undefined);
+  const timer = useRef<number>(undefined);
   const pointAt = (name: string | undefined): void => {
     clearTimeout(timer.current);
     timer.current = setTimeout(() => (pointed.value = name), restMs);
@@ -99,10 +100,8 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
     own.length <= mostSquares
       ? own
       : [...own.filter(isProblem), ...own.filter((one) => !isProblem(one))].slice(0, mostSquares);
-  const [enter, leave] = [
-    () => onPoint(standing.tone === 'bad' ? undefined : name),
-    () => onPoint(undefined),
-  ];
+  const enter = () => onPoint(standing.tone === 'bad' ? undefined : name);
+  const leave = () => onPoint(undefined);
   return (
     <div
       class={`box ${standing.tone}`}

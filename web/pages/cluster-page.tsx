@@ -112,10 +112,8 @@ function Capacity({ all }: { readonly all: readonly Member[] }) {
   const sumOf = (read: (member: Member) => number | undefined): number =>
     measured.reduce((sum, one) => sum + (read(one) ?? 0), 0);
   const [cpus, busy] = [sumOf((one) => allocatableOf(one).cpus), sumOf((one) => usageOf(one)?.cpuCount)];
-  const [bytes, used] = [
-    sumOf(({ status }) => status?.capacity?.memoryBytes),
-    sumOf((one) => usageOf(one)?.memoryBytes),
-  ];
+  const bytes = sumOf(({ status }) => status?.capacity?.memoryBytes);
+  const used = sumOf((one) => usageOf(one)?.memoryBytes);
   return (
     <Card title="Capacity">
       <Facts

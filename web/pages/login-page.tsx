@@ -16,7 +16,8 @@ export function LoginPage({
   readonly state: SessionState;
   readonly error: string | undefined;
 }) {
-  const [token, refusal] = [useSignal(''), useSignal<string | undefined>(undefined)];
+  const token = useSignal('');
+  const refusal = useSignal<string | undefined>(undefined);
   useEffect(() => void (document.title = 'Sign in · Muster'), []);
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();

@@ -94,7 +94,8 @@ function findHits(input: string): readonly Hit[] {
       label.toLowerCase().includes(text) && pages.findIndex((one) => one.label === label) === index,
   );
   const objects = (text === '' ? [] : findObjects(text)).map(({ view, object }) => ({
-    ...{ label: object.metadata.name, note: describe(object) },
+    label: object.metadata.name,
+    note: describe(object),
     run: () => navigate(linkTo(referTo(view.resource, object))),
   }));
   const isExact = ({ label }: Hit): number => Number(label.toLowerCase() === text);
@@ -104,7 +105,8 @@ function findHits(input: string): readonly Hit[] {
 }
 
 export function Palette() {
-  const [text, chosen] = [useSignal(''), useSignal(0)];
+  const text = useSignal('');
+  const chosen = useSignal(0);
   const hits = findHits(text.value);
   const index = Math.min(chosen.value, hits.length - 1);
   useLayoutEffect(

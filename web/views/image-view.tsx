@@ -133,17 +133,18 @@ export const imageView: View<Image> = {
   ],
   actions: [
     {
-      ...{
-        label: 'New instance of',
-        icon: Plus,
-        isProminent: true,
-        right: { verb: 'create', resource: instances },
-      },
+      label: 'New instance of',
+      icon: Plus,
+      isProminent: true,
+      right: { verb: 'create', resource: instances },
       run: ([{ metadata }]) =>
         navigate(linkToNew(instances, { image: metadata.name, ns: metadata.namespace })),
     },
     {
-      ...{ label: 'Look for a newer one', icon: RefreshCw, right: { verb: 'patch' }, isForMany: true },
+      label: 'Look for a newer one',
+      icon: RefreshCw,
+      right: { verb: 'patch' },
+      isForMany: true,
       applies: ({ spec }) => spec.source.remote !== undefined,
       async run(all) {
         await forEach(all, (image) => mergePatch(images, image, { spec: { refresh: crypto.randomUUID() } }));

@@ -20,7 +20,10 @@ function requesting(
   patchFor: (request: string) => object,
 ): Action<KubernetesObject> {
   return {
-    ...{ ...look, isProminent: true, isForMany: true, right: { verb: 'patch' } },
+    ...look,
+    isProminent: true,
+    isForMany: true,
+    right: { verb: 'patch' },
     async run(all) {
       await forEach(all, (object) => mergePatch(resource, object, patchFor(new Date().toISOString())));
       tell({ text: `Asked ${nameAll(all)} to ${look.label.toLowerCase()}.` });

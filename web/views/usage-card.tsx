@@ -10,12 +10,18 @@ import { Card } from '../widgets/parts.tsx';
 
 export const usageColumns: readonly Column<KubernetesObject>[] = [
   {
-    ...{ key: 'cpu', title: 'CPU', width: 4.75, isNumber: true },
+    key: 'cpu',
+    title: 'CPU',
+    width: 4.75,
+    isNumber: true,
     text: (object) => formatCpu(usageOf(object)?.cpuCount),
     number: (object) => usageOf(object)?.cpuCount,
   },
   {
-    ...{ key: 'memory', title: 'Memory', width: 6.5, isNumber: true },
+    key: 'memory',
+    title: 'Memory',
+    width: 6.5,
+    isNumber: true,
     text: (object) => formatSize(usageOf(object)?.memoryBytes),
     number: (object) => usageOf(object)?.memoryBytes,
   },

@@ -26,8 +26,10 @@ export function createSeals(keys: TokenKeys, clock: Clock): Seals {
       for (const key of keys()) {
         try {
           const { payload } = await jwtDecrypt(seal, derive(key), {
-            ...{ keyManagementAlgorithms: ['dir'], contentEncryptionAlgorithms: ['A256GCM'] },
-            ...{ audience: purpose, currentDate: new Date(clock.now()) },
+            keyManagementAlgorithms: ['dir'],
+            contentEncryptionAlgorithms: ['A256GCM'],
+            audience: purpose,
+            currentDate: new Date(clock.now()),
           });
           return { content: payload['content'], untilMs: (payload.exp ?? 0) * 1_000 };
         } catch {

@@ -36,7 +36,8 @@ export async function servePage(exchange: Exchange, folder: string | undefined):
     return textAnswer(404, 'This release was built without the web page: build/web/index.html is missing.\n');
   const nonce = randomBytes(18).toString('base64');
   return {
-    ...{ code: 200, contentType: 'text/html; charset=utf-8' },
+    code: 200,
+    contentType: 'text/html; charset=utf-8',
     body: html.toString().replaceAll('__NONCE__', nonce),
     headers: { ...describeSafety(`'self' 'nonce-${nonce}'`), 'cache-control': 'no-store' },
   };
@@ -58,7 +59,8 @@ async function serveAsset({ request }: Exchange, folder: string | undefined, nam
     if (body === undefined) continue;
     const headers = {
       ...describeSafety("'self'"),
-      ...{ 'cache-control': 'public, max-age=31536000, immutable', vary: 'Accept-Encoding' },
+      'cache-control': 'public, max-age=31536000, immutable',
+      vary: 'Accept-Encoding',
       ...(form === undefined ? {} : { 'content-encoding': form.encoding }),
     };
     const contentType = contentTypes.get(extname(name)) ?? 'application/octet-stream';
@@ -69,10 +71,19 @@ async function serveAsset({ request }: Exchange, folder: string | undefined, nam
 
 function describeSafety(styles: string): Record<string, string> {
   const policy = [
-    ...["default-src 'none'", "script-src 'self'", `style-src ${styles}`, "img-src 'self' data:"],
-    ...["font-src 'self'", "connect-src 'self'", "worker-src 'self'", "manifest-src 'self'"],
-    ...["base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"],
-    ...["require-trusted-types-for 'script'", 'trusted-types muster'],
+    "default-src 'none'",
+    "script-src 'self'",
+    `style-src ${styles}`,
+    "img-src 'self' data:",
+    "font-src 'self'",
+    "connect-src 'self'",
+    "worker-src 'self'",
+    "manifest-src 'self'",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+    'trusted-types muster',
   ];
   return {
     'content-security-policy': policy.join('; '),

@@ -163,8 +163,10 @@ function note({ log }: Exchange, { user }: Pick<Sender, 'user'>): void {
 function describe(sender: Sender | undefined, hasQuorum: boolean, deps: SessionRouteDeps): SessionState {
   const { user = anonymousUser, session } = sender ?? {};
   return {
-    ...{ member: deps.memberName, version: deps.version },
-    ...{ hasOidc: deps.oidcSettings() !== undefined, hasQuorum },
+    member: deps.memberName,
+    version: deps.version,
+    hasOidc: deps.oidcSettings() !== undefined,
+    hasQuorum,
     ...(user === anonymousUser ? {} : { user: { name: user.name, groups: user.groups } }),
     ...(session === undefined ? {} : { session: session.metadata.name, expiresAt: session.spec.expiresAt }),
   };

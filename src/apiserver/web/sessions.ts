@@ -47,10 +47,13 @@ export class Sessions {
     const since = formatTimestamp(nowMs);
     const ready = { type: 'Ready', status: 'True', reason: 'Issued', message: '' } as const;
     const session: Session = {
-      ...{ apiVersion: sessions.apiVersion, kind: sessions.kind },
+      apiVersion: sessions.apiVersion,
+      kind: sessions.kind,
       metadata: { name, uid: randomUUID(), creationTimestamp: since, generation: 1 },
       spec: {
-        ...{ user: user.name, by: credential.by, address: log.address ?? '' },
+        user: user.name,
+        by: credential.by,
+        address: log.address ?? '',
         userAgent: (headerOf(request, 'user-agent') ?? '').slice(0, 256),
         expiresAt: formatTimestamp(Math.min(endMs, nowMs + lifeMs[use])),
         ...(use === 'code' ? { isCode: true } : {}),

@@ -46,14 +46,21 @@ export function startSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answe
       throw new Error('the provider names no authorization_endpoint with https');
     const draw = (): string => randomBytes(32).toString('base64url');
     const attempt: Attempt = {
-      ...{ issuer: settings.issuerURL, state: draw(), nonce: draw(), verifier: draw() },
+      issuer: settings.issuerURL,
+      state: draw(),
+      nonce: draw(),
+      verifier: draw(),
       callback: `${originOf(exchange.request) ?? ''}${webPaths.callback}`,
       next: readNext(exchange.url.searchParams.get('next')),
     };
     const wanted = ['email', 'profile', ...(settings.groupsClaim === undefined ? [] : ['groups'])];
     const query = {
-      ...{ response_type: 'code', client_id: settings.clientID, redirect_uri: attempt.callback },
-      ...{ state: attempt.state, nonce: attempt.nonce, code_challenge_method: 'S256' },
+      response_type: 'code',
+      client_id: settings.clientID,
+      redirect_uri: attempt.callback,
+      state: attempt.state,
+      nonce: attempt.nonce,
+      code_challenge_method: 'S256',
       code_challenge: createHash('sha256').update(attempt.verifier).digest('base64url'),
       scope: ['openid', ...wanted.filter((scope) => scopes?.includes(scope) ?? scope !== 'groups')].join(' '),
     };
@@ -78,8 +85,11 @@ export function finishSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answ
     await requireQuorum(exchange, deps);
     const provider = await deps.oidc.discover(settings);
     const token = await provider.redeem({
-      ...{ grant_type: 'authorization_code', code, client_id: settings.clientID },
-      ...{ redirect_uri: attempt.callback, code_verifier: attempt.verifier },
+      grant_type: 'authorization_code',
+      code,
+      client_id: settings.clientID,
+      redirect_uri: attempt.callback,
+      code_verifier: attempt.verifier,
     });
     const user = await deps.oidc.verify(token);
     const claims = decodeJwt(token);

@@ -17,12 +17,10 @@ const stayOpen = 'Keep this page open until it is done.';
 const keptMs = 600_000;
 
 export const exportAction: Action<Instance | StorageVolume> = {
-  ...{
-    label: 'Export',
-    icon: Download,
-    right: { verb: 'get', resource: snapshots, subresource: 'content' },
-    whyNot: whyNotKnown,
-  },
+  label: 'Export',
+  icon: Download,
+  right: { verb: 'get', resource: snapshots, subresource: 'content' },
+  whyNot: whyNotKnown,
   run([source]) {
     const known = listSnapshotsOf(source);
     ask({
@@ -45,7 +43,8 @@ function toOrder({ files: [file, another], values: { name }, showProgress }: Ans
 }
 
 export const importMaker: Maker = {
-  ...{ label: 'Import', icon: Upload },
+  label: 'Import',
+  icon: Upload,
   run: () =>
     ask({
       title: 'Import an instance or a volume',
@@ -61,7 +60,8 @@ export const importMaker: Maker = {
 };
 
 export const isoMaker: Maker = {
-  ...{ label: 'Upload an ISO', icon: Disc },
+  label: 'Upload an ISO',
+  icon: Disc,
   run: () =>
     ask({
       title: 'Upload an ISO image',

@@ -63,7 +63,11 @@ export function askForImage({ metadata, spec: { type } }: Instance, snapshot: ()
 
 export const copyActions: readonly Action<Instance>[] = [
   {
-    ...{ label: 'Move', icon: ArrowRightLeft, key: 'm', right: { verb: 'patch' }, isForMany: true },
+    label: 'Move',
+    icon: ArrowRightLeft,
+    key: 'm',
+    right: { verb: 'patch' },
+    isForMany: true,
     run(all) {
       const [first] = all;
       ask<'member' | 'pool'>({
@@ -99,7 +103,9 @@ export const copyActions: readonly Action<Instance>[] = [
     },
   },
   {
-    ...{ label: 'Cancel the move', icon: Undo2, right: { verb: 'patch' } },
+    label: 'Cancel the move',
+    icon: Undo2,
+    right: { verb: 'patch' },
     applies: ({ status }) => status?.move?.reason === 'Requested' && !isHandedOver(status.move),
     run: (all) =>
       changeAll(instances, all, `${nameAll(all)} stays.`, ({ status }) => ({
@@ -107,11 +113,15 @@ export const copyActions: readonly Action<Instance>[] = [
       })),
   },
   {
-    ...{ label: 'Copy', icon: Copy, right: { verb: 'create' } },
+    label: 'Copy',
+    icon: Copy,
+    right: { verb: 'create' },
     run: ([instance]) => askForCopy(instance, () => takePassingSnapshot(instance, 'copy')),
   },
   {
-    ...{ label: 'Publish as image', icon: Layers, right: { verb: 'create', resource: images } },
+    label: 'Publish as image',
+    icon: Layers,
+    right: { verb: 'create', resource: images },
     run: ([instance]) => askForImage(instance, () => takePassingSnapshot(instance, 'publish')),
   },
 ];

@@ -54,10 +54,8 @@ export function Files({ instance }: { readonly instance: Instance }) {
     subresource: 'files',
     ...instance.metadata,
   });
-  const [answer, round] = [
-    useSignal<Answer<readonly Entry[] | 'file'> & { path?: string }>({}),
-    useSignal(0),
-  ];
+  const answer = useSignal<Answer<readonly Entry[] | 'file'> & { path?: string }>({});
+  const round = useSignal(0);
   const [here, mayRead] = [pathOf(), may(rightTo('get'))];
   useEffect(() => {
     let isCurrent = true;
@@ -90,12 +88,10 @@ export function Files({ instance }: { readonly instance: Instance }) {
       <code>{`${entry.mode.toString(8)} ${entry.user}:${entry.group}`}</code>,
       <Ago at={entry.modifiedMs} />,
       <Button
-        {...{
-          label: `Delete ${entry.name}`,
-          icon: Trash2,
-          isIconOnly: true,
-          whyNot: findObstacle(rightTo('delete')),
-        }}
+        label={`Delete ${entry.name}`}
+        icon={Trash2}
+        isIconOnly
+        whyNot={findObstacle(rightTo('delete'))}
         look="quiet"
         onPress={() => askToDelete(entry, path, addressOf(path, { recursive: 'true' }), reload)}
       />,
@@ -142,7 +138,8 @@ function askToDelete({ name, type }: Entry, path: string, address: string, onDon
     title: `Delete ${path}?`,
     text: isFolder ? 'This destroys all that is in it, and cannot be undone.' : 'This cannot be undone.',
     prompts: isFolder ? [{ name: 'name', label: `Type “${name}” to go on`, mustBe: name }] : [],
-    ...{ confirm: 'Delete', isDanger: true },
+    confirm: 'Delete',
+    isDanger: true,
     run: () => request(address, { method: 'DELETE' }).then(onDone),
   });
 }

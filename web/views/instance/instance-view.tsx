@@ -21,7 +21,9 @@ import { powerActions, whyNotRunning } from './power-actions.ts';
 
 function opening(kind: PaneKind, label: string, icon: IconNode, subresource: string): Action<Instance> {
   return {
-    ...{ label, icon, right: { verb: kind === 'log' ? 'get' : 'create', subresource } },
+    label,
+    icon,
+    right: { verb: kind === 'log' ? 'get' : 'create', subresource },
     whyNot: (instance) =>
       kind === 'log' && instance.status?.member !== undefined ? undefined : whyNotRunning(instance),
     run: ([instance]) => openPane(kind, instance),
@@ -57,7 +59,9 @@ export const instanceView: View<Instance> = {
     stateColumn,
     linkColumn('Member', 'status.member', members, { width: 6.5 }),
     {
-      ...{ key: 'address', title: 'Address', width: 8.5 },
+      key: 'address',
+      title: 'Address',
+      width: 8.5,
       text: ({ status }) => status?.addresses?.map(({ address }) => address).join(', '),
       draw: ({ status }) => (
         <code>
@@ -91,7 +95,9 @@ export const instanceView: View<Instance> = {
     ...copyActions,
     exportAction,
     {
-      ...{ label: 'New like this', icon: Plus, right: { verb: 'create' } },
+      label: 'New like this',
+      icon: Plus,
+      right: { verb: 'create' },
       run: ([{ metadata }]) =>
         navigate(linkToNew(instances, { from: metadata.name, ns: metadata.namespace })),
     },

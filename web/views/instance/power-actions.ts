@@ -46,27 +46,43 @@ async function wantAgain(instance: Instance): Promise<void> {
 
 export const powerActions: readonly Action<Instance>[] = [
   {
-    ...{ ...usual, label: 'Start', icon: Play, key: 's', isProminent: true },
+    ...usual,
+    label: 'Start',
+    icon: Play,
+    key: 's',
+    isProminent: true,
     applies: (instance) => !isWantedAwake(instance),
     whyNot: ({ spec }) => spec.hold && `It is held: ${spec.hold}`,
     run: (all) => changeAll(instances, all, `Starting ${nameAll(all)}.`, (one) => buildRunPatch(one, true)),
   },
   {
-    ...{ ...usual, label: 'Stop', icon: CircleStop, key: 's', isProminent: true },
+    ...usual,
+    label: 'Stop',
+    icon: CircleStop,
+    key: 's',
+    isProminent: true,
     applies: isWantedAwake,
     run: (all) =>
       ask({
-        ...{ title: `Stop ${nameAll(all)}?`, confirm: 'Stop', ...commandFor(all, 'muster', 'stop') },
+        title: `Stop ${nameAll(all)}?`,
+        confirm: 'Stop',
+        ...commandFor(all, 'muster', 'stop'),
         run: () => changeAll(instances, all, `Stopping ${nameAll(all)}.`, (one) => buildRunPatch(one, false)),
       }),
   },
   {
-    ...{ ...usual, label: 'Restart', icon: RotateCw, key: 'r', isProminent: true },
+    ...usual,
+    label: 'Restart',
+    icon: RotateCw,
+    key: 'r',
+    isProminent: true,
 
     whyNot: whyNotRunning,
     run: (all) =>
       ask({
-        ...{ title: `Restart ${nameAll(all)}?`, confirm: 'Restart', ...commandFor(all, 'muster', 'restart') },
+        title: `Restart ${nameAll(all)}?`,
+        confirm: 'Restart',
+        ...commandFor(all, 'muster', 'restart'),
         async run() {
           await forEach(all, restart);
           tell({ text: `Restarting ${nameAll(all)}.` });
@@ -74,19 +90,25 @@ export const powerActions: readonly Action<Instance>[] = [
       }),
   },
   {
-    ...{ ...usual, label: 'Pause', icon: Pause },
+    ...usual,
+    label: 'Pause',
+    icon: Pause,
     applies: isWantedAwake,
     whyNot: whyNotRunning,
     run: (all) => changeAll(instances, all, `Pausing ${nameAll(all)}.`, () => ({ spec: { frozen: true } })),
   },
   {
-    ...{ ...usual, label: 'Force off', icon: OctagonX },
+    ...usual,
+    label: 'Force off',
+    icon: OctagonX,
     applies: ({ status }) => status?.pid !== undefined,
     run: (all) =>
       ask({
         title: `Force ${nameAll(all)} off?`,
         text: 'Like pulling the plug: what is not written to the disk yet is lost.',
-        ...{ confirm: 'Force off', isDanger: true, ...commandFor(all, 'muster', 'stop', '--force') },
+        confirm: 'Force off',
+        isDanger: true,
+        ...commandFor(all, 'muster', 'stop', '--force'),
         run: () =>
           changeAll(instances, all, `Stopping ${nameAll(all)}.`, (one) =>
             buildRunPatch(one, false, { force: true }),

@@ -213,7 +213,10 @@ export const memberView: View<Member> = {
       run: toTab('evacuate'),
     },
     {
-      ...{ ...patching, label: 'Take no new instances', icon: Ban, isForMany: true },
+      ...patching,
+      label: 'Take no new instances',
+      icon: Ban,
+      isForMany: true,
       applies: ({ spec }) => spec.scheduling !== 'manual',
       run: (all) =>
         changeAll(members, all, `No new instances come to ${nameAll(all)}.`, () => ({
@@ -221,7 +224,10 @@ export const memberView: View<Member> = {
         })),
     },
     {
-      ...{ ...patching, label: 'Take new instances', icon: CircleCheck, isForMany: true },
+      ...patching,
+      label: 'Take new instances',
+      icon: CircleCheck,
+      isForMany: true,
       applies: ({ spec }) => spec.scheduling === 'manual',
       run: (all) =>
         changeAll(members, all, `New instances may come to ${nameAll(all)}.`, () => ({

@@ -111,11 +111,9 @@ export function Maintenance({ member }: { readonly member: Member }) {
   if (spec.evacuated === true)
     return (
       <Plan
-        {...{
-          title: `Plan to restore ${name}`,
-          spec: { action: 'Restore', member: name },
-          command: `muster cluster restore ${name}`,
-        }}
+        title={`Plan to restore ${name}`}
+        spec={{ action: 'Restore', member: name }}
+        command={`muster cluster restore ${name}`}
         drawButton={() => (
           <Button label={`Restore ${name}`} look="primary" whyNot={whyNot} onPress={write(null, {})} />
         )}
@@ -126,7 +124,8 @@ export function Maintenance({ member }: { readonly member: Member }) {
   const chosen = mode.value === 'auto' ? {} : { mode: mode.value };
   return (
     <Plan
-      {...{ title: `Plan to evacuate ${name}`, spec: { action: 'Evacuate', member: name, ...chosen } }}
+      title={`Plan to evacuate ${name}`}
+      spec={{ action: 'Evacuate', member: name, ...chosen }}
       command={`muster cluster evacuate ${name}${mode.value === 'auto' ? '' : ` --action ${mode.value}`}`}
       drawButton={({ quorumProblem }) => (
         <Button
@@ -164,7 +163,8 @@ export function Removal({ member }: { readonly member: Member }) {
           ? `By force, which loses what only it has: ${obstacles.join('; ')}.`
           : 'Its host makes itself clean, and can join again with a new token.',
       prompts: [{ name: 'name', label: `Type “${name}” to go on`, mustBe: name }],
-      ...{ confirm: 'Remove', isDanger: true },
+      confirm: 'Remove',
+      isDanger: true,
       async run() {
         if (obstacles.length > 0)
           await mergePatch(members, member, {
@@ -176,11 +176,9 @@ export function Removal({ member }: { readonly member: Member }) {
     });
   return (
     <Plan
-      {...{
-        title: `Plan to remove ${name}`,
-        spec: { action: 'Remove', member: name },
-        command: `muster cluster remove ${name}`,
-      }}
+      title={`Plan to remove ${name}`}
+      spec={{ action: 'Remove', member: name }}
+      command={`muster cluster remove ${name}`}
       drawButton={({ obstacles = [], quorumProblem }) => (
         <Button
           label={obstacles.length > 0 ? `Remove ${name} by force` : `Remove ${name}`}

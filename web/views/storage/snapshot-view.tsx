@@ -50,7 +50,9 @@ function resourceOf(source: KubernetesObject): AnyResource {
 }
 
 export const snapshotAction: Action<KubernetesObject> = {
-  ...{ label: 'Take a snapshot', icon: Camera, right: { verb: 'create', resource: snapshots } },
+  label: 'Take a snapshot',
+  icon: Camera,
+  right: { verb: 'create', resource: snapshots },
   whyNot: whyNotKnown,
   run: ([source]) =>
     ask({
@@ -80,7 +82,8 @@ function askToRestore(snapshot: Snapshot): void {
     title: `Restore ${name} to ${shortNameOf(snapshot)}?`,
     text: 'All that was written to it since is lost. An instance that runs is stopped for this, and started again.',
     prompts: [{ name: 'name', label: `Type “${name}” to go on`, mustBe: name }],
-    ...{ confirm: 'Restore', isDanger: true },
+    confirm: 'Restore',
+    isDanger: true,
     async run() {
       const source = await readObject(resource, refer(resource, name, snapshot.metadata.namespace));
       // The time makes it another wish than the last one for the same snapshot.
@@ -94,12 +97,10 @@ function askToRestore(snapshot: Snapshot): void {
 function making(label: string, resource: AnyResource, askFor: typeof askForCopy): Action<Snapshot> {
   const sourceOf = ({ spec, metadata }: Snapshot) => getObject(instances, spec.of.name, metadata.namespace);
   return {
-    ...{
-      label,
-      icon: resource === images ? Layers : Copy,
-      right: { verb: 'create', resource },
-      whyNot: whyNotTaken,
-    },
+    label,
+    icon: resource === images ? Layers : Copy,
+    right: { verb: 'create', resource },
+    whyNot: whyNotTaken,
     applies: (snapshot) => snapshot.spec.of.kind === 'Instance' && sourceOf(snapshot) !== undefined,
     run([snapshot]) {
       const source = sourceOf(snapshot);
@@ -120,13 +121,11 @@ export const snapshotView: View<Snapshot> = {
   ],
   actions: [
     {
-      ...{
-        label: 'Restore',
-        icon: History,
-        isProminent: true,
-        right: { verb: 'patch', resource: instances },
-        whyNot: whyNotTaken,
-      },
+      label: 'Restore',
+      icon: History,
+      isProminent: true,
+      right: { verb: 'patch', resource: instances },
+      whyNot: whyNotTaken,
       run: ([snapshot]) => askToRestore(snapshot),
     },
     making('New instance from it', instances, askForCopy),
