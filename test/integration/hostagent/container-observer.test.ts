@@ -10,6 +10,7 @@ import {
 } from '../../../src/hostagent/instance/lxc/container-observer.ts';
 import type { LxcState } from '../../../src/hostagent/instance/lxc/lxc-state.ts';
 import { LxcStates } from '../../../src/hostagent/instance/lxc/lxc-states.ts';
+import { hasEndedByItself } from '../../../src/hostagent/instance/plan-with-restarts.ts';
 
 describe('looks at a container that others work on', () => {
   const name = 'default_web';
@@ -39,6 +40,17 @@ describe('looks at a container that others work on', () => {
     await Promise.all(Array.from({ length: 8 }, () => observer.observe(name, signal)));
     assert.equal((await states.load(name))?.start?.isOpen, false);
   });
+
+  for (const isOpen of [true, false]) {
+    // Such a one is started again without asking the heir of its namespace.
+    it(`tells of a crash only in this boot of the host, if its end was ${isOpen ? 'not ' : ''}seen`, async () => {
+      const hasCrashed = async (bootId: string): Promise<boolean> => {
+        await states.save(name, { spec, start: { atMs: 1, bootId, spec, attachments: {}, isOpen } });
+        return hasEndedByItself(await createObserver().observe(name, signal));
+      };
+      assert.deepEqual([await hasCrashed(await readBootId()), await hasCrashed('earlier')], [true, false]);
+    });
+  }
 
   it('does not overwrite what was written during the look', async () => {
     const newer = { ...begun, spec: { ...spec, epoch: 2 } };

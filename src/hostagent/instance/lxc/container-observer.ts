@@ -38,7 +38,10 @@ export class ContainerObserver {
   async observe(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
     const state = await this.#deps.states.load(name);
     if (state === undefined) return this.#observeHalfMade(name, signal);
-    const { spec, start, stopRequestedAtMs } = state;
+    const { spec, stopRequestedAtMs } = state;
+    // An end that was seen before the host booted is no crash that has just happened.
+    const isBygone = state.start?.isOpen === false && state.start.bootId !== (await readBootId());
+    const start = isBygone ? undefined : state.start;
     const known = {
       name,
       uid: spec.uid,
