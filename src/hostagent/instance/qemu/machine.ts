@@ -220,7 +220,8 @@ export class Machine {
 
   async #beforeRun(signal: AbortSignal): Promise<void> {
     this.#sent = undefined;
-    const { spec, unconnected = [] } = (await this.#requireRun('resuming it')).start;
+    const { isTwin, spec, unconnected = [] } = (await this.#requireRun('resuming it')).start;
+    if (isTwin === true) throw new HostError('Busy', 'resuming it: the other cluster has not let it go');
     // It has just arrived, and its people are waiting.
     if (unconnected.length > 0 && (await this.pauses.readStatus(signal)) === 'paused') return;
     this.#sending.abort(new HostError('Busy', 'the machine goes on here'));
