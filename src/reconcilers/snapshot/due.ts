@@ -48,6 +48,8 @@ export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
 }
 
 function isWorthKeeping(source: Scheduled): boolean {
+  // A copy has no whole disk yet. Of a machine that moves live, a snapshot would end the move, or travel while it stands still.
+  if (source.spec.hold !== undefined) return false;
   if (isVolume(source)) return isTrue(source.status, 'Ready');
   const state = source.status?.state;
   return state === 'Running' || (state === 'Stopped' && source.spec.snapshots?.whenStopped === true);

@@ -36,6 +36,11 @@ describe('reconcilers/snapshot/due', () => {
       now: '03:00:00',
     },
     {
+      name: 'is not due while a transfer holds the instance',
+      instance: { ...build(daily), spec: { snapshots: daily, hold: 'run' } },
+      now: '03:00:00',
+    },
+    {
       name: 'is not due for a time before the instance was made',
       instance: {
         ...build(daily),
