@@ -8,7 +8,7 @@ export const heirAnnotation = 'muster.dev/replica-heir';
 
 /** Of a ClusterLink with `spec.failover`. */
 export const failoverCondition = 'FailoverArmed';
-/** Written before any host is switched off, and taken back only after the last promotion. */
+/** Written before any host is switched off. A promotion follows only while it has stood ever since. */
 export const fencingReason = 'Fencing';
 
 /** Where a member of the leader asks its heir, as the link. The answer is an `Estate`: what may be started, and on whom. */
