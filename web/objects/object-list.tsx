@@ -106,7 +106,7 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
           </div>
         )}
       </div>
-      <div class="list-and-panel">
+      <div class={open === undefined ? 'list-and-panel' : 'list-and-panel beside-panel'}>
         {found.length === 0 ? (
           <Empty objects={objects} title={title} />
         ) : (

@@ -7,6 +7,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { keyOf } from '../../src/api/resource.ts';
 import { setQuery } from '../api/address.ts';
 import type { Row } from '../model/rows.ts';
+import { standingOf } from '../model/standing.ts';
 import { Icon } from '../widgets/icon.tsx';
 import { useKeys } from '../widgets/keys.ts';
 import { Actions, findKeyAction } from './actions.tsx';
@@ -14,7 +15,8 @@ import type { Column, View } from './view.ts';
 
 // As in lists.css. All rows are of one height, so that only those in sight have to exist.
 const rowPixels = 48;
-const spareRows = 4;
+const spareRows = 3;
+const restMs = 250;
 
 interface TableProps {
   readonly view: View;
@@ -30,15 +32,15 @@ interface TableProps {
 }
 
 export function ObjectTable({ view, title, rows, columns, sort, openKey, selection, selected }: TableProps) {
-  const { scroller, start, end } = useWindow(rows.length);
+  const { scroller, start, end, isHurried } = useWindow(rows.length);
   const objectCount = rows.reduce((sum, { kind }) => sum + (kind === 'object' ? 1 : 0), 0);
   const listObjects = () => rows.flatMap((row) => (row.kind === 'object' ? [row.object] : []));
   useRowKeys({ view, rows, selection, selected }, scroller);
-  const spacer = (count: number) =>
-    count > 0 && <tr aria-hidden="true" style={{ height: `${count * rowPixels}px` }} />;
+  const widths = columns.map(({ width }) => (width === undefined ? 'minmax(6rem, 1fr)' : `${width}rem`));
+  const style = { '--columns': widths.join(' '), '--buttons': `${1.25 + 2 * countButtons(view)}rem` };
   return (
     <div ref={scroller} class="table-scroller">
-      <table class="objects" aria-label={title} aria-rowcount={rows.length + 1}>
+      <table class="objects" style={style} aria-label={title} aria-rowcount={rows.length + 1}>
         <thead>
           <tr aria-rowindex={1}>
             <td class="pick">
@@ -56,16 +58,20 @@ export function ObjectTable({ view, title, rows, columns, sort, openKey, selecti
             {columns.map((column) => (
               <Head key={column.key} column={column} sort={sort} />
             ))}
-            <th class="row-actions" style={{ width: `${1.25 + 2 * countButtons(view)}rem` }}>
+            <th scope="col" class="row-actions">
               <span class="unseen">Actions</span>
             </th>
           </tr>
         </thead>
-        <tbody>
-          {spacer(start)}
+        <tbody style={{ height: `${rows.length * rowPixels}px`, paddingTop: `${start * rowPixels}px` }}>
           {rows.slice(start, end).map((row, offset) =>
             row.kind === 'group' ? (
-              <tr key={`group ${row.title}`} class="group" aria-rowindex={start + offset + 2}>
+              <tr
+                key={`group ${row.title}`}
+                class="group"
+
+                aria-rowindex={start + offset + 2}
+              >
                 <th colSpan={columns.length + 2} scope="rowgroup">
                   {row.title} <span class="count">{row.count}</span>
                 </th>
@@ -73,12 +79,11 @@ export function ObjectTable({ view, title, rows, columns, sort, openKey, selecti
             ) : (
               <ObjectRow
                 key={keyOf(row.object)}
-                {...{ view, columns, selection, object: row.object, index: start + offset }}
+                {...{ view, columns, selection, isHurried, object: row.object, index: start + offset }}
                 isOpen={keyOf(row.object) === openKey}
               />
             ),
           )}
-          {spacer(rows.length - end)}
         </tbody>
       </table>
     </div>
@@ -93,21 +98,34 @@ function countButtons({ actions = [] }: View): number {
 function useWindow(rowCount: number) {
   const scroller = useRef<HTMLDivElement>(null);
   const first = useSignal(0);
+  const isHurried = useSignal(false);
   const shown = useSignal(Math.ceil(innerHeight / rowPixels));
   useLayoutEffect(() => {
     const element = scroller.current;
     if (element === null) return undefined;
-    element.onscroll = () => (first.value = Math.floor(element.scrollTop / rowPixels));
+    let timer: number | undefined;
+    element.onscroll = () => {
+      const next = Math.floor(element.scrollTop / rowPixels);
+      isHurried.value = Math.abs(next - first.peek()) > spareRows;
+      first.value = next;
+      clearTimeout(timer);
+      timer = setTimeout(() => (isHurried.value = false), restMs);
+    };
     const observer = new ResizeObserver(() => (shown.value = Math.ceil(element.clientHeight / rowPixels)));
     observer.observe(element);
     return () => observer.disconnect();
   }, []);
   const start = Math.max(0, Math.min(first.value, rowCount - shown.value) - spareRows);
-  return { scroller, start, end: Math.min(rowCount, start + shown.value + 2 * spareRows) };
+  return {
+    scroller,
+    isHurried: isHurried.value,
+    start,
+    end: Math.min(rowCount, start + shown.value + 2 * spareRows),
+  };
 }
 
 function Head({
-  column: { key, title, width, isNumber },
+  column: { key, title, isNumber },
   sort,
 }: {
   readonly column: Column<KubernetesObject>;
@@ -118,7 +136,7 @@ function Head({
     <th
       scope="col"
       class={isNumber === true ? 'number' : ''}
-      style={width === undefined ? {} : { width: `${width}rem` }}
+
       aria-sort={order}
     >
       <button onClick={() => setQuery({ sort: order === 'ascending' ? `-${key}` : key })}>
@@ -137,25 +155,34 @@ interface RowProps extends Pick<TableProps, 'columns' | 'selection' | 'view'> {
   readonly object: KubernetesObject;
   readonly index: number;
   readonly isOpen: boolean;
+  /** The list flies by. Nobody can hit a button then, and buttons are most of what a row costs. */
+  readonly isHurried: boolean;
 }
 
 /** A class, for only that can decline to be drawn again when the list moves around it. */
 class ObjectRow extends Component<RowProps> {
+  #isWhole = false;
+
   override shouldComponentUpdate(next: RowProps): boolean {
-    return (['object', 'index', 'isOpen', 'columns'] as const).some((key) => next[key] !== this.props[key]);
+    const hasChanged = (['object', 'index', 'isOpen', 'columns'] as const).some(
+      (key) => next[key] !== this.props[key],
+    );
+    return hasChanged || (!next.isHurried && !this.#isWhole);
   }
 
   override render() {
-    return <RowCells {...this.props} />;
+    this.#isWhole ||= !this.props.isHurried;
+    return <RowCells {...this.props} isHurried={!this.#isWhole} />;
   }
 }
 
-function RowCells({ view, columns, selection, object, index, isOpen }: RowProps) {
+function RowCells({ view, columns, selection, object, index, isOpen, isHurried }: RowProps) {
   const isSelected = selection.value.has(object.metadata.uid);
   const lookInside = (): void => setQuery({ open: isOpen ? '' : keyOf(object) });
   return (
     <tr
-      class={isOpen || isSelected ? 'marked' : ''}
+      class={`${isOpen || isSelected ? 'marked' : ''} ${standingOf(object).reason ? 'explained' : ''}`}
+
       aria-rowindex={index + 2}
       onClick={({ target }) => {
         const isPlain = target instanceof Element && target.closest('a, button, input') === null;
@@ -163,12 +190,14 @@ function RowCells({ view, columns, selection, object, index, isOpen }: RowProps)
       }}
     >
       <td class="pick">
-        <input
-          type="checkbox"
-          aria-label={`Select ${object.metadata.name}`}
-          checked={isSelected}
-          onChange={() => toggle(selection, object)}
-        />
+        {!isHurried && (
+          <input
+            type="checkbox"
+            aria-label={`Select ${object.metadata.name}`}
+            checked={isSelected}
+            onChange={() => toggle(selection, object)}
+          />
+        )}
       </td>
       {columns.map((column) => (
         <td key={column.key} class={column.isNumber === true ? 'number' : ''}>
@@ -176,12 +205,14 @@ function RowCells({ view, columns, selection, object, index, isOpen }: RowProps)
         </td>
       ))}
       <td class="row-actions">
-        <Actions
-          view={view}
-          objects={[object]}
-          isCompact
-          more={[{ label: 'Look inside', icon: PanelRight, key: 'o', run: lookInside }]}
-        />
+        {!isHurried && (
+          <Actions
+            view={view}
+            objects={[object]}
+            isCompact
+            more={[{ label: 'Look inside', icon: PanelRight, key: 'o', run: lookInside }]}
+          />
+        )}
       </td>
     </tr>
   );
