@@ -22,7 +22,7 @@ export interface Objects<T> {
 }
 
 // What comes sooner after the last drawing waits for the next: the first change of a burst is on the screen at once.
-const leastPauseMs = 50;
+const leastPauseMs = 80;
 const nothing: Objects<never> = { items: [], isLoaded: false, get: () => undefined };
 const known = new Map<string, ReadonlySignal<Objects<KubernetesObject>>>();
 

@@ -21,6 +21,18 @@ export interface LiveListDeps<T> {
   readonly onChange: () => void;
 }
 
+interface Entry<T> {
+  readonly key: string;
+  readonly sortKey: string;
+  object: T;
+}
+
+function toEntry<T extends KubernetesObject>(object: T): Entry<T> {
+  const key = keyOf(object);
+  // A space sorts before all that a name may have, so "a/x" stands before "a-b/x".
+  return { key, sortKey: toSortKey(key.replace('/', ' ')), object };
+}
+
 const mostPauseMs = 4_000;
 
 /** The objects of one kind, kept as the API has them: a list, then a watch from there. What it has stays while it is cut off. */
@@ -30,10 +42,10 @@ export class LiveList<T extends KubernetesObject> {
   /** Why it does not follow the API just now. */
   error: unknown;
   readonly #deps: LiveListDeps<T>;
-  #objects = new Map<string, T>();
+  #entries = new Map<string, Entry<T>>();
   /** Sorted when somebody asks, and again only after an object has come or gone. */
-  #order: { readonly key: string; readonly sortKey: string }[] = [];
-  #newKeys: string[] = [];
+  #order: Entry<T>[] = [];
+  #added: Entry<T>[] = [];
   #version: string | undefined;
 
   constructor(deps: LiveListDeps<T>) {
@@ -41,13 +53,13 @@ export class LiveList<T extends KubernetesObject> {
   }
 
   get(key: string): T | undefined {
-    return this.#objects.get(key);
+    return this.#entries.get(key)?.object;
   }
 
   /** By namespace and name. */
   list(): readonly T[] {
-    if (this.#newKeys.length > 0 || this.#order.length !== this.#objects.size) this.#sort();
-    return this.#order.map(({ key }) => this.#objects.get(key) as T); // each key is of an object
+    if (this.#added.length > 0 || this.#order.length !== this.#entries.size) this.#sort();
+    return this.#order.map(({ object }) => object);
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -57,7 +69,7 @@ export class LiveList<T extends KubernetesObject> {
         const batches = await this.#deps.watch(this.#version, signal);
         this.#report(undefined);
         for await (const events of batches) {
-          for (const event of events) this.#apply(event);
+          events.forEach((event) => this.#apply(event));
           failures = 0;
           this.#deps.onChange();
         }
@@ -72,14 +84,13 @@ export class LiveList<T extends KubernetesObject> {
 
   /** The first time each page shows as it comes. Later the old objects stay until all the new ones are there. */
   async #load(signal: AbortSignal): Promise<string> {
-    const loaded = new Map<string, T>();
+    const loaded = new Map<string, Entry<T>>();
     for (let token: string | undefined; ;) {
       const { items, metadata } = await this.#deps.list(token, signal);
-      for (const object of items) loaded.set(keyOf(object), object);
+      for (const entry of items.map(toEntry)) loaded.set(entry.key, entry);
       token = metadata.continue || undefined;
       if (!this.isLoaded || token === undefined) {
-        this.#newKeys = [...loaded.keys()];
-        this.#objects = loaded;
+        [this.#entries, this.#order, this.#added] = [loaded, [], [...loaded.values()]];
         this.isLoaded ||= token === undefined;
         this.#deps.onChange();
       }
@@ -91,24 +102,26 @@ export class LiveList<T extends KubernetesObject> {
     if (type === 'ERROR') throw new ApiError(object);
     const version = object.metadata.resourceVersion;
     if (type !== 'BOOKMARK') {
-      const key = keyOf(object);
-      const known = this.#objects.get(key);
-      if (Number(version) < Number(known?.metadata.resourceVersion)) return;
-      if (type === 'DELETED') this.#objects.delete(key);
-      else this.#objects.set(key, object);
-      if (type !== 'DELETED' && known === undefined) this.#newKeys.push(key);
+      const known = this.#entries.get(keyOf(object));
+      if (Number(version) < Number(known?.object.metadata.resourceVersion)) return;
+      if (type === 'DELETED') this.#entries.delete(keyOf(object));
+      else if (known !== undefined) known.object = object;
+      else this.#add(toEntry(object));
     }
     if (Number(version) > Number(this.#version)) this.#version = version;
   }
 
+  #add(entry: Entry<T>): void {
+    this.#entries.set(entry.key, entry);
+    this.#added.push(entry);
+  }
+
   #sort(): void {
-    const kept = this.#order.filter(({ key }) => this.#objects.has(key));
-    const added = new Set(this.#newKeys.filter((key) => this.#objects.has(key)));
-    for (const { key } of kept) added.delete(key);
-    // A space sorts before all that a name may have, so "a/x" stands before "a-b/x".
-    const entries = [...added].map((key) => ({ key, sortKey: toSortKey(key.replace('/', ' ')) }));
-    this.#order = [...kept, ...entries].sort((a, b) => (a.sortKey < b.sortKey ? -1 : 1));
-    this.#newKeys = [];
+    const present = [...this.#order, ...this.#added].filter(
+      (entry) => this.#entries.get(entry.key) === entry,
+    );
+    this.#order = present.sort((a, b) => (a.sortKey < b.sortKey ? -1 : 1));
+    this.#added = [];
   }
 
   #report(error: unknown): void {

@@ -57,9 +57,18 @@ function fits<T extends KubernetesObject>(
   );
 }
 
-export type Row<T> =
-  | { readonly kind: 'group'; readonly title: string; readonly count: number }
-  | { readonly kind: 'object'; readonly object: T };
+/** The row above those of one group. */
+export class Heading {
+  readonly title: string;
+  readonly count: number;
+
+  constructor(title: string, count: number) {
+    this.title = title;
+    this.count = count;
+  }
+}
+
+export type Row<T> = Heading | T;
 
 export interface Arrangement {
   readonly filter: string;
@@ -103,10 +112,9 @@ export function groupRows<T extends KubernetesObject>(
   fields: readonly Field<T>[],
   group: string,
 ): readonly Row<T>[] {
-  const toRow = (object: T): Row<T> => ({ kind: 'object', object });
   const label = group.startsWith('label:') ? group.slice('label:'.length) : undefined;
   const field = fields.find(({ key }) => key === group);
-  if (label === undefined && field === undefined) return objects.map(toRow);
+  if (label === undefined && field === undefined) return objects;
   const titleOf = (object: T): string => {
     const found =
       label === undefined ? field?.text(object) : ownProperty(object.metadata.labels ?? {}, label);
@@ -115,8 +123,8 @@ export function groupRows<T extends KubernetesObject>(
   return [...Map.groupBy(objects, titleOf)]
     .sort(([a], [b]) => compare(toSortKey(a || '\uffff'), toSortKey(b || '\uffff')))
     .flatMap(([title, own]): readonly Row<T>[] => [
-      { kind: 'group', title: title || `no ${label ?? group}`, count: own.length },
-      ...own.map(toRow),
+      new Heading(title || `no ${label ?? group}`, own.length),
+      ...own,
     ]);
 }
 

@@ -6,7 +6,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { keyOf } from '../../src/api/resource.ts';
 import { setQuery } from '../api/address.ts';
-import type { Row } from '../model/rows.ts';
+import { Heading, type Row } from '../model/rows.ts';
 import { standingOf } from '../model/standing.ts';
 import { Icon } from '../widgets/icon.tsx';
 import { useKeys } from '../widgets/keys.ts';
@@ -33,8 +33,7 @@ interface TableProps {
 
 export function ObjectTable({ view, title, rows, columns, sort, openKey, selection, selected }: TableProps) {
   const { scroller, start, end, isHurried } = useWindow(rows.length);
-  const objectCount = rows.reduce((sum, { kind }) => sum + (kind === 'object' ? 1 : 0), 0);
-  const listObjects = () => rows.flatMap((row) => (row.kind === 'object' ? [row.object] : []));
+  const listObjects = () => rows.flatMap((row) => (row instanceof Heading ? [] : [row]));
   useRowKeys({ view, rows, selection, selected }, scroller);
   const widths = columns.map(({ width }) => (width === undefined ? 'minmax(6rem, 1fr)' : `${width}rem`));
   const style = { '--columns': widths.join(' '), '--buttons': `${1.25 + 2 * countButtons(view)}rem` };
@@ -47,7 +46,7 @@ export function ObjectTable({ view, title, rows, columns, sort, openKey, selecti
               <input
                 type="checkbox"
                 aria-label="Select all"
-                checked={objectCount > 0 && selected.length === objectCount}
+                checked={selected.length > 0 && selected.length === listObjects().length}
                 onChange={({ currentTarget: { checked } }) =>
                   (selection.value = new Set(
                     checked ? listObjects().map(({ metadata }) => metadata.uid) : [],
@@ -65,7 +64,7 @@ export function ObjectTable({ view, title, rows, columns, sort, openKey, selecti
         </thead>
         <tbody style={{ height: `${rows.length * rowPixels}px`, paddingTop: `${start * rowPixels}px` }}>
           {rows.slice(start, end).map((row, offset) =>
-            row.kind === 'group' ? (
+            row instanceof Heading ? (
               <tr
                 key={`group ${row.title}`}
                 class="group"
@@ -78,9 +77,9 @@ export function ObjectTable({ view, title, rows, columns, sort, openKey, selecti
               </tr>
             ) : (
               <ObjectRow
-                key={keyOf(row.object)}
-                {...{ view, columns, selection, isHurried, object: row.object, index: start + offset }}
-                isOpen={keyOf(row.object) === openKey}
+                key={keyOf(row)}
+                {...{ view, columns, selection, isHurried, object: row, index: start + offset }}
+                isOpen={keyOf(row) === openKey}
               />
             ),
           )}
@@ -228,14 +227,14 @@ function useRowKeys(
     const index = focused ? Number(focused.ariaRowIndex) - 2 : -1;
     const step = { j: 1, k: -1, ...(focused && { ArrowDown: 1, ArrowUp: -1 }) }[key];
     if (step !== undefined) {
-      const next = rows[index + step]?.kind === 'group' ? index + 2 * step : index + step;
+      const next = rows[index + step] instanceof Heading ? index + 2 * step : index + step;
       const tr = scroller.current?.querySelector(
         focused ? `[aria-rowindex="${next + 2}"]` : 'tbody tr:has(a)',
       );
       return () => (tr?.querySelector('a') ?? tr?.querySelector('input'))?.focus();
     }
     const row = rows[index] ?? (rows.length === 1 ? rows[0] : undefined);
-    const object = row?.kind === 'object' ? row.object : undefined;
+    const object = row instanceof Heading ? undefined : row;
     if (object !== undefined && key === 'x') return () => toggle(selection, object);
     if (object !== undefined && key === 'o') return () => setQuery({ open: keyOf(object) });
     return findKeyAction(view, selected.length > 0 || object === undefined ? selected : [object], key);

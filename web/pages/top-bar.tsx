@@ -64,7 +64,8 @@ export function TopBar() {
       <Pulse />
       {problemCount.value > 0 && (
         <a class="button quiet problem-count" href={linkToPage('problems')}>
-          <Icon of={TriangleAlert} /> {problemCount.value} <span class="unseen">to look at</span>
+          <Icon of={TriangleAlert} /> {problemCount.value.toLocaleString('en')}{' '}
+          <span class="unseen">to look at</span>
         </a>
       )}
       <a

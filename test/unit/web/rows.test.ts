@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { groupRows, selectObjects, type Field } from '../../../web/model/rows.ts';
+import { groupRows, Heading, selectObjects, type Field } from '../../../web/model/rows.ts';
 
 interface Thing extends KubernetesObject {
   readonly member: string;
@@ -49,7 +49,7 @@ describe('web/model/rows', () => {
 
   it('groups by a label, with those that lack it last', () => {
     const rows = groupRows(things, fields, 'label:app');
-    const words = rows.map((row) => (row.kind === 'group' ? `[${row.title}]` : row.object.metadata.name));
+    const words = rows.map((row) => (row instanceof Heading ? `[${row.title}]` : row.metadata.name));
     assert.equal(words.join(' '), '[blog] web-2 [shop] web-10 [no app] db');
   });
 });
