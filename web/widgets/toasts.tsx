@@ -14,11 +14,12 @@ interface Toast {
 }
 
 const toasts = signal<readonly Toast[]>([]);
-const [mostCount, shownMs] = [3, 8_000];
+const [mostCount, shownMs, undoableMs] = [3, 8_000, 30_000];
 
 export function tell(toast: Toast): void {
   toasts.value = [...toasts.peek().filter(({ text }) => text !== toast.text), toast].slice(-mostCount);
-  if (!(toast.stays ?? toast.isError)) setTimeout(() => dismiss(toast), shownMs);
+  if (!(toast.stays ?? toast.isError))
+    setTimeout(() => dismiss(toast), toast.undo === undefined ? shownMs : undoableMs);
 }
 
 /** Runs what a person has asked for, and tells them if it fails. */

@@ -86,8 +86,9 @@ export class Visit {
 
   /** A button; of the dialog, if one is open. */
   async press(name: RegExp | string): Promise<void> {
-    const dialog = this.find('dialog');
-    await this.click(this.find('button', name, (await dialog.count()) > 0 ? dialog : this.page));
+    await this.click(
+      this.find('button', name, this.page.locator('dialog[open], body:not(:has(dialog[open]))')),
+    );
   }
 
   async choose(name: string, item: string): Promise<void> {
