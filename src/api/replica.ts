@@ -59,9 +59,10 @@ export interface Replication {
 export function judgeModes({ local, remote, isRestore }: Replication, cluster: string): string | undefined {
   if (local === 'leader' && remote === 'leader')
     return `the namespace is the leader both here and in cluster ${cluster}, so neither overwrites the other; demote the one that is to give way`;
-  if (!isRestore && local !== 'leader') return 'the namespace has to be in leader mode here to be replicated';
+  if (!isRestore && local !== 'leader')
+    return 'the namespace has to be in leader mode here to be replicated; "muster project promote-replica" makes it so';
   if (!isRestore && remote !== 'standby')
-    return `the namespace has to be in standby mode in cluster ${cluster}`;
+    return `the namespace has to be in standby mode in cluster ${cluster}; "muster project demote-replica" there makes it so`;
   if (isRestore && local !== 'standby') return 'the namespace has to be in standby mode here to be restored';
   return isRestore && remote === undefined
     ? `the namespace has to be in leader mode in cluster ${cluster}, or demoted from it`
@@ -72,22 +73,40 @@ export function judgeModes({ local, remote, isRestore }: Replication, cluster: s
 export interface OtherNamespace extends Pick<ReplicaState, 'mode' | 'since'> {
   /** A replicator goes there. */
   readonly isTarget: boolean;
+  /** Only a standby can fetch what the other has. */
+  readonly isStandbyHere: boolean;
   readonly theirs: readonly KubernetesObject[];
   readonly ours: readonly KubernetesObject[];
 }
 
 /** Why this one should not become the leader. Completes "in cluster NAME …". */
-export function judgePromotion({ mode, since, isTarget, theirs, ours }: OtherNamespace): string | undefined {
+export function judgePromotion(other: OtherNamespace): string | undefined {
+  const { mode, since, isTarget, isStandbyHere, theirs, ours } = other;
   if (mode === 'leader') return 'the namespace is still in leader mode; demote it first';
   if (mode === undefined)
-    return isTarget ? 'the namespace is not in standby mode; demote it first' : undefined;
-  const nameOf = ({ kind, metadata }: KubernetesObject): string => `${kind} ${metadata.name}`;
+    return isTarget ? 'the namespace is not in standby mode; demote it first' : judgeOriginals(other);
   const finals = new Set(
     ours.filter(({ metadata }) => metadata.annotations?.[finalAnnotation] === since).map(nameOf),
   );
   const newer = theirs.find((one) => !isMereReplica(one, since) && !finals.has(nameOf(one)));
-  return (
-    newer &&
-    `${nameOf(newer)} may hold what its copy here lacks; fetch it with "muster replicator run --restore"`
+  if (newer === undefined) return undefined;
+  return isStandbyHere
+    ? `${nameOf(newer)} may hold what its copy here lacks; fetch it with "muster replicator run NAME --restore"`
+    : `${nameOf(newer)} is no replica, and a run may overwrite it after a snapshot; delete it there if it is only a copy`;
+}
+
+/** A namespace whose mode was cleared runs its instances as a leader does. */
+function judgeOriginals({ theirs, ours }: OtherNamespace): string | undefined {
+  const replicas = new Set(
+    ours.filter(({ metadata }) => metadata.annotations?.[standbySinceAnnotation] !== undefined).map(nameOf),
   );
+  const original = theirs.find((one) => one.kind === 'Instance' && replicas.has(nameOf(one)));
+  return (
+    original &&
+    `${nameOf(original)} may still run, and would start here too; demote the namespace there first`
+  );
+}
+
+function nameOf({ kind, metadata }: KubernetesObject): string {
+  return `${kind} ${metadata.name}`;
 }

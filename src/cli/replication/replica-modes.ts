@@ -10,6 +10,7 @@ import {
   replicaClusterAnnotation,
   replicaModeLabel,
   replicatedAtAnnotation,
+  type OtherNamespace,
   type ReplicaMode,
 } from '../../api/replica.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -51,16 +52,25 @@ export async function promoteReplica(
   if (typeof heir === 'string') await requireLink(connection, heir);
   // One that it had before may be the very cluster that is lost.
   const annotations = { [heirAnnotation]: typeof heir === 'string' ? heir : null };
-  if (mode === 'leader' && heir !== undefined) return setMode(connection, name, mode, annotations);
+  const heirWords = typeof heir === 'string' ? `Its heir is cluster ${heir}.` : 'It has no heir.';
+  if (mode === 'leader' && heir !== undefined) {
+    await setMode(connection, name, mode, annotations);
+    console.error(`Namespace ${name} stays the leader. ${heirWords}`);
+    return;
+  }
   if (mode === 'leader') throw new UsageError(`namespace "${name}" is in leader mode already`);
   const targets = (await clusterApi.list(replicators, { namespace: name }, signal)).items.map(
     ({ spec }) => spec.cluster,
   );
   const links = new Set([...(cluster === undefined ? [] : [cluster]), ...targets]);
   for (const link of force === true ? [] : links)
-    await checkOther(connection, name, { link, isTarget: targets.includes(link) });
+    await checkOther(connection, name, {
+      link,
+      isTarget: targets.includes(link),
+      isStandbyHere: mode === 'standby',
+    });
   await setMode(connection, name, 'leader', annotations);
-  console.error(`Namespace ${name} is the leader.`);
+  console.error(`Namespace ${name} is the leader. ${heirWords}`);
   if (mode === 'standby') await takeStock(connection, name);
 }
 
@@ -76,13 +86,13 @@ async function takeStock({ clusterApi, signal }: ClusterConnection, namespace: s
 async function checkOther(
   { clusterApi, endpoint, signal }: ClusterConnection,
   name: string,
-  { link, isTarget }: { readonly link: string; readonly isTarget: boolean },
+  { link, ...roles }: Pick<OtherNamespace, 'isStandbyHere' | 'isTarget'> & { readonly link: string },
 ): Promise<void> {
   const other = createClusterApi(linkEndpoint(endpoint, link));
   try {
     const state = readReplicaState(await other.get(namespaces, { name }, signal));
     const [theirs, ours] = [await listDisks(other, name, signal), await listDisks(clusterApi, name, signal)];
-    const problem = judgePromotion({ ...state, isTarget, theirs, ours });
+    const problem = judgePromotion({ ...state, ...roles, theirs, ours });
     if (problem !== undefined) throw new UsageError(`in cluster ${link} ${problem}, or pass --force`);
   } catch (error) {
     if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;

@@ -36,6 +36,17 @@ describe('api/replica', () => {
       /not in standby/,
     ],
     ['lets a namespace without a mode be', { mode: undefined, theirs: web() }, /^$/],
+    [
+      'refuses to start a replica beside an original whose mode was cleared',
+      { mode: undefined, theirs: web(), ours: web({ [standbySinceAnnotation]: 't1' }) },
+      /Instance web may still run/,
+    ],
+    ['minds no namesake that is no replica', { mode: undefined, theirs: web(), ours: web() }, /^$/],
+    [
+      'does not advise to fetch an earlier copy over its original',
+      { isStandbyHere: false, theirs: web(), ours: web() },
+      /Instance web is no replica.*delete it there/,
+    ],
     ['accepts a standby that holds only replicas', { theirs: web({ [standbySinceAnnotation]: 't2' }) }, /^$/],
     [
       'refuses what has run since it was a replica',
@@ -56,8 +67,15 @@ describe('api/replica', () => {
   for (const [name, other, want] of promotions) {
     it(`at a promotion ${name}`, () => {
       assert.match(
-        judgePromotion({ mode: 'standby', since: 't2', isTarget: false, theirs: [], ours: [], ...other }) ??
-          '',
+        judgePromotion({
+          mode: 'standby',
+          since: 't2',
+          isTarget: false,
+          isStandbyHere: true,
+          theirs: [],
+          ours: [],
+          ...other,
+        }) ?? '',
         want,
       );
     });
