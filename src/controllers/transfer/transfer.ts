@@ -8,6 +8,7 @@ import { parseKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { addFinalizer, hasFinalizer, isDeleting, removeFinalizer } from '../../reconcilers/finalizers.ts';
+import { adviseOnRights } from '../../reconcilers/transfer/advise.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
 import { findPauseMs } from '../../reconcilers/transfer/pace.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -83,7 +84,7 @@ async function reconcile(
 
   const status = (draft.status ??= {});
   const wait = begin(stored, status) ? undefined : await advance(tools, stored, status, signal);
-  const saying = describe(status, wait);
+  const saying = advise(describe(status, wait), stored);
   reportCondition(stored.metadata, status, readyCondition, saying, clock.now());
   await write();
   if (status.phase !== stored.status?.phase) return announce(tools, stored, status);
@@ -173,6 +174,11 @@ function describe({ phase = 'Pending', failure }: TransferStatus, wait: Waiting 
   const words = [failure, wait && `waits for ${wait.waitsFor}`].filter((word) => word !== undefined);
   const message = briefLine(words.join('; '), 2 * longestMessage);
   return { status: 'False', reason: wait?.isTrouble === true ? 'Retrying' : phase, message };
+}
+
+function advise(saying: Saying, { metadata: { namespace = 'default' } }: Transfer): Saying {
+  const advice = adviseOnRights(saying.message, namespace);
+  return advice === undefined ? saying : { ...saying, message: `${saying.message}; ${advice}` };
 }
 
 function announce(

@@ -8,14 +8,17 @@ import { sayDisk, type Origin } from './judge-plan.ts';
 
 type GetProfile = Origin['getProfile'];
 
+const restart = 'without --live it is shut down, and boots there';
+
 /** Why it cannot move live. */
 export function judgeLive(original: Instance, getProfile: GetProfile): string | undefined {
   const what = sayDisk(original);
   if (instanceType(original.spec) !== 'virtual-machine')
-    return `${what} is a container, and cannot move live`;
-  if (original.status?.state !== 'Running') return `${what} does not run, and so cannot move live`;
+    return `${what} is a container, and only virtual machines move live; ${restart}`;
+  if (original.status?.state !== 'Running')
+    return `${what} does not run, and so cannot move live; move it without --live`;
   const burden = findBurden(original, volumesOf(expandPresent(original, getProfile).devices));
-  return burden && `${what} cannot move live: ${burden} cannot go with its memory`;
+  return burden && `${what} cannot move live: ${burden} cannot go with its memory; ${restart}`;
 }
 
 /** A guest that runs on keeps its MAC addresses, and those that nobody has set follow from a uid that stays behind. */

@@ -64,7 +64,7 @@ describe('reconcilers/transfer/live', () => {
   const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } as const;
   const cases = [
     ['a machine that runs', buildMachine(), /^$/],
-    ['a container', buildInstance('web'), /is a container/],
+    ['a container', buildInstance('web'), /is a container.*without --live/],
     ['a frozen machine', buildMachine({}, { state: 'Frozen' }), /does not run/],
     ['one with a volume', buildMachine({ devices }), /its volumes \(data\)/],
   ] as const;
