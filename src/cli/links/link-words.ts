@@ -1,4 +1,5 @@
 import { findCondition } from '../../api/conditions.ts';
+import { failoverCondition } from '../../api/failover.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
 import { isAnswering, linkTypeOf, linkUserName } from '../../api/link.ts';
@@ -42,6 +43,8 @@ export async function printLinkInfo(connection: ClusterConnection, name: string)
   const { reason = 'Unknown', message = 'nobody has looked at it yet' } =
     findCondition(status, 'Ready') ?? {};
   console.log(`Type: ${linkTypeOf(link)}\nState: ${reason} (${message})`);
+  const failover = findCondition(status, failoverCondition);
+  if (failover !== undefined) console.log(`Failover: ${failover.reason} (${failover.message})`);
   if (status.fingerprint !== undefined) console.log(`Fingerprint: ${status.fingerprint}`);
   if (isAnswering(link))
     console.log(`Known here as: ${[linkUserName(name), ...(spec.groups ?? [])].join(', in group ')}`);

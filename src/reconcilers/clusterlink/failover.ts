@@ -58,11 +58,14 @@ export function judgeFailover(link: ClusterLink, facts: FailoverFacts): Failover
   const devices = new Map(members.map((member) => [member, listDevices(link, member, facts)]));
   const bare = members.find((member) => devices.get(member)?.length === 0);
   if (bare !== undefined)
-    return unarmed('NoFenceDevice', `no FenceDevice that is Ready has its member ${bare} in spec.remote`);
+    return unarmed(
+      'NoFenceDevice',
+      `member ${bare} of cluster ${metadata.name} has no FenceDevice that is Ready`,
+    );
   // Once hosts may be off, an old copy is better than none.
   const stale = isFencing(link) ? undefined : findStale(namespaces, maxAgeSeconds, facts);
   if (stale !== undefined) return unarmed('ReplicasTooOld', stale);
-  const what = `${namespaces.map((one) => one.metadata.name).join(', ')} when it has been silent for ${afterSeconds} s`;
+  const what = `namespace ${namespaces.map((one) => one.metadata.name).join(', ')} when cluster ${metadata.name} has been silent for ${afterSeconds} s`;
   if (findSilence(link) === undefined) return armed('Armed', `takes over ${what}`);
   if (facts.silentMs < afterSeconds * 1_000) return armed('Waiting', `takes over ${what}`);
   return { ...armed(fencingReason, `switches off ${members.join(', ')}`), takeover: { namespaces, devices } };
@@ -90,8 +93,11 @@ function findStale(
       isMereReplica(one, since) &&
       nowMs - Date.parse(one.metadata.annotations?.[replicatedAtAnnotation] ?? '') <= maxAgeSeconds * 1_000;
     const old = all.find((one) => wantsRunning(one.spec) && !isFresh(one));
-    if (old !== undefined)
-      return `${name}/${old.metadata.name} has not been replicated within maxAgeSeconds, ${maxAgeSeconds}`;
+    if (old === undefined) continue;
+    const when = isMereReplica(old, since)
+      ? `within maxAgeSeconds, ${maxAgeSeconds}`
+      : 'since its namespace became a standby; run the replicator of the leader';
+    return `${name}/${old.metadata.name} has not been replicated ${when}`;
   }
   return undefined;
 }

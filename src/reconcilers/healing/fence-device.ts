@@ -35,7 +35,7 @@ export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
     if (missing !== undefined) return missing;
     const untried = isConfirmed(device)
       ? good
-      : wait('MemberOffline', `it is tried when member ${member} is online`);
+      : (findStranger(device, deps) ?? wait('MemberOffline', `it is tried when member ${member} is online`));
     if (!isAlive()) return untried;
     const outcome = await readPower(device, signal).then(
       (power) =>
@@ -59,6 +59,19 @@ function findMissing(
   return deps.getLink(remote.cluster)
     ? undefined
     : blocked('LinkNotFound', `link "${remote.cluster}" does not exist`, true);
+}
+
+/** Only while every member of the other cluster answers are all their names known. */
+function findStranger({ spec: { remote } }: FenceDevice, { getLink }: ConfirmedDeps): Outcome | undefined {
+  if (remote === undefined) return undefined;
+  const link = getLink(remote.cluster);
+  const names = listAnswering(link);
+  if (names.length === 0 || names.length !== link?.status?.members?.length || names.includes(remote.member))
+    return undefined;
+  return wait(
+    'MemberNotFound',
+    `cluster ${remote.cluster} has no member ${remote.member}; it has ${names.slice(0, 10).join(', ')}`,
+  );
 }
 
 export function listAnswering(link: ClusterLink | undefined): readonly string[] {

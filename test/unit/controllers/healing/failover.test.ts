@@ -95,6 +95,12 @@ describe('failover: the verdict', () => {
       assert.deepEqual([verdict?.saying.reason, verdict?.takeover !== undefined], [want, want === 'Fencing']);
     });
   }
+
+  it('does not call old what has only not been replicated since the demotion', () => {
+    const restored = buildInstance('web', { annotations: { [replica.replicatedAtAnnotation]: since } });
+    const verdict = judgeFailover(buildLink(), { ...due, instancesIn: () => [restored] });
+    assert.match(verdict?.saying.message ?? '', /shop\/web has not been replicated since .* a standby/);
+  });
 });
 
 describe('failover: taking over', () => {
@@ -173,6 +179,23 @@ describe('failover: a device for a member of another cluster', () => {
         awaitProbes: () => Promise.resolve(void (seen.link = after)),
       };
       assert.match(await runStep(confirmed, buildDevice('n1'), deps), want);
+    });
+  }
+
+  const n1 = { name: 'n1', address: 'n1:1', state: 'Active' } as const;
+  const strangers = [
+    ['says when the other cluster has no such member', [n1], /MemberNotFound.*it has n1/],
+    ['waits for one that may be it', [n1, { address: 'n2:1', state: 'Unreachable' }], /MemberOffline/],
+    ['waits for the first probe', [], /MemberOffline/],
+  ] as const;
+  for (const [what, members, want] of strangers) {
+    it(what, async () => {
+      const deps = {
+        ...{ getMember: () => undefined, isAlive: () => false, awaitProbes: () => Promise.resolve() },
+        getLink: () => ({ ...buildLink(), status: { members: [...members] } }),
+        readPower: () => Promise.resolve('on' as const),
+      };
+      assert.match(await runStep(confirmed, buildDevice('n2', { generation: 2 }), deps), want);
     });
   }
 });
