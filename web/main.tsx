@@ -10,13 +10,16 @@ import './styles/dock.css';
 import { effect, signal } from '@preact/signals';
 import { render } from 'preact';
 
+import { isApiError } from '../src/api/api-error.ts';
 import { followLinks, navigate, pathname } from './api/address.ts';
 import { describeError } from './api/request.ts';
 import { followSession, session, signIn, silentSinceMs } from './api/session.ts';
 import { allowOwnStyles, guardTexts } from './guards.ts';
 import { linkToPage, root } from './model/links.ts';
+import { capitalize } from './model/words.ts';
 import { Frame } from './pages/frame.tsx';
 import { LoginPage } from './pages/login-page.tsx';
+import { tell } from './widgets/toasts.tsx';
 
 const loginError = signal<string | undefined>(undefined);
 const isLeaving = signal(false);
@@ -27,8 +30,12 @@ async function takeFragment(): Promise<void> {
   const code = given.get('code');
   loginError.value = given.get('error') ?? undefined;
   history.replaceState(null, '', location.pathname + location.search);
-  if (code !== null)
-    await signIn({ code }).catch((error: unknown) => (loginError.value = describeError(error)));
+  if (code === null) return;
+  await signIn({ code }).catch((error: unknown) => {
+    // Whoever is signed in sees no page for signing in.
+    if (isApiError(error, 'Conflict')) tell({ text: capitalize(error.message), isError: true });
+    else loginError.value = describeError(error);
+  });
 }
 
 /** What the page holds was fetched with one person's rights, and is not for the next one. */

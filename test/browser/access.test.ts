@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout } from 'node:timers/promises';
 
 import { instances, sessions } from '../../src/api/generated/resources.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
@@ -68,6 +69,31 @@ describe('the web page: signing in, and rights', function () {
       await visit.see(visit.find('region', 'Changes'), 'half typed');
     },
   );
+
+  flow("stays signed in when somebody else's link is opened", 'account', stranger, async (visit) => {
+    visit.expect(/status of 409/);
+    await signIn(visit, 'view');
+    await visit.page.goto((await runMuster(cluster(), ['ui', '--link'])).trim());
+    await visit.see(visit.find('status', 'Messages'), 'sign out first');
+    await visit.find('button', 'Account of system:serviceaccount:default:view').waitFor();
+  });
+
+  flow("opens none of one person's shells for the next", 'instances', stranger, async (visit) => {
+    visit.expect(/status of 40[13]|net::ERR_|WebSocket/);
+    await signIn(visit, 'edit');
+    await visit.press('Shell web');
+    await visit.see(visit.find('region', 'Dock'), '#');
+    await cluster().kubectl(['delete', 'sessions', '--all']);
+    await visit.find('heading', 'Sign in').waitFor();
+    const sockets: string[] = [];
+    visit.page.on('websocket', (socket) => sockets.push(socket.url()));
+    // As over a slow line.
+    await visit.page.route('**/ui/instances', (route) => setTimeout(1_000).then(() => route.continue()));
+    const reloaded = visit.page.waitForEvent('load');
+    await signIn(visit, 'view');
+    await reloaded;
+    assert.deepEqual(sockets, []);
+  });
 
   flow('has every button of a viewer off, and each says why', 'instances', stranger, async (visit) => {
     await signIn(visit, 'view');

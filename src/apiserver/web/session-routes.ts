@@ -36,7 +36,18 @@ export async function signIn(exchange: Exchange, deps: SessionRouteDeps): Promis
   await requireQuorum(exchange, deps);
   const proof =
     code === undefined ? await checkToken(token ?? '', deps) : await deps.sessions.find('code', code);
+  if (code !== undefined && proof !== undefined) await refuseTakeover(exchange, proof, deps);
   return describe(await beginSession(exchange, proof, deps), true, deps);
+}
+
+/** Anybody can send a link of their own. It would end the session of whoever opens it, who then works in the sender's name. */
+async function refuseTakeover(exchange: Exchange, { user }: Proof, deps: SessionRouteDeps): Promise<void> {
+  const { user: present = anonymousUser } = (await identify(exchange, deps).catch(ignoreUnauthorized)) ?? {};
+  if (present === anonymousUser || present.name === user.name) return;
+  throw apiError(
+    'Conflict',
+    `this link signs in as ${user.name}, and you are ${present.name}: if you have made it yourself, sign out first`,
+  );
 }
 
 /** Sets the cookie. The session that the browser has had before ends. */

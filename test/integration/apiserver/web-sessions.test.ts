@@ -73,6 +73,22 @@ describe('apiserver: sessions of the web page', function () {
     assert.match((await bench.signIn({ code: late })).body.message, /older than five minutes/);
   });
 
+  it("does not let somebody else's link take the place of a session", async () => {
+    const cookie = cookieOf(await bench.signIn({ token: await bench.tokenFor('victim') }));
+    const code = await bench.issueCode();
+    const refused = await bench.browser.send('POST', '/ui/session', { code }, { cookie });
+    assert.equal(refused.code, 409);
+    assert.equal((await bench.stateOf(cookie)).user?.name, 'system:serviceaccount:default:victim');
+    const own = cookieOf(await bench.signIn({ code }));
+    const again = await bench.browser.send(
+      'POST',
+      '/ui/session',
+      { code: await bench.issueCode() },
+      { cookie: own },
+    );
+    assert.equal(readState(again).user?.name, 'admin');
+  });
+
   it('refuses what is neither a code nor a token', async () => {
     const bodies = [
       '',
