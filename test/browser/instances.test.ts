@@ -236,6 +236,14 @@ describe('the web page: instances', function () {
     const download = visit.page.waitForEvent('download');
     await visit.click(visit.find('link', 'page.html'));
     assert.equal(await text(await (await download).createReadStream()), '<script>alert(1)</script>');
+    await sh('web', 'chmod 600 /root/page.html; chown 7:8 /root/page.html');
+    await visit.press('Upload');
+    await visit
+      .find('dialog')
+      .getByLabel('Files')
+      .setInputFiles({ ...file, buffer: Buffer.from('new') });
+    await visit.press('Upload');
+    await visit.see(visit.row('page.html'), /3 B\s*600 7:8/);
     await visit.press('Delete page.html');
     await visit.press('Delete');
     await visit.find('link', 'page.html').waitFor({ state: 'detached' });

@@ -2,6 +2,7 @@ import { useSignal } from '@preact/signals';
 import { File, Folder, Trash2, Upload } from 'lucide';
 import { useEffect } from 'preact/hooks';
 
+import { isApiError } from '../../../src/api/api-error.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
 import { resourcePath } from '../../../src/api/resource.ts';
@@ -10,7 +11,7 @@ import type { Answer } from '../../api/asked.ts';
 import { describeError, request, send, upload, withQuery } from '../../api/request.ts';
 import { findObstacle, may } from '../../api/rights.ts';
 import { referTo } from '../../model/kinds.ts';
-import { linkTo } from '../../model/links.ts';
+import { linkTo, type Query } from '../../model/links.ts';
 import { capitalize, formatSize } from '../../model/words.ts';
 import { ask } from '../../widgets/ask.tsx';
 import { Button } from '../../widgets/button.tsx';
@@ -40,6 +41,19 @@ async function listFolder(address: string): Promise<readonly Entry[] | 'file'> {
   }
   await response.body?.cancel();
   return 'file';
+}
+
+/** Mode and owner of a file that is to be replaced: a private key must not become everybody's to read. */
+async function readAccess(address: string): Promise<Query> {
+  try {
+    const { headers, body } = await send(address);
+    await body?.cancel();
+    const [user, group] = headers.get('muster-file-owner')?.split(':') ?? [];
+    return { mode: headers.get('muster-file-mode') ?? undefined, user, group };
+  } catch (error) {
+    if (isApiError(error, 'NotFound')) return {};
+    throw error;
+  }
 }
 
 export function Files({ instance }: { readonly instance: Instance }) {
@@ -97,7 +111,11 @@ export function Files({ instance }: { readonly instance: Instance }) {
       />,
     ];
   };
-  const uploading = () => askToUpload(here, (name) => addressOf(pathOf(name)), reload);
+  const findTarget = async (name: string): Promise<string> => {
+    const isThere = entries !== 'file' && entries?.some((entry) => entry.name === name) === true;
+    return addressOf(pathOf(name), isThere ? await readAccess(addressOf(pathOf(name))) : {});
+  };
+  const uploading = () => askToUpload(here, findTarget, reload);
   return (
     <Card
       title="Files"
@@ -144,14 +162,25 @@ function askToDelete({ name, type }: Entry, path: string, address: string, onDon
   });
 }
 
-function askToUpload(folder: string, addressOf: (name: string) => string, onDone: () => void): void {
+function askToUpload(
+  folder: string,
+  findTarget: (name: string) => Promise<string>,
+  onDone: () => void,
+): void {
   ask({
     title: `Upload into ${folder}`,
-    prompts: [{ name: 'files', label: 'Files', type: 'file', hint: 'Files of the same names are replaced.' }],
+    prompts: [
+      {
+        name: 'files',
+        label: 'Files',
+        type: 'file',
+        hint: 'Files of the same names are replaced, and keep mode and owner.',
+      },
+    ],
     confirm: 'Upload',
     async run({ files, showProgress }) {
       for (const file of files)
-        await upload(addressOf(file.name), file, (share) =>
+        await upload(await findTarget(file.name), file, (share) =>
           showProgress(`${file.name}: ${Math.floor(100 * share)} %`),
         );
       onDone();
