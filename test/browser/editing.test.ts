@@ -102,7 +102,6 @@ describe('the web page: forms and YAML', function () {
       await visit.page.reload();
       await visit.see(visit.find('alert'), 'changed spec.description to by kubectl meanwhile');
       assert.equal(await visit.find('button', 'Save').getAttribute('aria-disabled'), 'true');
-      await visit.page.reload();
       await visit.press('Keep mine');
       await visit.page.reload();
       await save(visit);

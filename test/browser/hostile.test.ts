@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 
+import { instances } from '../../src/api/generated/resources.ts';
 import { resourcePath } from '../../src/api/resource.ts';
 import type { JsonObject } from '../../src/base/json-object.ts';
 import { groupOf, knownResources, refer, type AnyResource } from '../../web/model/kinds.ts';
@@ -160,4 +161,52 @@ describe('the web page: hostile texts', function () {
       visit.expect(/TrustedHTML/);
     },
   );
+
+  flow('keeps the first page when a tenant writes half a character into an Event', '', async (visit) => {
+    await cluster().apply({
+      ...{ apiVersion: 'v1', kind: 'Event', metadata: { name: 'half', namespace: 'default' } },
+      ...{ type: 'Warning', reason: 'Half', lastTimestamp: '2999-01-01T00:00:00Z' },
+      involvedObject: { apiVersion: instances.apiVersion, kind: 'Instance', namespace: 'default', name: 'x' },
+    });
+    // kubectl would mend it.
+    const status = await visit.page.evaluate(String.raw`fetch('/api/v1/namespaces/default/events/half', {
+      method: 'PATCH', headers: { 'content-type': 'application/merge-patch+json' },
+      body: '{"involvedObject": {"name": "half\\ud800"}}',
+    }).then(({ status }) => status)`);
+    assert.equal(status, 200);
+    await visit.see(visit.find('main'), /half|has failed/);
+    await assertHarmless(visit);
+    await go(visit, linkToPage('events'));
+  });
+
+  flow('does not stall when a guest has the terminal repeat something without end', '', async (visit) => {
+    const script = String.raw`for final in b I L M S T Z; do printf 'x\033[2147483647%s' $final; done; echo; echo survived`;
+    await cluster().kubectl(['exec', 'web', '--', 'sh', '-c', `(${script}) >/dev/console`]);
+    await visit.open('instances/default/web/log');
+    await visit.see(visit.find('region', 'Dock'), 'survived');
+    await visit.page.getByRole('button', { name: 'Close the log' }).click();
+  });
+
+  flow("does not take a tenant's namesake for the one that is meant", 'instances', async (visit) => {
+    await cluster().kubectl(['create', 'namespace', 'aaa']);
+    await cluster().apply({ ...buildInstance('web'), metadata: { name: 'web', namespace: 'aaa' } });
+    await visit.see(visit.find('status', 'Count'), '2');
+    await visit.palette('delete web');
+    await visit.see(visit.find('dialog'), 'Several have this name');
+    await visit.click(visit.find('option', /in aaa/));
+    await visit.find('heading', 'Delete aaa/web?').waitFor();
+    await visit.fill('Type “aaa/web” to go on', 'aaa/web');
+    await visit.press('Delete');
+    await visit.see(visit.find('status', 'Count'), '1');
+  });
+
+  flow('offers no command in which a name would be a flag', 'roles?ns=default', async (visit) => {
+    await cluster().apply({
+      ...{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role' },
+      metadata: { name: '--all', namespace: 'default' },
+    });
+    await visit.choose('--all', 'Delete');
+    assert.doesNotMatch(await visit.find('dialog').innerText(), /kubectl/);
+    await visit.press('Delete');
+  });
 });

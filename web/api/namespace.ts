@@ -2,6 +2,7 @@ import { computed } from '@preact/signals';
 
 import { instances } from '../../src/api/generated/resources.ts';
 import { defaultNamespace } from '../../src/api/names.ts';
+import type { ObjectName } from '../../src/api/resource.ts';
 import { readQuery } from './address.ts';
 import { may } from './rights.ts';
 import { session } from './session.ts';
@@ -21,4 +22,9 @@ export const namespace = computed((): string | undefined => {
 /** Where what is made goes, unless the person says otherwise. */
 export function namespaceForNew(): string {
   return namespace.value ?? defaultNamespace;
+}
+
+/** With its namespace unless that is the one at hand: any tenant can make a namesake. */
+export function nameClearly({ name, namespace: own }: ObjectName): string {
+  return own === undefined || own === namespaceForNew() ? name : `${own}/${name}`;
 }

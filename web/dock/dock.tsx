@@ -1,5 +1,6 @@
 import { ChevronDown, ChevronUp, Maximize2, Minimize2, X } from 'lucide';
 
+import { nameClearly } from '../api/namespace.ts';
 import { Button } from '../widgets/button.tsx';
 import { lazy } from '../widgets/lazy.tsx';
 import { closePane, dock, dockSize } from './panes.ts';
@@ -27,10 +28,10 @@ export function Dock() {
                   if (size === 'folded') dockSize.value = 'usual';
                 }}
               >
-                {pane.name} <span class="muted">{pane.kind}</span>
+                {nameClearly(pane)} <span class="muted">{pane.kind}</span>
               </button>
               <Button
-                label={`Close the ${pane.kind} of ${pane.name}`}
+                label={`Close the ${pane.kind} of ${nameClearly(pane)}`}
                 icon={X}
                 isIconOnly
                 look="quiet"

@@ -4,6 +4,7 @@ import type { Terminal } from '@xterm/xterm';
 import { channels, readExit } from '../../src/api/channels.ts';
 import { openChannel, type Channel, type ChannelEnd } from './channel.ts';
 import type { Pane } from './panes.ts';
+import { tameTerminal, writeInPieces } from './tame-terminal.ts';
 
 const streams = { stdin: 'true', stdout: 'true', tty: 'true' };
 const takenOverCode = 4_000;
@@ -25,6 +26,7 @@ export class TerminalSession {
   constructor(pane: Pane, terminal: Terminal) {
     this.#pane = pane;
     this.#terminal = terminal;
+    tameTerminal(terminal);
     terminal.onData((text) => this.#channel?.send(channels.stdin, new TextEncoder().encode(text)));
     terminal.onResize(() => this.#sendSize());
   }
@@ -58,7 +60,7 @@ export class TerminalSession {
 
   #write(bytes: Uint8Array): void {
     this.#behindBytes += bytes.length;
-    this.#terminal.write(bytes, () => (this.#behindBytes -= bytes.length));
+    writeInPieces(this.#terminal, bytes, () => (this.#behindBytes -= bytes.length));
     if (this.#behindBytes < mostBehindBytes) return;
     this.close('for now');
     this.#connectLater();

@@ -42,7 +42,10 @@ export function linkToNew(resource: AnyResource, query?: Query): string {
 }
 
 export function linkTo({ resource, namespace, name }: Reference, tab?: string, query?: Query): string {
-  const steps = [namespace, name, tab].filter((step) => step !== undefined).map(encodeURIComponent);
+  // What an object says of another may be any text, and half a character cannot be encoded.
+  const steps = [namespace, name, tab]
+    .filter((step) => step !== undefined)
+    .map((step) => encodeURIComponent(step.toWellFormed()));
   return linkToPage([pathOf(resource), ...steps].join('/'), query);
 }
 

@@ -4,6 +4,7 @@ import { gitRepositoryLabel } from '../../src/api/git.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { formatKey } from '../../src/api/resource.ts';
 import { navigate, pathname } from '../api/address.ts';
+import { nameClearly } from '../api/namespace.ts';
 import { listUsers } from '../api/relations.ts';
 import { findObstacle } from '../api/rights.ts';
 import { remove } from '../api/write.ts';
@@ -100,8 +101,10 @@ export function inNamespace({ metadata: { namespace } }: KubernetesObject): read
 /** A command for them all, where they are few and in one namespace. */
 export function commandFor(objects: Some<KubernetesObject>, ...words: readonly string[]) {
   const [first] = objects;
-  if (objects.length > 10 || objects.some(({ metadata }) => metadata.namespace !== first.metadata.namespace))
-    return {};
+  // A Role may be called `--all`.
+  const fits = ({ metadata: { name, namespace } }: KubernetesObject): boolean =>
+    namespace === first.metadata.namespace && /^\w[\w.:-]*$/.test(name);
+  if (objects.length > 10 || !objects.every(fits)) return {};
   return {
     command: () => [...words, ...objects.map(({ metadata }) => metadata.name), ...inNamespace(first)],
   };
@@ -119,7 +122,7 @@ function editing({ resource }: View): Action<KubernetesObject> {
 
 function deleting({ resource, loses }: View): Action<KubernetesObject> {
   const run = (objects: Some<KubernetesObject>): void => {
-    const mustBe = objects.length === 1 ? objects[0].metadata.name : `delete ${objects.length}`;
+    const mustBe = objects.length === 1 ? nameAll(objects) : `delete ${objects.length}`;
     ask({
       title: `Delete ${nameAll(objects)}?`,
       text: <Consequences resource={resource} objects={objects} loses={loses} />,
@@ -162,7 +165,7 @@ function Consequences({ resource, objects, loses }: ConsequencesProps) {
     names.slice(0, mostNames).join(', ') + (names.length > mostNames ? ', …' : '');
   return (
     <>
-      {objects.length > 1 && <p>{some(objects.map(({ metadata }) => metadata.name))}</p>}
+      {objects.length > 1 && <p>{some(objects.map(({ metadata }) => nameClearly(metadata)))}</p>}
       <p>
         {loses === undefined ? 'This cannot be undone.' : `This destroys ${loses}, and cannot be undone.`}
       </p>

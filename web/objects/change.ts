@@ -2,6 +2,7 @@ import { signal } from '@preact/signals';
 
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
+import { nameClearly } from '../api/namespace.ts';
 import { describeError } from '../api/request.ts';
 import { mergePatch, writeChanges } from '../api/write.ts';
 import { applyMergePatch, invert, listChanges, type Change } from '../model/changes.ts';
@@ -27,10 +28,10 @@ export function rememberUndo<T extends KubernetesObject>(
   return undo;
 }
 
-/** `web`, or `3 instances`. */
+/** `web`, `shop/web`, or `3 instances`. */
 export function nameAll(objects: Some<KubernetesObject>): string {
   const [{ kind, metadata }] = objects;
-  return objects.length === 1 ? metadata.name : count(objects.length, spellWithin(kind));
+  return objects.length === 1 ? nameClearly(metadata) : count(objects.length, spellWithin(kind));
 }
 
 const atOnce = 4;

@@ -24,6 +24,7 @@ interface Hit {
   readonly note?: string | undefined;
   readonly icon?: IconNode | undefined;
   readonly whyNot?: string | undefined;
+  readonly isDeed?: boolean;
   readonly run: () => unknown;
 }
 
@@ -66,6 +67,7 @@ function findDeeds(text: string): readonly Hit[] {
   return (named.length > 0 ? named : found).flatMap(({ view, object }) =>
     listOffers(view, [object], ({ label }) => label.toLowerCase().startsWith(verb)).map((offer) => ({
       ...offer,
+      isDeed: true,
       label: `${offer.label} ${object.metadata.name}`,
       note: describe(object),
     })),
@@ -104,11 +106,18 @@ function findHits(input: string): readonly Hit[] {
     .slice(0, mostHits);
 }
 
+/** What Enter takes. Of namesakes none is the first: any tenant can make one that sorts before the one that is meant. */
+function findIndex(hits: readonly Hit[], chosen: number | undefined): number {
+  const [first, ...rest] = hits;
+  const isUnclear = first?.isDeed === true && rest.some(({ label }) => label === first.label);
+  return Math.min(chosen ?? (isUnclear ? -1 : 0), hits.length - 1);
+}
+
 export function Palette() {
   const text = useSignal('');
-  const chosen = useSignal(0);
+  const chosen = useSignal<number | undefined>(undefined);
   const hits = findHits(text.value);
-  const index = Math.min(chosen.value, hits.length - 1);
+  const index = findIndex(hits, chosen.value);
   useLayoutEffect(
     () => document.getElementById(`hit-${index}`)?.scrollIntoView({ block: 'nearest' }),
     [index],
@@ -121,8 +130,10 @@ export function Palette() {
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     // Asked anew: Enter may come before the last letter is drawn.
-    if (event.key === 'Enter') take(findHits(text.peek())[Math.min(chosen.peek(), Math.max(index, 0))]);
-    else if (event.key.startsWith('Arrow') && stepBy(event.key, index, hits.length) !== undefined)
+    if (event.key === 'Enter') {
+      const now = findHits(text.peek());
+      take(now[findIndex(now, chosen.peek())]);
+    } else if (event.key.startsWith('Arrow') && stepBy(event.key, index, hits.length) !== undefined)
       chosen.value = stepBy(event.key, index, hits.length) || 0;
     else return;
     event.preventDefault();
@@ -139,7 +150,7 @@ export function Palette() {
         placeholder="A name, a page, or “shell web”, “evacuate n1”"
         autocomplete="off"
         spellcheck={false}
-        onInput={({ currentTarget }) => ((text.value = currentTarget.value), (chosen.value = 0))}
+        onInput={({ currentTarget }) => ((text.value = currentTarget.value), (chosen.value = undefined))}
         onKeyDown={onKeyDown}
       />
       <ul id="hits" role="listbox" aria-label="Found" hidden={hits.length === 0}>
@@ -157,6 +168,7 @@ export function Palette() {
           </li>
         ))}
       </ul>
+      {hits.length > 0 && index < 0 && <p class="empty">Several have this name: choose one.</p>}
       {hits.length === 0 && <p class="empty">Nothing fits.</p>}
     </Dialog>
   );

@@ -8,6 +8,7 @@ import { chooseName, shortNameOf, standbyLabel } from '../../../src/api/snapshot
 import { snapshotSources } from '../../../src/api/snapshot-source.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { navigate } from '../../api/address.ts';
+import { nameClearly } from '../../api/namespace.ts';
 import { getObject, listObjects } from '../../api/objects.ts';
 import { findObstacle } from '../../api/rights.ts';
 import { mergePatch, readObject } from '../../api/write.ts';
@@ -78,10 +79,11 @@ function whyNotTaken({ status }: Snapshot): string | undefined {
 function askToRestore(snapshot: Snapshot): void {
   const { name, kind } = snapshot.spec.of;
   const resource: AnyResource = snapshotSources[kind];
+  const shown = nameClearly({ ...snapshot.metadata, name });
   ask({
-    title: `Restore ${name} to ${shortNameOf(snapshot)}?`,
+    title: `Restore ${shown} to ${shortNameOf(snapshot)}?`,
     text: 'All that was written to it since is lost. An instance that runs is stopped for this, and started again.',
-    prompts: [{ name: 'name', label: `Type “${name}” to go on`, mustBe: name }],
+    prompts: [{ name: 'name', label: `Type “${shown}” to go on`, mustBe: shown }],
     confirm: 'Restore',
     isDanger: true,
     async run() {
