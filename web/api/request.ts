@@ -127,6 +127,12 @@ export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
+/** Between two questions: so long, and then until somebody looks at the page. */
+export async function rest(ms: number): Promise<void> {
+  await sleep(ms);
+  while (document.hidden) await sleep(500);
+}
+
 function readRefusal(code: number, text: string): ApiError {
   if (code === 401) unauthorizedCount.value += 1;
   try {

@@ -1,7 +1,7 @@
 import { effect, signal } from '@preact/signals';
 
 import { webPaths, type SessionState } from '../../src/api/web-session.ts';
-import { request, sleep, unauthorizedCount } from './request.ts';
+import { request, rest, unauthorizedCount } from './request.ts';
 
 const path = webPaths.session;
 const everyMs = 2_000;
@@ -19,8 +19,7 @@ export async function followSession(): Promise<void> {
   });
   for (;;) {
     await ask();
-    await sleep(everyMs);
-    while (document.hidden) await sleep(500);
+    await rest(everyMs);
   }
 }
 

@@ -10,7 +10,7 @@ import { buildTimeLine, type Lane, type Moment } from '../model/time-line.ts';
 import { formatTime, spellOut } from '../model/words.ts';
 import { Ago, Badge, Card, ObjectLink, SmallTable } from '../widgets/parts.tsx';
 
-/** Lists leave `managedFields` out. This has them, and is asked for again when people have changed the object. */
+/** Lists leave `managedFields` out. This has them, at most five seconds old. */
 export function withOwners(reference: Reference): KubernetesObject | undefined {
   const { object } = findObject(reference);
   const { resource, name, namespace } = reference;

@@ -8,7 +8,7 @@ import type {
 import { maintenanceReviews } from '../../../src/api/generated/resources.ts';
 import type { Answer } from '../../api/asked.ts';
 import { onDemand, share } from '../../api/on-demand.ts';
-import { sleep } from '../../api/request.ts';
+import { rest } from '../../api/request.ts';
 import { findObstacle, may } from '../../api/rights.ts';
 import { create, remove, waitFor } from '../../api/write.ts';
 
@@ -49,8 +49,7 @@ export function planFor(spec: MaintenanceReviewSpec): Answer<MaintenanceReviewSt
           (error: unknown) => ({ error }),
         ),
       );
-      await sleep(everyMs);
-      while (document.hidden) await sleep(1_000);
+      await rest(everyMs);
     }
   };
   return share(known, key, () => onDemand({}, keep, { lingers: false })).value;
