@@ -10,21 +10,34 @@ import { count, spellWithin } from '../model/words.ts';
 import { tell } from '../widgets/toasts.tsx';
 import type { Some } from './view.ts';
 
-/** By uid: takes back the last change that was made here, for as long as the page is open. */
-export const undoers = signal<ReadonlyMap<string | undefined, () => Promise<void>>>(new Map());
+type Undo = () => Promise<void>;
+
+// By uid. Changed in place: a copy for each of ten thousand stopped instances would stall the page.
+const undoers = signal({ byUid: new Map<string | undefined, Undo>() });
+
+/** Takes back the last change that was made to it here, for as long as the page is open. */
+export function findUndo({ metadata }: KubernetesObject): Undo | undefined {
+  return undoers.value.byUid.get(metadata.uid);
+}
+
+function setUndo({ metadata }: KubernetesObject, undo: Undo | undefined): void {
+  const { byUid } = undoers.peek();
+  if (undo === undefined) byUid.delete(metadata.uid);
+  else byUid.set(metadata.uid, undo);
+  undoers.value = { byUid };
+}
 
 export function rememberUndo<T extends KubernetesObject>(
   resource: Resource<T>,
   object: T,
   changes: readonly Change[],
-): () => Promise<void> {
-  const { uid, name } = object.metadata;
+): Undo {
   const undo = async (): Promise<void> => {
     await writeChanges(resource, object, invert(changes));
-    undoers.value = new Map([...undoers.peek()].filter(([, one]) => one !== undo));
-    tell({ text: `The change of ${name} is taken back.` });
+    if (findUndo(object) === undo) setUndo(object, undefined);
+    tell({ text: `The change of ${object.metadata.name} is taken back.` });
   };
-  undoers.value = new Map([...undoers.peek(), [uid, undo]]);
+  setUndo(object, undo);
   return undo;
 }
 
@@ -61,7 +74,7 @@ export async function changeAll<T extends KubernetesObject>(
   done: string,
   patchFor: (object: T) => object,
 ): Promise<void> {
-  const undos = new Map<T, () => Promise<void>>();
+  const undos = new Map<T, Undo>();
   await forEach(objects, async (object) => {
     const patch = patchFor(object);
     await mergePatch(resource, object, patch);

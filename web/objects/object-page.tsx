@@ -11,7 +11,7 @@ import { useKeys } from '../widgets/keys.ts';
 import { lazy, Loading } from '../widgets/lazy.tsx';
 import { Badge, PageHead, Tabs } from '../widgets/parts.tsx';
 import { Actions, findKeyAction } from './actions.tsx';
-import { undoers } from './change.ts';
+import { findUndo } from './change.ts';
 import { History } from './history.tsx';
 import { titleOf } from './object-list.tsx';
 import { Overview } from './overview.tsx';
@@ -46,7 +46,7 @@ export function ObjectPage({ view, reference, tab }: ObjectPageProps) {
     );
   }
   const tabs = listTabs(view);
-  const undo = undoers.value.get(object.metadata.uid);
+  const undo = findUndo(object);
   return (
     <div class="page">
       {crumbs}
