@@ -2,6 +2,7 @@ import { signal } from '@preact/signals';
 import type { Terminal } from '@xterm/xterm';
 
 import { channels, readExit } from '../../src/api/channels.ts';
+import type { Query } from '../model/links.ts';
 import { openChannel, type Channel, type ChannelEnd } from './channel.ts';
 import type { Pane } from './panes.ts';
 import { tameTerminal, writeInPieces } from './tame-terminal.ts';
@@ -11,6 +12,11 @@ const takenOverCode = 4_000;
 const mostAttempts = 30;
 // A browser cannot stop reading a WebSocket. So a terminal that is this far behind lets go of it until it has caught up.
 const mostBehindBytes = 4 * 2 ** 20;
+
+function sourceOf({ kind, id }: Pane): readonly [subresource: string, query: Query] {
+  if (kind === 'shell') return ['exec', { ...streams, keep: id, env: 'TERM=xterm-256color' }];
+  return kind === 'log' ? ['log', { follow: 'true', tailLines: '2000' }] : ['console', streams];
+}
 
 /** Joins a terminal with a shell, a console or a log, and again when the connection breaks. */
 export class TerminalSession {
@@ -32,13 +38,8 @@ export class TerminalSession {
   }
 
   connect(): void {
-    const { kind, id } = this.#pane;
-    const [subresource, query] =
-      kind === 'shell'
-        ? ['exec', { ...streams, keep: id, env: 'TERM=xterm-256color' }]
-        : kind === 'log'
-          ? ['log', { follow: 'true', tailLines: '2000' }]
-          : ['console', streams];
+    const { kind } = this.#pane;
+    const [subresource, query] = sourceOf(this.#pane);
     this.#channel = openChannel(this.#pane, subresource, query, {
       onOpen: () => {
         // The last output comes again.

@@ -112,13 +112,12 @@ export function Properties({
   onChange,
   without = [],
 }: Omit<FieldProps, 'label'> & { readonly without?: readonly string[] }) {
-  const isFolded = ({ type }: Schema): number => Number(type === 'object' || type === 'array');
-  const rankOf = ([key, inner]: readonly [string, Schema]): number =>
-    schema.required?.includes(key) === true
-      ? -100
-      : leading.includes(key)
-        ? leading.indexOf(key) - leading.length
-        : isFolded(inner);
+  // What is required, what people change most, the other plain fields, the folded ones.
+  const rankOf = ([key, { type }]: readonly [string, Schema]): number => {
+    if (schema.required?.includes(key) === true) return -1;
+    if (leading.includes(key)) return leading.indexOf(key);
+    return leading.length + Number(type === 'object' || type === 'array');
+  };
   const fields = Object.entries(schema.properties ?? {}).filter(([key]) => !without.includes(key));
   return (
     <>

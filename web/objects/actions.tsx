@@ -11,7 +11,7 @@ import { remove } from '../api/write.ts';
 import { referTo, type AnyResource } from '../model/kinds.ts';
 import { linkTo, linkToList } from '../model/links.ts';
 import { count, spellWithin } from '../model/words.ts';
-import { ask } from '../widgets/ask.tsx';
+import { ask, typeToGoOn } from '../widgets/ask.tsx';
 import { Button } from '../widgets/button.tsx';
 import { openMenu, type MenuItem } from '../widgets/menu.tsx';
 import { Notice } from '../widgets/parts.tsx';
@@ -126,7 +126,7 @@ function deleting({ resource, loses }: View): Action<KubernetesObject> {
     ask({
       title: `Delete ${nameAll(objects)}?`,
       text: <Consequences resource={resource} objects={objects} loses={loses} />,
-      prompts: loses === undefined ? [] : [{ name: 'name', label: `Type “${mustBe}” to go on`, mustBe }],
+      prompts: loses === undefined ? [] : [typeToGoOn(mustBe)],
       confirm: 'Delete',
       isDanger: true,
       ...commandFor(objects, 'kubectl', 'delete', resource.plural),

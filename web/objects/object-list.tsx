@@ -98,7 +98,7 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
       <div class="toolbar">
         <Filter columns={all} sample={objects.items[0]} />
         {first === undefined ? (
-          <Arrange view={view} all={all} columns={columns} objects={objects.items} />
+          <Arrange view={view} all={all} objects={objects.items} />
         ) : (
           <div class="buttons" role="group" aria-label="Selection">
             <span class="muted">{selected.length} selected</span>
@@ -165,7 +165,6 @@ function Filter({
 interface ArrangeProps {
   readonly view: View;
   readonly all: Columns;
-  readonly columns: Columns;
   readonly objects: readonly KubernetesObject[];
 }
 
@@ -222,7 +221,7 @@ function showCommand({ resource }: View): void {
   const terms = parseFilter(readQuery('q'), resource.kind === 'Instance' ? ['member'] : []);
   const sayAll = (wanted: string, say: (value: string, isNegated: boolean) => string): readonly string[] =>
     terms.flatMap(({ key, values: [value = '', more], isNegated }) =>
-      key === wanted && more === undefined ? [say(value, isNegated)] : [],
+      key === wanted && more === undefined && /[^*]$/.test(value) ? [say(value, isNegated)] : [],
     );
   const labels = sayAll('label', (value, not) =>
     !not ? value : value.includes('=') ? value.replace('=', '!=') : `!${value}`,

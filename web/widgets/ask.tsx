@@ -40,6 +40,11 @@ export interface Question<Name extends string> {
   readonly run: (answers: Answers<Name>) => unknown;
 }
 
+/** Where data is lost. */
+export function typeToGoOn(mustBe: string): Prompt<'name'> {
+  return { name: 'name', label: `Type “${mustBe}” to go on`, mustBe };
+}
+
 export function ask<Name extends string = never>(question: Question<Name>): void {
   showDialog(<Asking key={question} question={question} />);
 }

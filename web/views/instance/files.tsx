@@ -13,7 +13,7 @@ import { findObstacle, may } from '../../api/rights.ts';
 import { referTo } from '../../model/kinds.ts';
 import { linkTo, type Query } from '../../model/links.ts';
 import { capitalize, formatSize } from '../../model/words.ts';
-import { ask } from '../../widgets/ask.tsx';
+import { ask, typeToGoOn } from '../../widgets/ask.tsx';
 import { Button } from '../../widgets/button.tsx';
 import { Icon } from '../../widgets/icon.tsx';
 import { Loading } from '../../widgets/lazy.tsx';
@@ -155,7 +155,7 @@ function askToDelete({ name, type }: Entry, path: string, address: string, onDon
   ask({
     title: `Delete ${path}?`,
     text: isFolder ? 'This destroys all that is in it, and cannot be undone.' : 'This cannot be undone.',
-    prompts: isFolder ? [{ name: 'name', label: `Type “${name}” to go on`, mustBe: name }] : [],
+    prompts: isFolder ? [typeToGoOn(name)] : [],
     confirm: 'Delete',
     isDanger: true,
     run: () => request(address, { method: 'DELETE' }).then(onDone),

@@ -16,7 +16,7 @@ import { findObstacle } from '../../api/rights.ts';
 import { mergePatch, remove } from '../../api/write.ts';
 import { linkToList } from '../../model/links.ts';
 import { capitalize, count } from '../../model/words.ts';
-import { ask } from '../../widgets/ask.tsx';
+import { ask, typeToGoOn } from '../../widgets/ask.tsx';
 import { Button, Command } from '../../widgets/button.tsx';
 import { Loading } from '../../widgets/lazy.tsx';
 import { Card, Notice, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
@@ -162,7 +162,7 @@ export function Removal({ member }: { readonly member: Member }) {
         obstacles.length > 0
           ? `By force, which loses what only it has: ${obstacles.join('; ')}.`
           : 'Its host makes itself clean, and can join again with a new token.',
-      prompts: [{ name: 'name', label: `Type “${name}” to go on`, mustBe: name }],
+      prompts: [typeToGoOn(name)],
       confirm: 'Remove',
       isDanger: true,
       async run() {
