@@ -20,7 +20,7 @@ import { Actions } from '../../objects/actions.tsx';
 import { changeAll } from '../../objects/change.ts';
 import { fieldColumn, stateColumn, timeColumn } from '../../objects/columns.tsx';
 import type { Action, ObjectTab, View } from '../../objects/view.ts';
-import { ask } from '../../widgets/ask.tsx';
+import { ask, typeToGoOn } from '../../widgets/ask.tsx';
 import { Button } from '../../widgets/button.tsx';
 import { Ago, Badge, Card, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
 import { tell } from '../../widgets/toasts.tsx';
@@ -83,7 +83,7 @@ function askToRestore(snapshot: Snapshot): void {
   ask({
     title: `Restore ${shown} to ${shortNameOf(snapshot)}?`,
     text: 'All that was written to it since is lost. An instance that runs is stopped for this, and started again.',
-    prompts: [{ name: 'name', label: `Type “${shown}” to go on`, mustBe: shown }],
+    prompts: [typeToGoOn(shown)],
     confirm: 'Restore',
     isDanger: true,
     async run() {
