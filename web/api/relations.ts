@@ -108,3 +108,8 @@ export const problems = computed((): readonly Problem[] =>
       .map((object) => ({ resource, object })),
   ),
 );
+
+/** Before that, no problem is not the same as none. */
+export const areProblemsKnown = computed(() =>
+  watchedForProblems.every((resource) => listObjects(resource, chosenNamespace.value).isLoaded),
+);

@@ -121,7 +121,11 @@ export async function waitFor<T extends KubernetesObject, R>(
   const endMs = performance.now() + deadlineMs;
   for (let pauseMs = 50; performance.now() < endMs; pauseMs = Math.min(2 * pauseMs, 1_000)) {
     await sleep(pauseMs);
-    const answer = judge(await readObject(resource, metadata));
+    const current = await readObject(resource, metadata).catch((error: unknown) => {
+      // The cluster goes on with it while a member fails or the leader changes.
+      if (isApiError(error) && error.code < 500) throw error;
+    });
+    const answer = current && judge(current);
     if (answer !== undefined) return answer;
   }
   throw new Error(`${resource.kind} ${metadata.name} has not got that far within ${deadlineMs / 1_000} s.`);

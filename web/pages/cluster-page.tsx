@@ -5,7 +5,7 @@ import type { Member } from '../../src/api/generated/member.ts';
 import { instances, members, storagePools } from '../../src/api/generated/resources.ts';
 import { namespace } from '../api/namespace.ts';
 import { listObjects } from '../api/objects.ts';
-import { problems, type Problem } from '../api/relations.ts';
+import { problems, type Problem, areProblemsKnown } from '../api/relations.ts';
 import { session } from '../api/session.ts';
 import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
@@ -22,7 +22,7 @@ import { ClusterMap } from './cluster-map.tsx';
 
 export function ClusterPage() {
   const [all, placed] = [listObjects(members), listObjects(instances, namespace.value)];
-  if (!all.isLoaded || !placed.isLoaded)
+  if (!areProblemsKnown.value)
     return (
       <div class="page">
         <PageHead title="Cluster" />

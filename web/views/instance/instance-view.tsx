@@ -2,9 +2,11 @@ import { Monitor, Plus, ScrollText, SquareTerminal, Terminal, type IconNode } fr
 import { useEffect } from 'preact/hooks';
 
 import { instanceProfiles, instanceType } from '../../../src/api/defaults.ts';
+import { expandPresent } from '../../../src/api/expand-instance.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, members } from '../../../src/api/generated/resources.ts';
 import { navigate } from '../../api/address.ts';
+import { profilesBeside } from '../../api/relations.ts';
 import { openPane, type PaneKind } from '../../dock/panes.ts';
 import { referTo } from '../../model/kinds.ts';
 import { linkTo, linkToNew } from '../../model/links.ts';
@@ -49,6 +51,11 @@ function Opener({ kind, instance }: { readonly kind: PaneKind; readonly instance
   );
 }
 
+function findPool(instance: Instance): string | undefined {
+  const { devices } = expandPresent(instance, profilesBeside(instance));
+  return devices.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
+}
+
 const paneKinds: readonly PaneKind[] = ['shell', 'console', 'log', 'screen'];
 
 export const instanceView: View<Instance> = {
@@ -79,6 +86,7 @@ export const instanceView: View<Instance> = {
       isExtra: true,
       text: ({ spec }) => instanceProfiles(spec).join(', '),
     },
+    { key: 'pool', title: 'Pool', width: 7, isExtra: true, text: findPool },
     { ...descriptionColumn, isExtra: true },
     timeColumn('Started', 'status.startedAt', { isExtra: true }),
   ],

@@ -86,6 +86,12 @@ const modes = {
 } as const;
 const noOptions = { mode: null, ignoreQuorum: null, ignoreBudgets: null, skipReturn: null };
 
+function isUnderWay({ metadata, spec, status = {} }: Member): boolean {
+  if (status.state === 'Evacuating' || status.state === 'Restoring') return true;
+  const isJustAsked = (spec.evacuated === true) !== (status.state === 'Evacuated');
+  return isJustAsked && status.observedGeneration !== metadata.generation;
+}
+
 /** The plan, then its progress, then the plan for the way back. */
 export function Maintenance({ member }: { readonly member: Member }) {
   const mode = useSignal<keyof typeof modes>('auto');
@@ -94,10 +100,7 @@ export function Maintenance({ member }: { readonly member: Member }) {
   const whyNot = findObstacle({ verb: 'patch', resource: members, name });
   const write = (evacuated: true | null, options: object) => () =>
     mergePatch(members, member, { spec: { evacuated, evacuation: { ...noOptions, ...options } } });
-  const isUnderWay =
-    status.observedGeneration !== metadata.generation ||
-    ['Evacuating', 'Restoring'].includes(status.state ?? '');
-  if (isUnderWay) {
+  if (isUnderWay(member)) {
     const stop = <Button label="Stop here" whyNot={whyNot} onPress={write(null, { skipReturn: true })} />;
     return (
       <Card title={`${spec.evacuated === true ? 'Evacuating' : 'Restoring'} ${name}`} more={stop}>
@@ -166,10 +169,10 @@ export function Removal({ member }: { readonly member: Member }) {
       confirm: 'Remove',
       isDanger: true,
       async run() {
-        if (obstacles.length > 0)
-          await mergePatch(members, member, {
-            metadata: { annotations: { [forceRemovalAnnotation]: 'true' } },
-          });
+        // Also taken away: a forced removal that was cut off may have left it.
+        const annotations = { [forceRemovalAnnotation]: obstacles.length > 0 ? 'true' : null };
+        if (obstacles.length > 0 || member.metadata.annotations?.[forceRemovalAnnotation] !== undefined)
+          await mergePatch(members, member, { metadata: { annotations } });
         await remove(members, member);
         navigate(linkToList(members));
       },

@@ -1,5 +1,6 @@
 import { Plug } from 'lucide';
 
+import { readBytes } from '../../../src/api/demand.ts';
 import { instances, members, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../../src/api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
@@ -98,7 +99,10 @@ export const volumeView: View<StorageVolume> = {
     linkColumn('Pool', 'spec.pool', storagePools),
     linkColumn('Member', 'status.member', members),
     fieldColumn('Content', 'spec.contentType', { width: 7 }),
-    fieldColumn('Size', 'spec.size', { width: 6, isNumber: true }),
+    {
+      ...fieldColumn('Size', 'spec.size', { width: 6, isNumber: true }),
+      number: ({ spec }) => readBytes(spec.size),
+    },
   ],
   actions: [
     {

@@ -159,7 +159,7 @@ function askForSchedule(source: KubernetesObject): void {
     confirm: 'Save',
     run: ({ values: { schedule, expiry } }) =>
       changeAll(resourceOf(source), [source], 'The schedule is saved.', () => ({
-        spec: { snapshots: schedule === '' ? null : { schedule, expiry: expiry || null } },
+        spec: { snapshots: { schedule: schedule || null, expiry: (schedule && expiry) || null } },
       })),
   });
 }
