@@ -1,4 +1,4 @@
-import { clusterLinks } from '../../api/generated/resources.ts';
+import { clusterLinks, storageVolumes } from '../../api/generated/resources.ts';
 import { findSilence, judgeFailover } from '../../reconcilers/clusterlink/failover.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import { createWorkQueue } from '../../runtime/work-queue.ts';
@@ -14,7 +14,7 @@ const deadlineMs = 600_000;
 
 /** Takes over the standby namespaces of a linked cluster that has fallen silent, after it has switched that off. */
 export function createFailoverController(
-  { informers, indexes }: World,
+  { informers, indexes, references }: World,
   tools: ControllerTools & TakeOverTools,
 ): Controller {
   const { clock, clusterApi, random, logger } = tools;
@@ -33,6 +33,10 @@ export function createFailoverController(
       const verdict = judgeFailover(link, {
         getNamespace: (namespace) => informers.namespaces.get(namespace),
         instancesIn: indexes.instancesByNamespace.of,
+        volumesOf: (instance) =>
+          references
+            .keysNamedBy(instance, storageVolumes)
+            .flatMap((one) => informers.storageVolumes.get(one) ?? []),
         devices: informers.fenceDevices.list(),
         silentMs: clock.monotonicMs() - sinceMs,
         nowMs: clock.now(),

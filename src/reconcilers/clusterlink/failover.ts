@@ -4,6 +4,7 @@ import { failoverCondition, fencingReason, isStandbyOf, noEstate } from '../../a
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { isMereReplica, readReplicaState, replicatedAtAnnotation } from '../../api/replica.ts';
 import { compareText } from '../../base/compare-text.ts';
@@ -12,6 +13,7 @@ import { isConfirmed } from '../healing/fence-device.ts';
 export interface FailoverFacts {
   readonly getNamespace: (name: string) => KubernetesObject | undefined;
   readonly instancesIn: (namespace: string) => readonly Instance[];
+  readonly volumesOf: (instance: Instance) => readonly StorageVolume[];
   readonly devices: readonly FenceDevice[];
   /** For how long this leader has seen `findSilence` say the same. */
   readonly silentMs: number;
@@ -82,22 +84,26 @@ function listDevices({ metadata }: ClusterLink, member: string, { devices }: Fai
 function findStale(
   namespaces: readonly KubernetesObject[],
   maxAgeSeconds: number,
-  { instancesIn, nowMs }: FailoverFacts,
+  { instancesIn, volumesOf, nowMs }: FailoverFacts,
 ): string | undefined {
   for (const namespace of namespaces) {
     const { name } = namespace.metadata;
     const { since } = readReplicaState(namespace);
     const all = instancesIn(name).filter(({ spec }) => spec.hold === undefined);
     if (all.length === 0) return `namespace ${name} has no whole replica`;
-    const isFresh = (one: Instance): boolean =>
+    const isFresh = (one: KubernetesObject): boolean =>
       isMereReplica(one, since) &&
       nowMs - Date.parse(one.metadata.annotations?.[replicatedAtAnnotation] ?? '') <= maxAgeSeconds * 1_000;
-    const old = all.find((one) => wantsRunning(one.spec) && !isFresh(one));
+    // A volume that several instances name has a Transfer of its own, which may fail alone.
+    const old = all
+      .filter(({ spec }) => wantsRunning(spec))
+      .flatMap((one) => [one, ...volumesOf(one).filter(({ spec }) => spec.hold === undefined)])
+      .find((one) => !isFresh(one));
     if (old === undefined) continue;
     const when = isMereReplica(old, since)
       ? `within maxAgeSeconds, ${maxAgeSeconds}`
       : 'since its namespace became a standby; run the replicator of the leader';
-    return `${name}/${old.metadata.name} has not been replicated ${when}`;
+    return `${old.kind} ${name}/${old.metadata.name} has not been replicated ${when}`;
   }
   return undefined;
 }

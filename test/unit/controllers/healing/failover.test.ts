@@ -53,6 +53,7 @@ const web = buildInstance('web', { annotations: { ...stamp, [replica.replicatedA
 const due: FailoverFacts = {
   getNamespace: () => buildShop(),
   instancesIn: () => [web],
+  volumesOf: () => [],
   devices: [buildDevice('n1', { name: 'n1-b' }), buildDevice('n1'), buildDevice('n2')],
   silentMs: 60_000,
   nowMs: Date.parse(since) + 86_400_000,
@@ -60,6 +61,12 @@ const due: FailoverFacts = {
 
 describe('failover: the verdict', () => {
   const late = { nowMs: due.nowMs + 1 };
+  const withVolume = (at: string) => {
+    const metadata = { name: 'data', annotations: { ...stamp, [replica.replicatedAtAnnotation]: at } };
+    return {
+      volumesOf: () => [{ apiVersion: '', kind: 'StorageVolume', metadata, spec: { pool: 'local' } }],
+    };
+  };
   const withSecond = (device: FenceDevice) => ({ devices: [buildDevice('n1'), device] });
   const cases: readonly (readonly [string, string | undefined, Partial<FailoverFacts>, ClusterLink?])[] = [
     ['a long silence', 'Fencing', {}],
@@ -80,6 +87,8 @@ describe('failover: the verdict', () => {
     ['a device of another cluster', 'NoFenceDevice', withSecond(buildDevice('n2', { cluster: 'oslo' }))],
     ['one that was changed since its try', 'NoFenceDevice', withSecond(buildDevice('n2', { generation: 2 }))],
     ['an old replica', 'ReplicasTooOld', late],
+    ['a fresh one with an old volume', 'ReplicasTooOld', withVolume('2025-12-01T00:00:00Z')],
+    ['a fresh one with a fresh volume', 'Fencing', withVolume(since)],
     ['one that has aged while hosts went off', 'Fencing', late, buildLink('Unreachable', 'Fencing')],
     ['what is no replica', 'ReplicasTooOld', { instancesIn: () => [web, buildInstance('db')] }],
     [
