@@ -76,7 +76,10 @@ export function describeLink(link: ClusterLink, finding: Finding, nowMs: number)
 /** What was said last holds through a silence. Where the members disagree, less is taken over and more is switched off. */
 function followEstate({ status }: ClusterLink, finding: Finding): Pick<Status, 'estate'> {
   const [first, ...others] = (finding.kind === 'asked' ? finding.estates : undefined) ?? [];
-  if (first === undefined) return status?.estate === undefined ? {} : { estate: status.estate };
+  // A cluster that has deleted the link can no longer take back what it has said.
+  const isRefused =
+    finding.kind === 'asked' && finding.members.some(({ state }) => state === 'Unauthenticated');
+  if (first === undefined) return status?.estate === undefined || isRefused ? {} : { estate: status.estate };
   const namespaces = first.namespaces.filter((name) => others.every((one) => one.namespaces.includes(name)));
   const members = [...new Set([first, ...others].flatMap((one) => one.members))].toSorted();
   return namespaces.length === 0 || members.length > mostLinkedMembers

@@ -60,6 +60,11 @@ describe('reconcilers/clusterlink/link-status', () => {
     });
   }
 
+  it('forgets the estate of a cluster that has deleted the link, and so cannot take it back', () => {
+    const finding = { ...asked('Unreachable', 'Unauthenticated'), estates: [] };
+    assert.equal(describeLink({ ...link, status: { estate: known } }, finding, 0).status.estate, undefined);
+  });
+
   it('has no news and changes nothing where all is as it was', () => {
     const { status } = describeLink(link, asked('Active'), 0);
     assert.deepEqual(describeLink({ ...link, status }, asked('Active'), 60_000), {
