@@ -32,6 +32,8 @@ export interface TransferDeps {
   /** Absent as long as the host agent has not begun. */
   readonly findHost: () => Host | undefined;
   readonly findSurroundings: () => Surroundings | undefined;
+  /** Whether the ClusterLink has `spec.liveMoves` now. */
+  readonly allowsLiveMoves: (link: string, signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
 }
 
@@ -76,7 +78,7 @@ const admitCopy: Admit = ({ object }, call) => {
 };
 
 async function serve(
-  { memberName, findHost, findSurroundings, clock }: TransferDeps,
+  { memberName, findHost, findSurroundings, allowsLiveMoves, clock }: TransferDeps,
   asked: SubresourceRequest,
   admit: Admit,
 ): Promise<void> {
@@ -101,7 +103,7 @@ async function serve(
   const host = findHost();
   if (host === undefined)
     throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });
-  if (sending === undefined) return sendMachine(asked, host);
+  if (sending === undefined) return sendMachine(asked, host, allowsLiveMoves);
   await answer(asked, async function* () {
     const { driver, pool } = await findVolumePool(host, sending.volume);
     yield* driver.send(pool, { ...sending, input: request }, signal);
@@ -118,7 +120,11 @@ function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): 
     throw apiError('Forbidden', 'a linked cluster fetches the files of a snapshot and nothing else');
 }
 
-async function sendMachine(asked: SubresourceRequest, { instances: { memory } }: Host): Promise<void> {
+async function sendMachine(
+  asked: SubresourceRequest,
+  { instances: { memory } }: Host,
+  allowsLiveMoves: TransferDeps['allowsLiveMoves'],
+): Promise<void> {
   const { object, request, signal, user } = asked;
   const instance = object as unknown as Instance; // a Snapshot has no move
   const { name, namespace = 'default' } = instance.metadata;
@@ -126,6 +132,9 @@ async function sendMachine(asked: SubresourceRequest, { instances: { memory } }:
   const terms = link === undefined ? findMove(instance, asked) : findOffer(instance, link);
   if (memory === undefined || terms === undefined)
     throw apiError('Forbidden', `instance ${name} is not moving live to ${user.name}`);
+  // An offer stands for as long as the other cluster likes.
+  if (link !== undefined && !(await allowsLiveMoves(link, signal)))
+    throw apiError('Forbidden', `a live move takes spec.liveMoves in the ClusterLink ${link}`);
   await answer(asked, () =>
     memory.send(instanceHostName(namespace, name), { ...terms, answers: request }, signal),
   );

@@ -22,7 +22,7 @@ import { admitPolicy } from './policy.ts';
 import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
 import { admitRename } from './rename.ts';
-import { admitReplica, admitReplicaMode } from './replica.ts';
+import { admitHeir, admitReplica, admitReplicaMode } from './replica.ts';
 import { admitReports } from './reports.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitRoom } from './room.ts';
@@ -46,6 +46,7 @@ const rules: readonly AdmissionRule[] = [
   admitPlacementProgram,
   admitNamespaceLifecycle,
   admitReplicaMode,
+  admitHeir,
   admitReplica,
   admitLinkUse,
   admitLinkSnapshot,

@@ -1,6 +1,7 @@
 import { wantsRunning } from '../../api/defaults.ts';
+import { findHeir } from '../../api/failover.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances, storageVolumes } from '../../api/generated/resources.ts';
+import { clusterLinks, instances, storageVolumes } from '../../api/generated/resources.ts';
 import { linkOfUser } from '../../api/link.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
 import {
@@ -12,6 +13,7 @@ import {
   type ReplicaMode,
 } from '../../api/replica.ts';
 import { formatMicroTime } from '../../api/timestamp.ts';
+import { checkRight } from '../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
@@ -32,6 +34,15 @@ export const admitReplicaMode: AdmissionRule = (request, { clock }) => {
   if (since === said) return undefined;
   const annotations = since === undefined ? others : { ...others, [standbySinceAnnotation]: since };
   return { object: withMetadata(object, { ...metadata, annotations }) };
+};
+
+/** To name an heir lets that cluster switch off every member of this one, which no right within a namespace may. */
+export const admitHeir: AdmissionRule = ({ kind, object, stored, user }, { authorizer }) => {
+  if (kind.prefix !== namespacePrefix) return undefined;
+  const [before, name] = [stored, object].map((one) => findHeir(one && asObject(one)));
+  if (name !== undefined && name !== before)
+    checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource: clusterLinks.plural, name });
+  return undefined;
 };
 
 function requireMode({ kind, place }: AdmissionRequest, object: JsonObject): ReplicaMode | undefined {

@@ -1,6 +1,13 @@
 import { load } from 'js-yaml';
 import { healingSettings } from '../../api/defaults.ts';
-import { clusters, images, instances, members, profiles } from '../../api/generated/resources.ts';
+import {
+  clusterLinks,
+  clusters,
+  images,
+  instances,
+  members,
+  profiles,
+} from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { GitFetcher } from '../../api/git.ts';
 import { agentComponent } from '../../api/names.ts';
@@ -126,7 +133,13 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       }),
       createRemoteImages(context.clock),
       createNetworkState(serving),
-      ...createTransferSubresources({ ...serving, findHost: () => held.host, findSurroundings }),
+      ...createTransferSubresources({
+        ...serving,
+        findHost: () => held.host,
+        findSurroundings,
+        allowsLiveMoves: async (name, signal) =>
+          (await held.deps?.clusterApi.get(clusterLinks, { name }, signal))?.spec.liveMoves === true,
+      }),
       createSnapshotContent({
         memberName: context.config.name,
         clock: context.clock,

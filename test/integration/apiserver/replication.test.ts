@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { namespaces } from '../../../src/api/builtin.ts';
+import { heirAnnotation } from '../../../src/api/failover.ts';
 import { snapshots } from '../../../src/api/generated/resources.ts';
 import {
   readReplicaState,
@@ -93,6 +94,15 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     });
     assert.match(await ask(), /^403 .*by a Transfer alone/);
     assert.match(await ask(asLink('paris')), /^201 .*"cluster":"paris"/);
+  });
+
+  it('lets nobody begin another live move with the wish of an earlier one', async () => {
+    const hold = (run: string | null, headers = {}) =>
+      patch(`${root}/instances/live`, { spec: { hold: run } }, headers);
+    assert.match(await hold(null, asLink('paris')), /^200/);
+    await patch('/apis/muster.dev/v1alpha1/clusterlinks/paris', { spec: { liveMoves: false } });
+    assert.match(await hold('y', asLink('paris')), /^403 .*takes spec.liveMoves/);
+    assert.match(await hold('y'), /^403 .*by a Transfer alone/);
     await admin.send('DELETE', `${root}/instances/live`);
   });
 
@@ -117,6 +127,21 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     await bind('clusterrolebindings', tenant.user, 'paris');
     for (const answer of await overLink('paris', 'b')) assert.match(answer, /^201/);
     for (const answer of await overLink('rome', 'c')) assert.match(answer, /^403/);
+  });
+
+  it('lets no tenant give a cluster leave to switch this one off', async () => {
+    const write = async (mode: string | null, heir: string | null) => {
+      const metadata = { labels: { [replicaModeLabel]: mode }, annotations: { [heirAnnotation]: heir } };
+      const type = { 'content-type': 'application/merge-patch+json' };
+      return (await tenant.api.send('PATCH', '/api/v1/namespaces/shop', { metadata }, type)).code;
+    };
+    assert.equal(await write('leader', 'paris'), 403);
+    assert.equal(await write(null, 'paris'), 200);
+    assert.equal(await write('leader', 'paris'), 403);
+    assert.match(await setMode('leader'), /^200/);
+    assert.equal(await write('leader', 'paris'), 200);
+    assert.equal(await write('leader', 'rome'), 403);
+    assert.equal(await write(null, null), 200);
   });
 
   it('takes one replicator for each link, with a schedule and keys that make sense', async () => {
