@@ -48,7 +48,9 @@ export async function handleRequest(exchange: Exchange, deps: RequestDeps): Prom
   refuseCrossSite(exchange);
   const route = findRoute(exchange, info, deps);
   if (route?.isPublic === true) {
-    log.leave = deps.flow.enterAsStranger(log.address ?? '');
+    const link = route.findLink?.(exchange);
+    log.leave =
+      link === undefined ? deps.flow.enterAsStranger(log.address ?? '') : deps.flow.enterAsLink(link);
     return route.handle(exchange);
   }
 

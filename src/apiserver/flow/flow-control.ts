@@ -13,10 +13,12 @@ export interface FlowControl {
   enter(user: User, info: RequestInfo, isStream: boolean): () => void;
   /** The same for paths that are open to everybody, where nobody has to say who they are. */
   enterAsStranger(address: string): () => void;
+  /** There, for a cluster that has shown the key of this link. Starts and power cuts hang on the answer, so strangers cannot take its room. */
+  enterAsLink(name: string): () => void;
   usage(): readonly LevelUsage[];
 }
 
-export type LevelName = 'administrators' | 'cluster' | 'leases' | 'strangers' | 'users';
+export type LevelName = 'administrators' | 'cluster' | 'leases' | 'links' | 'strangers' | 'users';
 
 export interface LevelUsage {
   readonly level: LevelName;
@@ -39,6 +41,7 @@ export const flowLimits: Readonly<Record<LevelName, LevelLimits>> = {
   // A controller that loses its lease stops working: the renewal must not wait behind other requests.
   leases: { requests: 100, streamsPerUser: 1_000, isShared: true },
   administrators: { requests: 400, streamsPerUser: 10_000, isShared: false },
+  links: { requests: 400, streamsPerUser: 0, isShared: true },
   strangers: { requests: 400, streamsPerUser: 0, isShared: true },
   users: { requests: 400, streamsPerUser: 1_000, isShared: true },
 };
@@ -54,6 +57,7 @@ export function createFlowControl(limits = flowLimits): FlowControl {
       return isStream ? level.openStream(user.name) : level.begin(user.name);
     },
     enterAsStranger: (address) => levels.get('strangers')?.begin(address) ?? (() => undefined),
+    enterAsLink: (name) => levels.get('links')?.begin(name) ?? (() => undefined),
     usage: () => [...levels.values()].map((level) => level.usage()),
   };
 }

@@ -7,6 +7,8 @@ export interface ExtraRoute {
   readonly prefix: string;
   /** Open to everybody: the handler checks credentials of its own. Otherwise RBAC's nonResourceURLs decide. */
   readonly isPublic?: boolean;
+  /** Of a public one: the ClusterLink whose key the caller has shown. */
+  findLink?(exchange: Exchange): string | undefined;
   /** May throw an `ApiError`. Undefined means that it has written the response itself. */
   handle(exchange: Exchange): Promise<Answer | undefined>;
 }

@@ -19,8 +19,8 @@ export interface Question {
 export type Reply =
   /** The body is a stranger's, and not checked. */
   | { readonly kind: 'answered'; readonly body: Readonly<Record<string, unknown>>; readonly key: string }
-  /** `stranger`: it is not who is meant. `refused`: it is, and says no. `silent`: nothing can be told. */
-  | { readonly kind: 'refused' | 'silent' | 'stranger'; readonly message: string };
+  /** `stranger`: it is not who is meant. `refused`: it is, and says no. `silent`: nothing can be told, though one that `isBusy` lives. */
+  | { readonly kind: 'refused' | 'silent' | 'stranger'; readonly message: string; readonly isBusy?: boolean };
 
 const answerMs = 8_000;
 const mostBytes = 64 * 1_024;
@@ -66,7 +66,7 @@ async function exchange(
     if (code === 200) return { kind: 'answered', body, key };
     const message =
       typeof body['message'] === 'string' ? briefLine(body['message'], mostSaidChars) : `it answers ${code}`;
-    return { kind: [400, 401, 403].includes(code) ? 'refused' : 'silent', message };
+    return { kind: [400, 401, 403].includes(code) ? 'refused' : 'silent', message, isBusy: code === 429 };
   } finally {
     socket.destroy();
   }

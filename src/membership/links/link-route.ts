@@ -37,6 +37,12 @@ export function createLinkRoute(deps: LinkRouteDeps): ExtraRoute {
   return {
     prefix: linkPath,
     isPublic: true,
+    findLink({ request }) {
+      const connection = connectionOf(request);
+      const { link, record } = deps.links.answering(serverNameOf(connection)) ?? {};
+      const pinned = record?.peer?.fingerprint;
+      return pinned !== undefined && pinned === readProvenKey(connection) ? link?.metadata.name : undefined;
+    },
     async handle(exchange) {
       const connection = connectionOf(exchange.request);
       const known = deps.links.answering(serverNameOf(connection));

@@ -30,6 +30,9 @@ export async function probePeer(pass: LinkPass, peer: LinkPeer): Promise<Asked> 
 }
 
 function readGreeting(address: string, reply: Reply): Probed {
+  // Whoever can keep a cluster busy must not have its heir switch it off.
+  if (reply.kind === 'silent' && reply.isBusy === true)
+    return { address, state: 'Active', message: reply.message };
   if (reply.kind !== 'answered') return describeFailure(address, reply);
   const { member: name, addresses: told } = reply.body;
   if (typeof name === 'string' && findNameProblem(name) === undefined && isAddressList(told)) {

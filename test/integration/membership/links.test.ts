@@ -368,6 +368,9 @@ describe('daemon: links between two clusters of one member', function () {
       (_request, response) => void response.writeHead(403).end('{"message":"\\u001b[2J"}'),
       /^\[2J$/,
     );
+    await suffer((_request, response) => void response.writeHead(429).end('{"message":"full"}'), /^full$/);
+    // A silence would have its heir switch it off.
+    assert.equal((await taker.api.get(clusterLinks, taker, signal))?.status?.members?.[0]?.state, 'Active');
     let greetings = 0;
     await suffer((_request, response) => {
       greetings += 1;
