@@ -12,6 +12,7 @@ import { render } from 'preact';
 
 import { isApiError } from '../src/api/api-error.ts';
 import { followLinks, navigate, pathname } from './api/address.ts';
+import { rememberNamespace } from './api/namespace.ts';
 import { describeError } from './api/request.ts';
 import { followSession, session, signIn, silentSinceMs } from './api/session.ts';
 import { allowOwnStyles, guardTexts } from './guards.ts';
@@ -31,11 +32,15 @@ async function takeFragment(): Promise<void> {
   loginError.value = given.get('error') ?? undefined;
   history.replaceState(null, '', location.pathname + location.search);
   if (code === null) return;
-  await signIn({ code }).catch((error: unknown) => {
+  try {
+    await signIn({ code });
+    const own = given.get('namespace');
+    if (own !== null) rememberNamespace(own);
+  } catch (error) {
     // Whoever is signed in sees no page for signing in.
     if (isApiError(error, 'Conflict')) tell({ text: capitalize(error.message), isError: true });
     else loginError.value = describeError(error);
-  });
+  }
 }
 
 /** What the page holds was fetched with one person's rights, and is not for the next one. */

@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 
 import { instances, sessions } from '../../src/api/generated/resources.ts';
@@ -137,6 +140,50 @@ describe('the web page: signing in, and rights', function () {
     await visit.open('instances/default/web');
     for (const tab of ['Files', 'Snapshots', 'History', 'Edit']) await visit.click(visit.find('link', tab));
     assert.deepEqual((await cluster().get(instances, 'web')).metadata.generation, before.metadata.generation);
+  });
+
+  flow('gives a role and sets a quota in the words of the docs', 'rolebindings', async (visit) => {
+    await visit.press('New grant');
+    await visit.fill('To whom', 'Bob@example.org');
+    await visit.page.getByLabel('Role', { exact: true }).selectOption('operator');
+    await visit.press('Give it');
+    await visit.see(visit.find('row'), /operator \(edit\).*Bob@example.org/);
+    // It takes back only what gives that role to that login.
+    await runMuster(cluster(), ['auth', 'revoke', 'Bob@example.org', 'operator', '-n', 'default']);
+
+    await visit.click(visit.find('link', 'Quotas'));
+    await cluster().kubectl(['create', 'namespace', 'green']);
+    await visit.press('New quota');
+    await visit.fill('In namespace', 'green');
+    await visit.fill('Memory', '4GiB');
+    await visit.press('Create');
+    await visit.see(visit.find('region', 'Limits'), /memory.*4Gi/);
+  });
+
+  flow('begins in the namespace of a tenant’s kubeconfig', '', stranger, async (visit) => {
+    await cluster().kubectl(['create', 'namespace', 'blue']);
+    using undo = new DisposableStack();
+    const folder = mkdtempSync(path.join(tmpdir(), 'muster-tenant-'));
+    undo.defer(() => rmSync(folder, { recursive: true }));
+    const file = path.join(folder, 'kubeconfig');
+    writeFileSync(file, await runMuster(cluster(), ['auth', 'add', 'ann']));
+    await runMuster(cluster(), ['auth', 'grant', 'ann', 'manager', '-n', 'blue']);
+    const signInAsAnn = async (): Promise<void> => {
+      const link = await runMuster(cluster(), ['ui', '--link', '--kubeconfig', file]);
+      await visit.page.goto(link.trim());
+    };
+    await signInAsAnn();
+    await visit.see(visit.find('main'), 'You lack the right to list instances in namespace default.');
+    await cluster().kubectl([
+      'config',
+      'set-context',
+      '--current',
+      '--namespace=blue',
+      `--kubeconfig=${file}`,
+    ]);
+    await signInAsAnn();
+    await visit.find('button', 'Namespace blue').waitFor();
+    await visit.see(visit.find('main'), 'All is well');
   });
 
   flow('makes a token that signs in, and answers who may what', 'serviceaccounts', async (visit, begin) => {

@@ -9,14 +9,24 @@ import { session } from './session.ts';
 
 export const seesAllNamespaces = computed(() => may({ verb: 'list', resource: instances }) !== false);
 
+const memoryOf = (user = ''): string => `namespace of ${user}`;
+
+/** Where the person who is signed in begins, unless they see all. */
+export function rememberNamespace(name: string): void {
+  localStorage.setItem(memoryOf(session.value?.user?.name), name);
+}
+
 /** The one that lists show; undefined for all. The API cannot tell tenants which are theirs, so theirs is the last that they chose. */
 export const namespace = computed((): string | undefined => {
   const chosen = readQuery('ns');
   const { name = '' } = session.value?.user ?? {};
-  const memory = `namespace of ${name}`;
-  if (chosen !== '') localStorage.setItem(memory, chosen);
+  if (chosen !== '') rememberNamespace(chosen);
   if (chosen !== '' || seesAllNamespaces.value) return chosen || undefined;
-  return localStorage.getItem(memory) ?? /^system:serviceaccount:([^:]+)/.exec(name)?.[1] ?? defaultNamespace;
+  return (
+    localStorage.getItem(memoryOf(name)) ??
+    /^system:serviceaccount:([^:]+)/.exec(name)?.[1] ??
+    defaultNamespace
+  );
 });
 
 /** Where what is made goes, unless the person says otherwise. */

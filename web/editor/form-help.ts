@@ -7,9 +7,10 @@ import { valueAt } from '../../src/base/json-object.ts';
 import { listNames } from '../api/objects.ts';
 import { profilesBeside } from '../api/relations.ts';
 import { formatPath, type Change, type Path } from '../model/changes.ts';
+import { sayCause } from '../model/form-texts.ts';
 import type { AnyResource } from '../model/kinds.ts';
 import { parseFieldPath } from '../model/schema.ts';
-import { capitalize, formatValue } from '../model/words.ts';
+import { formatValue } from '../model/words.ts';
 import type { FormHelp } from './schema-form.tsx';
 
 /** By the name of a field: whose names fit there. */
@@ -39,8 +40,11 @@ export function buildFormHelp(
   return {
     errorAt(path) {
       const cause = causes.find(({ field = '' }) => isAt(parseFieldPath(field), path));
-      return cause && capitalize(cause.message);
+      return cause && sayCause(cause.message);
     },
+    hasErrorWithin: (path) =>
+      path.length > 0 &&
+      causes.some(({ field = '' }) => isAt(parseFieldPath(field).slice(0, path.length), path)),
     newsAt(path) {
       const change = theirs.find((one) => isAt(one.path, path));
       if (change === undefined) return undefined;

@@ -4,8 +4,9 @@ import type { ComponentChildren } from 'preact';
 import { useId } from 'preact/hooks';
 
 import { isJsonObject, ownProperty, type JsonObject } from '../../src/base/json-object.ts';
-import { formatPath, listFineChanges, withValue, type Path } from '../model/changes.ts';
-import { buildBlank, schemaAt, type Schema } from '../model/schema.ts';
+import { formatPath, withValue, type Path } from '../model/changes.ts';
+import { summarize } from '../model/form-texts.ts';
+import { buildBlank, listOffered, schemaAt, type Schema } from '../model/schema.ts';
 import { formatValue, spellOut } from '../model/words.ts';
 import { TextInput } from '../widgets/ask.tsx';
 import { Button } from '../widgets/button.tsx';
@@ -14,6 +15,7 @@ import { Button } from '../widgets/button.tsx';
 export interface FormHelp {
   /** Why the API refuses this field. */
   readonly errorAt: (path: Path) => string | undefined;
+  readonly hasErrorWithin: (path: Path) => boolean;
   /** What somebody else has just made of it. */
   readonly newsAt: (path: Path) => string | undefined;
   /** What holds while it is empty, and from where. */
@@ -27,6 +29,8 @@ export interface FieldProps {
   readonly schema: Schema;
   readonly value: unknown;
   readonly help: FormHelp;
+  /** Of a fold: it has just been added, or is what the fields beside it ask for. */
+  readonly startsOpen?: boolean;
   /** Undefined leaves the field out. */
   readonly onChange: (value: unknown) => void;
 }
@@ -52,9 +56,10 @@ export function Fold({
   schema,
   value,
   help,
+  startsOpen = false,
   children,
 }: Omit<FieldProps, 'onChange'> & { readonly children: ComponentChildren }) {
-  const isOpen = useSignal(false);
+  const isOpen = useSignal(startsOpen);
   const inherited = help.inheritedAt(path);
   const [error, news] = [help.errorAt(path), help.newsAt(path)];
   const summary =
@@ -62,10 +67,18 @@ export function Fold({
       ? `${summarize(inherited.value)}, from ${inherited.from}`
       : summarize(value);
   return (
-    <details class="fold" onToggle={({ currentTarget }) => (isOpen.value = currentTarget.open)}>
+    <details
+      class="fold"
+      open={isOpen.value}
+      onToggle={({ currentTarget }) => (isOpen.value = currentTarget.open)}
+    >
       <summary>
         <span>{label}</span>
-        <span class={value === undefined ? 'muted' : ''}>{summary.slice(0, 200)}</span>
+        {!isOpen.value && help.hasErrorWithin(path) ? (
+          <span class="field-error">Something in here is refused</span>
+        ) : (
+          <span class={value === undefined ? 'muted' : ''}>{summary.slice(0, 200)}</span>
+        )}
       </summary>
       {isOpen.value && (
         <div class="stack">
@@ -77,12 +90,6 @@ export function Fold({
       )}
     </details>
   );
-}
-
-function summarize(value: unknown): string {
-  if (!isJsonObject(value)) return formatValue(value);
-  const fields = listFineChanges({}, value).slice(0, 8);
-  return fields.map(({ path, after }) => `${path.at(-1) ?? ''} ${formatValue(after)}`).join(', ');
 }
 
 /** What has become empty goes, so that clearing a field leaves the object as it was. */
@@ -118,7 +125,7 @@ export function Properties({
     if (leading.includes(key)) return leading.indexOf(key);
     return leading.length + Number(type === 'object' || type === 'array');
   };
-  const fields = Object.entries(schema.properties ?? {}).filter(([key]) => !without.includes(key));
+  const fields = listOffered(schema, path, value).filter(([key]) => !without.includes(key));
   return (
     <>
       {fields
@@ -130,6 +137,7 @@ export function Properties({
             label={spellOut(key)}
             path={[...path, key]}
             schema={inner}
+            startsOpen={schema.required?.includes(key) === true || path.at(-2) === 'devices'}
             value={isJsonObject(value) ? ownProperty(value, key) : undefined}
             onChange={(changed) => onChange(withField(value, key, changed))}
           />
@@ -150,6 +158,7 @@ function Removable({ onRemove, ...field }: FieldProps & { readonly onRemove: () 
 function Items({ label, path, schema, value, help, onChange }: FieldProps) {
   const items: readonly unknown[] = Array.isArray(value) ? value : [];
   const inner = schema.items ?? {};
+  const added = useSignal<number | undefined>(undefined);
   return (
     <>
       {items.map((item, index) => (
@@ -159,6 +168,7 @@ function Items({ label, path, schema, value, help, onChange }: FieldProps) {
           path={[...path, `${index}`]}
           schema={inner}
           value={item}
+          startsOpen={index === added.value}
           onChange={(changed) => onChange(items.with(index, changed ?? buildBlank(inner)))}
           onRemove={() => onChange(items.length === 1 ? undefined : items.toSpliced(index, 1))}
         />
@@ -167,7 +177,10 @@ function Items({ label, path, schema, value, help, onChange }: FieldProps) {
         <Button
           label={`Add to ${label.toLowerCase()}`}
           icon={Plus}
-          onPress={() => onChange([...items, buildBlank(inner)])}
+          onPress={() => {
+            added.value = items.length;
+            onChange([...items, buildBlank(inner)]);
+          }}
         />
       </div>
     </>
@@ -177,10 +190,12 @@ function Items({ label, path, schema, value, help, onChange }: FieldProps) {
 function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
   const name = useSignal('');
   const id = useId();
+  const added = useSignal<string | undefined>(undefined);
   const entries = isJsonObject(value) ? value : {};
   const inner = schemaAt(schema, ['']) ?? {};
   const inherited = help.inheritedAt(path)?.value;
   const add = (): void => {
+    added.value = name.value;
     // One that a profile has begins as it is there: an own device takes the place of its namesake as a whole.
     onChange(
       withField(value, name.value, help.inheritedAt([...path, name.value])?.value ?? buildBlank(inner)),
@@ -203,6 +218,7 @@ function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
           path={[...path, key]}
           schema={inner}
           value={entry}
+          startsOpen={key === added.value}
           onChange={(changed) => onChange(withField(value, key, changed ?? buildBlank(inner)))}
           onRemove={() => onChange(withField(value, key, undefined))}
         />

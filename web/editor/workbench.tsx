@@ -7,6 +7,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { isJsonObject } from '../../src/base/json-object.ts';
 import { describeError } from '../api/request.ts';
 import { applyChanges, isSame, listFineChanges, type Change } from '../model/changes.ts';
+import { sayCause } from '../model/form-texts.ts';
 import { parseFieldPath, type Schema } from '../model/schema.ts';
 import { capitalize } from '../model/words.ts';
 import { findLine, listLinePaths } from '../model/yaml-place.ts';
@@ -89,14 +90,27 @@ export function Workbench({
           />
         </div>
         {problem !== undefined && (
-          <p class="notice bad" role="alert">
-            {problem}
-          </p>
+          <div class="notice bad" role="alert">
+            {yaml.fault === undefined && causes.length > 0 ? <Causes causes={causes} /> : problem}
+          </div>
         )}
         {children}
         <CodeEditor text={yaml.text} schema={schema} marks={marks} onInput={yaml.onInput} />
       </div>
     </form>
+  );
+}
+
+function Causes({ causes }: { readonly causes: readonly StatusCause[] }) {
+  return (
+    <div>
+      {causes.map(({ field, message }) => (
+        <p>
+          {field && <code>{field}: </code>}
+          {sayCause(message)}
+        </p>
+      ))}
+    </div>
   );
 }
 

@@ -1,4 +1,4 @@
-import { ownProperty } from '../../src/base/json-object.ts';
+import { ownProperty, valueAt } from '../../src/base/json-object.ts';
 import type { Path } from './changes.ts';
 
 /** What forms and completion read of an OpenAPI schema. */
@@ -43,6 +43,22 @@ export function schemaAt(schema: Schema | undefined, [key, ...rest]: Path): Sche
   const named = ownProperty(schema.properties ?? {}, key) as Schema | undefined; // of `properties`
   const other = typeof schema.additionalProperties === 'object' ? schema.additionalProperties : undefined;
   return schemaAt(schema.items ?? named ?? other, rest);
+}
+
+/** The fields that a form shows: none that could only be refused, unless it is set and so has to be taken away. */
+export function listOffered(
+  schema: Schema,
+  path: Path,
+  value: unknown,
+): readonly (readonly [string, Schema])[] {
+  const fields = Object.entries(schema.properties ?? {});
+  const type = valueAt(value, ['type']);
+  // A device has its settings under the name of its type.
+  const own = typeof type === 'string' ? type.replace(/^unix-.*/, 'unixDevice') : undefined;
+  const isDevice = path[0] === 'spec' && path.at(-2) === 'devices' && schemaAt(schema, ['nic']) !== undefined;
+  const isRefused = (key: string, { type: shape, description = '' }: Schema): boolean =>
+    description.startsWith('Not served') || (isDevice && shape === 'object' && key !== own);
+  return fields.filter(([key, inner]) => valueAt(value, [key]) !== undefined || !isRefused(key, inner));
 }
 
 /** The least that has the shape: what is required, each as empty as it can be. */

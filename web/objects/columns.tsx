@@ -2,6 +2,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { namespace } from '../api/namespace.ts';
 import { findCauses } from '../api/relations.ts';
+import { isEmptyList } from '../model/form-texts.ts';
 import { refer, referTo, type AnyResource } from '../model/kinds.ts';
 import { standingOf } from '../model/standing.ts';
 import { formatValue, spellOut } from '../model/words.ts';
@@ -14,7 +15,11 @@ type AnyColumn = Column<KubernetesObject>;
 export function fieldColumn(title: string, path: string, more: Partial<AnyColumn> = {}): AnyColumn {
   const steps = path.split('.');
   const key = title.toLowerCase().replaceAll(' ', '-');
-  return { key, title, text: (object) => formatValue(valueAt(object, steps)), ...more };
+  const text = (object: KubernetesObject): string => {
+    const value = valueAt(object, steps);
+    return isEmptyList(value) ? '' : formatValue(value);
+  };
+  return { key, title, text, ...more };
 }
 
 /** The same where the field names an object. */

@@ -81,7 +81,7 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
         title={title}
         note={
           <span class="count" role="status" aria-label="Count">
-            {objects.isLoaded ? counted : ''}
+            {objects.isLoaded && objects.refusal === undefined ? counted : ''}
           </span>
         }
       >

@@ -1,7 +1,8 @@
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { valueAt } from '../../src/base/json-object.ts';
+import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
 import { findCauses, listUsers, needsOf, standingAt } from '../api/relations.ts';
 import { listFineChanges } from '../model/changes.ts';
+import { isEmptyList, summarize } from '../model/form-texts.ts';
 import { identify, referTo, type Reference } from '../model/kinds.ts';
 import { linkToList } from '../model/links.ts';
 import { listConditions, standingOf } from '../model/standing.ts';
@@ -68,6 +69,19 @@ function Why({ object }: { readonly object: KubernetesObject }) {
 
 const mostFacts = 60;
 
+/** Rules and the like have a line each. */
+function listItems(items: readonly unknown[]) {
+  if (!items.some(isJsonObject)) return formatValue(items);
+  return (
+    <>
+      {items.slice(0, mostFacts).map((item) => (
+        <p>{summarize(item, mostFacts)}</p>
+      ))}
+      {items.length > mostFacts && <p class="muted">and {items.length - mostFacts} more</p>}
+    </>
+  );
+}
+
 /** For a kind without cards of its own, each field that is set. */
 function About({ view, object }: OverviewProps) {
   const { apiVersion: _apiVersion, kind: _kind, metadata, ...rest } = object;
@@ -95,8 +109,15 @@ function About({ view, object }: OverviewProps) {
           ],
           ...fields
             .filter(({ path }) => !['conditions', 'observedGeneration'].includes(path[1] ?? ''))
+            .filter(({ path, after }) => path[0] !== 'status' || !isEmptyList(after))
             .slice(0, mostFacts)
-            .map(({ path, after }) => [path.join('.').replace(/^spec\./, ''), formatValue(after)] as const),
+            .map(
+              ({ path, after }) =>
+                [
+                  path.join('.').replace(/^spec\./, ''),
+                  Array.isArray(after) ? listItems(after) : formatValue(after),
+                ] as const,
+            ),
         ]}
       />
     </Card>

@@ -17,7 +17,18 @@ import { stateColumn } from '../objects/columns.tsx';
 import { Involved } from '../views/event-view.tsx';
 import { PoolFill } from '../views/storage/pool-views.tsx';
 import { Loading } from '../widgets/lazy.tsx';
-import { Ago, Badge, Card, Dot, Facts, Meter, ObjectLink, PageHead, SmallTable } from '../widgets/parts.tsx';
+import {
+  Ago,
+  Badge,
+  Card,
+  Dot,
+  Facts,
+  Meter,
+  Notice,
+  ObjectLink,
+  PageHead,
+  SmallTable,
+} from '../widgets/parts.tsx';
 import { ClusterMap } from './cluster-map.tsx';
 
 export function ClusterPage() {
@@ -27,6 +38,13 @@ export function ClusterPage() {
       <div class="page">
         <PageHead title="Cluster" />
         <Loading />
+      </div>
+    );
+  if (placed.refusal !== undefined && all.items.length === 0)
+    return (
+      <div class="page">
+        <PageHead title="Cluster" />
+        <Notice tone="warn">{placed.refusal} Choose your namespace at the top left.</Notice>
       </div>
     );
   const { tone, text } = sumUp(all.items, placed.items);

@@ -4,6 +4,7 @@ import * as builtIn from '../../src/api/builtin.ts';
 import { identities, restrictions, sessions } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { resourcePath } from '../../src/api/resource.ts';
+import { rolesOfCluster, rolesOfNamespace } from '../../src/api/role-words.ts';
 import { isJsonObject, ownProperty, valueAt } from '../../src/base/json-object.ts';
 import { request } from '../api/request.ts';
 import { formatValue } from '../model/words.ts';
@@ -12,6 +13,7 @@ import type { Column, View } from '../objects/view.ts';
 import { ask } from '../widgets/ask.tsx';
 import { Command } from '../widgets/button.tsx';
 import { Card, SmallTable } from '../widgets/parts.tsx';
+import { listGrantMakers, quotaMakers } from './access-makers.ts';
 
 function askForToken({ metadata }: KubernetesObject): void {
   ask({
@@ -39,8 +41,14 @@ function askForToken({ metadata }: KubernetesObject): void {
   });
 }
 
-const bindingColumns: readonly Column<builtIn.RoleBinding>[] = [
-  fieldColumn('Role', 'roleRef.name', { width: 13 }),
+const listBindingColumns = (words: ReadonlyMap<string, string>): readonly Column<builtIn.RoleBinding>[] => [
+  {
+    ...fieldColumn('Role', 'roleRef.name', { width: 13 }),
+    draw({ roleRef: { kind, name } }) {
+      const [word] = [...words].find(([, role]) => kind === 'ClusterRole' && role === name) ?? [];
+      return word === undefined || name.endsWith(word) ? name : `${word} (${name})`;
+    },
+  },
   { key: 'to', title: 'Given to', text: ({ subjects = [] }) => subjects.map(({ name }) => name).join(', ') },
 ];
 
@@ -113,8 +121,18 @@ export const accessViews: readonly View[] = [
       },
     ],
   },
-  { resource: builtIn.clusterRoleBindings, title: 'Cluster grants', columns: bindingColumns },
-  { resource: builtIn.roleBindings, title: 'Grants', columns: bindingColumns },
+  {
+    resource: builtIn.clusterRoleBindings,
+    title: 'Cluster grants',
+    columns: listBindingColumns(rolesOfCluster),
+    makers: listGrantMakers(builtIn.clusterRoleBindings),
+  },
+  {
+    resource: builtIn.roleBindings,
+    title: 'Grants',
+    columns: listBindingColumns(rolesOfNamespace),
+    makers: listGrantMakers(builtIn.roleBindings),
+  },
   roleView(builtIn.clusterRoles),
   roleView(builtIn.roles),
   {
@@ -125,6 +143,7 @@ export const accessViews: readonly View[] = [
   {
     resource: builtIn.resourceQuotas,
     title: 'Quotas',
+    makers: quotaMakers,
     columns: [
       {
         key: 'used',

@@ -2,6 +2,7 @@ import type { RoleBinding } from '../../api/builtin.ts';
 import type { PolicyRule } from '../../api/builtin.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { Permission, Rule } from '../../api/permissions.ts';
+import { rolesOfCluster, rolesOfNamespace } from '../../api/role-words.ts';
 import { UsageError } from '../usage-error.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';
@@ -11,19 +12,6 @@ export interface Scope {
   readonly namespace?: string | undefined;
   readonly instance?: string | undefined;
 }
-
-/** The ClusterRoles behind the words. */
-const ofCluster = new Map([
-  ['viewer', 'muster:viewer'],
-  ['operator', 'muster:operator'],
-  ['manager', 'muster:manager'],
-  ['admin', 'cluster-admin'],
-]);
-const ofNamespace = new Map([
-  ['viewer', 'view'],
-  ['operator', 'edit'],
-  ['manager', 'admin'],
-]);
 
 type Rights = readonly (readonly [resource: string, ...verbs: readonly string[]])[];
 
@@ -47,7 +35,7 @@ const ofInstance = new Map<string, Rights>([
 ]);
 
 export function findRole(word: string, { namespace, instance }: Scope): RoleBinding['roleRef'] {
-  const clusterRoles = namespace === undefined ? ofCluster : ofNamespace;
+  const clusterRoles = namespace === undefined ? rolesOfCluster : rolesOfNamespace;
   const name = clusterRoles.get(word);
   if (instance === undefined && name !== undefined) return { apiGroup, kind: 'ClusterRole', name };
   if (instance !== undefined && ofInstance.has(word))
@@ -71,7 +59,9 @@ export function nameRole(
 ): Scope & { readonly word: string } {
   const [, word = '', instance] = /^muster:(\w+):(.+)$/.exec(name) ?? [];
   if (kind === 'Role' && ofInstance.has(word)) return { word, namespace, instance };
-  const known = [...(namespace === undefined ? ofCluster : ofNamespace)].find(([, role]) => role === name);
+  const known = [...(namespace === undefined ? rolesOfCluster : rolesOfNamespace)].find(
+    ([, role]) => role === name,
+  );
   return {
     word: kind === 'ClusterRole' && known !== undefined ? known[0] : `${kind.toLowerCase()}/${name}`,
     namespace,

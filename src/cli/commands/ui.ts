@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { defaultNamespace } from '../../api/names.ts';
 import { webPaths, type SignInCode } from '../../api/web-session.ts';
 import { systemClock } from '../../base/clock.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
@@ -36,7 +37,7 @@ export async function openUi(flags: UiFlags): Promise<void> {
 async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): Promise<void> {
   if (!/^\d{1,5}$/.test(port) || Number(port) > 65_535)
     throw new UsageError(`--port takes a number up to 65535, not "${port}"`);
-  const { endpoints } = readAccess(findKubeconfigFiles(kubeconfig, process.env));
+  const { endpoints, namespace } = readAccess(findKubeconfigFiles(kubeconfig, process.env));
   const over = new AbortController();
   using undo = new DisposableStack();
   undo.defer(() => over.abort());
@@ -47,12 +48,17 @@ async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): P
   if (user === undefined) throw new UsageError('the cluster does not take the login of this kubeconfig');
   const loopback = undo.use(await listenOnLoopback(Number(port)));
   const tellLink = (link: string): void =>
-    console.log(`Signs in once as ${user.name}, until Ctrl-C: ${link}`);
+    console.log(`Signs in once as ${user.name}, until Ctrl-C: ${withNamespace(link, namespace)}`);
   const forwarder = new Forwarder({ ways, port: loopback.port, isByIp: ip, isOwnUser, tellLink });
   loopback.serve((request, response, head) => forwarder.handle(request, response, head));
   tellLink(forwarder.link);
-  if (open) openBrowser(forwarder.link);
+  if (open) openBrowser(withNamespace(forwarder.link, namespace));
   await ways.keepLooking();
+}
+
+/** The API cannot tell tenants which namespace is theirs, and their kubeconfig can. */
+function withNamespace(link: string, namespace: string): string {
+  return namespace === defaultNamespace ? link : `${link}&namespace=${encodeURIComponent(namespace)}`;
 }
 
 /** Every user of a host sees the link among the arguments of the browser. Only Linux says who has connected. */
@@ -71,7 +77,7 @@ function openBrowser(link: string): void {
     .unref();
 }
 
-async function printLink({ endpoint, signal }: ClusterConnection): Promise<void> {
+async function printLink({ endpoint, namespace, signal }: ClusterConnection): Promise<void> {
   const doing = `POST ${endpoint.server}${webPaths.codes}`;
   const connection = openApiConnection(endpoint);
   using undo = new DisposableStack();
@@ -89,5 +95,7 @@ async function printLink({ endpoint, signal }: ClusterConnection): Promise<void>
   console.error(
     `If the browser warns, compare the SHA-256 fingerprint that it shows with\n${fingerprint256}`,
   );
-  console.log(`${endpoint.server.replace(/\/$/, '')}${webPaths.login}#code=${code}`);
+  console.log(
+    withNamespace(`${endpoint.server.replace(/\/$/, '')}${webPaths.login}#code=${code}`, namespace),
+  );
 }

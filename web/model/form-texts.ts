@@ -1,0 +1,32 @@
+import { isJsonObject } from '../../src/base/json-object.ts';
+import { listFineChanges } from './changes.ts';
+import { capitalize, formatValue } from './words.ts';
+
+export function isEmptyList(value: unknown): boolean {
+  return Array.isArray(value) && value.length === 0;
+}
+
+/** What is set, for the line of a closed fold. */
+export function summarize(value: unknown, mostParts = 8): string {
+  if (Array.isArray(value)) {
+    const parts = value.slice(0, mostParts).map((item) => summarize(item, mostParts));
+    return parts.filter((part) => part !== '').join(value.some(isJsonObject) ? '; ' : ', ');
+  }
+  if (!isJsonObject(value)) return formatValue(value);
+  return listFineChanges({}, value)
+    .filter(({ after }) => after !== '')
+    .slice(0, mostParts)
+    .map(
+      ({ path, after }) =>
+        `${path.at(-1) ?? ''} ${Array.isArray(after) && after.length > 0 ? summarize(after, mostParts) : formatValue(after)}`,
+    )
+    .join(', ');
+}
+
+/** The API words its refusals as Kubernetes does, with a regular expression for those who read them. */
+export function sayCause(message: string): string {
+  const [, given] = /^(invalid value: .*?): \S+ in body should match '/is.exec(message) ?? [];
+  if (given !== undefined) return `${capitalize(given)}: the note below its field says how it is written`;
+  const start = message.lastIndexOf('regex used for validation is ');
+  return capitalize(start === -1 ? message : `${message.slice(0, start).replace(/[, ]+$/, '')})`);
+}

@@ -1,0 +1,111 @@
+import { Plus, SlidersHorizontal } from 'lucide';
+
+import * as builtIn from '../../src/api/builtin.ts';
+import { identities } from '../../src/api/generated/resources.ts';
+import { rolesOfCluster, rolesOfNamespace } from '../../src/api/role-words.ts';
+import { navigate } from '../api/address.ts';
+import { namespaceForNew } from '../api/namespace.ts';
+import { listNames } from '../api/objects.ts';
+import { create } from '../api/write.ts';
+import { referTo, type AnyResource } from '../model/kinds.ts';
+import { linkTo, linkToNew } from '../model/links.ts';
+import type { Maker } from '../objects/view.ts';
+import { ask, type Prompt } from '../widgets/ask.tsx';
+import { tell } from '../widgets/toasts.tsx';
+
+const apiGroup = 'rbac.authorization.k8s.io';
+
+const promptForNamespace = (): Prompt<'namespace'> => ({
+  name: 'namespace',
+  label: 'In namespace',
+  initial: namespaceForNew(),
+  suggest: () => listNames(builtIn.namespaces),
+});
+
+const wholeForm = (resource: AnyResource): Maker => ({
+  label: 'With all fields',
+  icon: SlidersHorizontal,
+  run: () => navigate(linkToNew(resource)),
+});
+
+/** In the words of `muster auth grant`. */
+function askForGrant(resource: typeof builtIn.roleBindings): void {
+  const { namespaced } = resource;
+  const roles = namespaced ? rolesOfNamespace : rolesOfCluster;
+  ask<'kind' | 'name' | 'namespace' | 'role'>({
+    title: namespaced ? 'Give a role in a namespace' : 'Give a role in the whole cluster',
+    prompts: [
+      {
+        name: 'name',
+        label: 'To whom',
+        suggest: ({ kind }) => (kind === 'login' ? listNames(identities) : []),
+      },
+      { name: 'kind', label: 'That is a', initial: 'login', choices: ['login', 'group'] },
+      {
+        name: 'role',
+        label: 'Role',
+        initial: 'viewer',
+        choices: [...roles.keys()],
+        hint: namespaced
+          ? 'A viewer reads. An operator makes, changes and enters everything. A manager also gives roles.'
+          : 'A viewer reads. An operator runs instances and evacuates members. A manager also makes namespaces, pools and networks. An admin may do everything.',
+      },
+      ...(namespaced ? [promptForNamespace()] : []),
+    ],
+    confirm: 'Give it',
+    command: ({ kind, name, role, namespace }) => [
+      ...['muster', 'auth', 'grant', (kind === 'group' ? 'group:' : '') + (name || 'NAME'), role],
+      ...(namespaced ? ['-n', namespace] : ['--cluster-wide']),
+    ],
+    async run({ values: { kind, name: typed, role, namespace } }) {
+      const name = typed.trim();
+      // Names of users may have any character, and those of objects may not.
+      const generateName = `${role}-${name
+        .toLowerCase()
+        .replace(/[^a-z0-9]+/g, '-')
+        .slice(0, 40)}-`;
+      await create(resource, {
+        metadata: { generateName, ...(namespaced ? { namespace } : {}) },
+        roleRef: { apiGroup, kind: 'ClusterRole', name: roles.get(role) ?? role },
+        subjects: [{ kind: kind === 'group' ? 'Group' : 'User', name }],
+      });
+      tell({ text: `${name} is ${role} of ${namespaced ? `namespace ${namespace}` : 'the cluster'}.` });
+    },
+  });
+}
+
+export function listGrantMakers(resource: typeof builtIn.roleBindings): readonly Maker[] {
+  return [{ label: 'New grant', icon: Plus, run: () => askForGrant(resource) }, wholeForm(resource)];
+}
+
+function askForQuota(): void {
+  ask<'cpu' | 'instances' | 'memory' | 'name' | 'namespace'>({
+    title: 'Limit a namespace',
+    text: 'The most that all its instances together may have. What stays empty has no limit. With a limit of CPUs or memory, each new instance has to say its own.',
+    prompts: [
+      promptForNamespace(),
+      { name: 'instances', label: 'Instances', isOptional: true },
+      { name: 'cpu', label: 'CPUs', isOptional: true },
+      { name: 'memory', label: 'Memory', hint: 'Such as 64Gi.', isOptional: true },
+      { name: 'name', label: 'Name of the quota', initial: 'limits' },
+    ],
+    confirm: 'Create',
+    async run({ values: { name, namespace, instances, cpu, memory } }) {
+      // An instance takes 64GiB, and a quota, as in Kubernetes, only 64Gi.
+      const limits = {
+        'count/instances.muster.dev': instances,
+        cpu,
+        memory: memory.replace(/(?<=[MGT]i?)B$/, ''),
+      };
+      const given = Object.entries(limits).filter(([, limit]) => limit !== '');
+      if (given.length === 0) throw new Error('this would limit nothing: fill in instances, CPUs or memory');
+      const quota = { metadata: { name, namespace }, spec: { hard: Object.fromEntries(given) } };
+      navigate(linkTo(referTo(builtIn.resourceQuotas, await create(builtIn.resourceQuotas, quota))));
+    },
+  });
+}
+
+export const quotaMakers: readonly Maker[] = [
+  { label: 'New quota', icon: Plus, run: askForQuota },
+  wholeForm(builtIn.resourceQuotas),
+];
