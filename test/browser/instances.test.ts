@@ -282,6 +282,9 @@ describe('the web page: instances', function () {
     await waitUntilReady(cluster(), ['db-copy']);
     const to = (await cluster().get(instances, 'db-copy')).status?.member === 'n1' ? 'n2' : 'n1';
     await visit.choose('db-copy', 'Move');
+    await visit.fill('To member', 'n9');
+    await visit.press('Move');
+    await visit.see(visit.find('alert'), 'There is no member n9; there are n1, n2');
     await visit.fill('To member', to);
     await visit.press('Move');
     await visit.see(visit.find('region', `Why on ${to}`), 'It was moved there');

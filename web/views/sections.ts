@@ -74,7 +74,7 @@ const budgetView: View = {
 };
 const profileView: View = {
   resource: kinds.profiles,
-  columns: [stateColumn, descriptionColumn, number('Used by', 'status.usedByCount')],
+  columns: [descriptionColumn, number('Used by', 'status.usedByCount')],
 };
 const remoteView: View = {
   resource: kinds.imageRemotes,

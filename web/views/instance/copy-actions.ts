@@ -6,16 +6,25 @@ import { images, instances, members, storagePools } from '../../../src/api/gener
 import { isHandedOver } from '../../../src/api/move.ts';
 import { withoutHistory } from '../../../src/api/without-history.ts';
 import { navigate } from '../../api/address.ts';
-import { listNames } from '../../api/objects.ts';
+import { listNames, findObject } from '../../api/objects.ts';
 import { profilesBeside } from '../../api/relations.ts';
 import { create } from '../../api/write.ts';
-import { referTo } from '../../model/kinds.ts';
+import { referTo, refer, type AnyResource } from '../../model/kinds.ts';
 import { linkTo } from '../../model/links.ts';
+import { spellWithin } from '../../model/words.ts';
 import { inNamespace } from '../../objects/actions.tsx';
 import { changeAll, nameAll } from '../../objects/change.ts';
 import type { Action } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 import { takePassingSnapshot } from '../storage/take-snapshot.ts';
+
+/** The API takes any name, and waits for it to come. Who may not list them is taken at their word. */
+function requireKnown(resource: AnyResource, name: string): void {
+  if (findObject(refer(resource, name)).isMissing)
+    throw new Error(
+      `there is no ${spellWithin(resource.kind)} ${name}; there are ${listNames(resource).join(', ')}`,
+    );
+}
 
 /** Its root disk keeps its other settings, also those that a profile gives it. */
 function onPool(instance: Instance, pool: string): object {
@@ -95,10 +104,13 @@ export const copyActions: readonly Action<Instance>[] = [
             ...inNamespace(first),
           ],
         }),
-        run: ({ values: { member, pool } }) =>
-          changeAll(instances, all, `Moving ${nameAll(all)} to ${member}.`, (one) => ({
+        run: ({ values: { member, pool } }) => {
+          requireKnown(members, member);
+          if (pool !== '') requireKnown(storagePools, pool);
+          return changeAll(instances, all, `Moving ${nameAll(all)} to ${member}.`, (one) => ({
             spec: { placement: { member }, ...(pool === '' ? {} : onPool(one, pool)) },
-          })),
+          }));
+        },
       });
     },
   },

@@ -13,7 +13,7 @@ import { changeAll } from '../../objects/change.ts';
 import { descriptionColumn, fieldColumn, linkColumn, stateColumn } from '../../objects/columns.tsx';
 import type { View } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
-import { Meter } from '../../widgets/parts.tsx';
+import { Meter, Card, Facts } from '../../widgets/parts.tsx';
 import { exportAction, importMaker, isoMaker } from '../disks/disk-actions.tsx';
 import { PartsCard, partsColumn } from '../member-parts.tsx';
 import { snapshotAction, snapshotsTab } from './snapshot-view.tsx';
@@ -61,7 +61,18 @@ export const poolView: View<StoragePool> = {
     { ...descriptionColumn, isExtra: true },
   ],
   drawCards: (pool) => (
-    <PartsCard object={pool} more={{ title: 'Used', draw: (part) => drawFill(part.name, part) }} />
+    <>
+      <PartsCard object={pool} more={{ title: 'Used', draw: (part) => drawFill(part.name, part) }} />
+      <Card title="Pool">
+        <Facts
+          facts={[
+            ['Driver', pool.spec.driver],
+            ['Size', pool.spec.size],
+            ['Size of a volume', pool.spec.volumeSize],
+          ]}
+        />
+      </Card>
+    </>
   ),
 };
 
