@@ -301,6 +301,7 @@ describe('the web page: instances', function () {
     await cluster().apply(buildInstance('huge', { resources: { memory: '900GiB' } }));
     await visit.palette('huge');
     await visit.see(visit.find('region', 'Why on no member'), /n1, n2\s*unsuitable.*memory/);
+    await visit.find('link', /^\d+ to look at$/).waitFor();
     await cluster().kubectl(['delete', 'instance', 'huge']);
     await visit.see(visit.find('main'), 'There is no instance of this name.');
   });

@@ -77,10 +77,16 @@ function judgeInstance(instance: Instance): Standing {
   const { tone, reason } = judgeConditions(conditions);
   if (word === 'Error' || word === 'Unknown' || tone === 'bad') return { tone: 'bad', word, reason };
   if (move !== undefined) return { tone: 'busy', word, reason: describeMove(move) };
+  if (isUnplaceable(instance)) return { tone: 'warn', word, reason };
   if (tone !== 'good') return { tone: tone === 'idle' ? 'busy' : tone, word, reason };
   const waiting = findRestartReason(instance);
   if (waiting !== undefined) return { tone: 'warn', word, reason: waiting };
   return { tone: word === 'Running' ? 'good' : 'idle', word };
+}
+
+/** The cluster keeps trying, and so does not call it stalled. But room does not come by itself. */
+function isUnplaceable({ status }: Instance): boolean {
+  return status?.placement !== undefined && status.member === undefined;
 }
 
 /** What takes effect only at its next start. */
