@@ -207,6 +207,11 @@ describe('host: cards on a parent', function () {
     });
 
     it('refuses an address that answers on the parent, and the member’s own', async () => {
+      // The parent has just been down, and the kernel asks for neighbours only from a link-local address that it has checked.
+      await eventually(
+        () => lab.run('ip -6 addr show dev wire0 scope link -tentative'),
+        (said) => said.includes('fe80:'),
+      );
       const network = await makeRouted();
       for (const [nic, why] of [
         [{ ipv4Address: '10.7.0.9' }, /another host on wire0 has this address: 10.7.0.9/],
