@@ -126,7 +126,7 @@ describe('the web page: forms and YAML', function () {
       await visit.see(visit.find('alert'), 'is no YAML');
       await visit.find('option', 'healing').click();
       await visit.page.keyboard.type('never');
-      await visit.page.keyboard.press('Escape');
+      await visit.page.keyboard.press('Tab');
       await visit.see(visit.find('region', 'Changes'), /spec.healing\s*never/);
     },
   );

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
@@ -8,7 +9,9 @@ import { chromium, type Browser } from 'playwright-core';
 import { ensureMemberNetwork } from '../../../scripts/lab/host-network.ts';
 import type { Lab } from '../../../scripts/lab/lab.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
+import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { describeMember } from '../../../scripts/lab/spec.ts';
+import { eventually } from '../eventually.ts';
 
 const visitorNumber = 200;
 
@@ -19,6 +22,18 @@ const visitorNumber = 200;
 export async function addVisitorHost({ spec }: Lab): Promise<string> {
   const host = describeMember(spec, visitorNumber);
   await ensureMemberNetwork(spec, host);
+  // A link-local address would become usable a second or two later, in the middle of the first load.
+  await runCommand('ip', [
+    'netns',
+    'exec',
+    host.namespace,
+    'sysctl',
+    '-qw',
+    'net.ipv6.conf.eth0.disable_ipv6=1',
+  ]);
+  await eventually('carrier', 10_000, async () =>
+    assert.match(await runCommand('ip', ['-n', host.namespace, 'link', 'show', 'eth0']), /state UP/),
+  );
   return `/run/netns/${host.namespace}`;
 }
 

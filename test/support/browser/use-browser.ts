@@ -49,7 +49,9 @@ export function useBrowser(cluster: () => TestCluster) {
     context.setDefaultTimeout(patienceMs);
     const visit = new Visit(await context.newPage(), checked);
     await visit.page.goto(link.replace('/ui/login', `/ui/${path}`));
-    await visit.settle();
+    await visit.settle().catch((cause: unknown) => {
+      throw new Error(`the page has not come up: ${visit.listComplaints().join('; ')}`, { cause });
+    });
     return visit;
   }
 
