@@ -66,8 +66,13 @@ mkdir -p -- "$2"
 exec mount -t btrfs -o user_subvol_rm_allowed -- "$device" "$2"
 `;
 
+// A mount that was killed before its detach has left a loop device that would outlive the pool, and hold its space.
 const unmountScript = `
-! mountpoint --quiet -- "$1" || umount -- "$1" || exit
+if mountpoint --quiet -- "$1"; then
+  device=$(findmnt --noheadings --first-only --output SOURCE --mountpoint "$1")
+  case $device in /dev/loop*) [ "$2" != file ] || losetup --detach "$device" || exit ;; esac
+  umount -- "$1" || exit
+fi
 [ ! -e "$1" ] || rmdir -- "$1"
 `;
 
@@ -146,7 +151,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
         const names = others.slice(0, 5).join(', ');
         throw new HostError('InUse', `deleting pool ${pool.name}: somebody has put ${names} into it`);
       }
-      await script(unmountScript, [directory], signal, formatMs);
+      await script(unmountScript, [directory, isDisk ? 'disk' : 'file'], signal, formatMs);
       const [program, ...args] = isDisk ? (['wipefs', '--all', '--quiet'] as const) : (['rm'] as const);
       await files.run(program, [...args, '--', place], signal);
       // Only after wipefs, which refuses a disk that is still mounted somewhere.
