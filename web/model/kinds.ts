@@ -22,6 +22,12 @@ export function groupOf({ apiVersion }: Pick<AnyResource, 'apiVersion'>): string
   return apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
 }
 
+/** For kubectl. Somebody's own kind may have the plural of another, which the command would then hit. */
+export function nameForKubectl(resource: AnyResource): string {
+  const group = findKnownResource(resource) === undefined ? groupOf(resource) : '';
+  return group === '' ? resource.plural : `${resource.plural}.${group}`;
+}
+
 export function isSameResource(a: AnyResource, b: AnyResource): boolean {
   return a.plural === b.plural && a.apiVersion === b.apiVersion;
 }

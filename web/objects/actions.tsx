@@ -8,7 +8,7 @@ import { nameClearly } from '../api/namespace.ts';
 import { listUsers } from '../api/relations.ts';
 import { findObstacle } from '../api/rights.ts';
 import { remove } from '../api/write.ts';
-import { referTo, type AnyResource } from '../model/kinds.ts';
+import { referTo, type AnyResource, nameForKubectl } from '../model/kinds.ts';
 import { linkTo, linkToList } from '../model/links.ts';
 import { count, spellWithin } from '../model/words.ts';
 import { ask, typeToGoOn } from '../widgets/ask.tsx';
@@ -129,7 +129,7 @@ function deleting({ resource, loses }: View): Action<KubernetesObject> {
       prompts: loses === undefined ? [] : [typeToGoOn(mustBe)],
       confirm: 'Delete',
       isDanger: true,
-      ...commandFor(objects, 'kubectl', 'delete', resource.plural),
+      ...commandFor(objects, 'kubectl', 'delete', nameForKubectl(resource)),
       async run() {
         await forEach(objects, (object) => remove(resource, object));
         tell({ text: `Deleting ${nameAll(objects)}.` });

@@ -10,7 +10,7 @@ import { namespace, namespaceForNew } from '../api/namespace.ts';
 import { listObjects, type Objects } from '../api/objects.ts';
 import { describeError } from '../api/request.ts';
 import { findObstacle } from '../api/rights.ts';
-import { referTo } from '../model/kinds.ts';
+import { referTo, nameForKubectl } from '../model/kinds.ts';
 import { linkToNew } from '../model/links.ts';
 import { groupRows, parseFilter, selectObjects } from '../model/rows.ts';
 import { standingOf } from '../model/standing.ts';
@@ -231,7 +231,7 @@ function showCommand({ resource }: View): void {
   const words = [
     'kubectl',
     'get',
-    resource.plural,
+    nameForKubectl(resource),
     ...(resource.namespaced ? scope : []),
     ...(labels.length > 0 ? ['-l', labels.join()] : []),
     ...(fields.length > 0 ? ['--field-selector', fields.join()] : []),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import { isPagePath } from '../../../src/api/web-session.ts';
-import { knownResources, refer } from '../../../web/model/kinds.ts';
+import { knownResources, refer, nameForKubectl } from '../../../web/model/kinds.ts';
 import { linkTo, linkToList, linkToNew, linkToPage, readRoute } from '../../../web/model/links.ts';
 
 const chairs = { apiVersion: 'example.org/v1', kind: 'Chair', plural: 'instances', namespaced: true };
@@ -28,5 +28,11 @@ describe('web/model/links', () => {
 
   it('takes a broken address for a page that is not there', () => {
     assert.deepEqual(read('/ui/%zz'), { kind: 'page', name: '%zz' });
+  });
+});
+
+describe('web/model/kinds', () => {
+  it('names the group of a kind that may share its plural with another', () => {
+    assert.deepEqual([chairs, pods].map(nameForKubectl), ['instances.example.org', 'pods']);
   });
 });
