@@ -1,0 +1,73 @@
+// What LXD and Incus say of their objects, in their API and in their backups, as far as it is read here.
+
+export type Values = Readonly<Record<string, string>>;
+export type LxdDevices = Readonly<Record<string, Values>>;
+
+export interface Described {
+  readonly name: string;
+  readonly description?: string | undefined;
+  readonly config?: Values | null | undefined;
+}
+
+export interface LxdProfile extends Described {
+  readonly devices?: LxdDevices | null | undefined;
+}
+
+export interface LxdInstance extends LxdProfile {
+  readonly type?: string | undefined;
+  readonly architecture?: string | undefined;
+  readonly ephemeral?: boolean | undefined;
+  readonly profiles?: readonly string[] | null | undefined;
+  readonly expanded_config?: Values | null | undefined;
+  readonly expanded_devices?: LxdDevices | null | undefined;
+  readonly status?: string | undefined;
+  /** Its member; `none` where there is no cluster. */
+  readonly location?: string | undefined;
+  readonly last_used_at?: string | undefined;
+}
+
+export interface LxdVolume extends Described {
+  readonly type?: string | undefined;
+  readonly content_type?: string | undefined;
+  readonly location?: string | undefined;
+}
+
+/** Of an instance or of a volume. Its name may begin with that one's and a slash. */
+export interface LxdSnapshot extends Described {
+  readonly created_at?: string | undefined;
+  readonly expires_at?: string | null | undefined;
+  readonly stateful?: boolean | undefined;
+}
+
+/** Has settings that differ from member to member. */
+export interface PerMember extends Described {
+  readonly memberConfigs: Readonly<Record<string, Values>>;
+}
+
+export interface LxdPool extends PerMember {
+  readonly driver: string;
+}
+
+export interface LxdNetwork extends PerMember {
+  readonly type: string;
+  readonly managed?: boolean | undefined;
+}
+
+export interface LxdAcl extends Described {
+  readonly ingress?: readonly Values[] | null | undefined;
+  readonly egress?: readonly Values[] | null | undefined;
+}
+
+export interface LxdImage {
+  readonly fingerprint: string;
+  readonly type?: string | undefined;
+  readonly cached?: boolean | undefined;
+  readonly aliases?: readonly { readonly name: string }[] | null | undefined;
+  readonly properties?: Values | null | undefined;
+}
+
+export interface Translation<Spec> {
+  readonly spec: Spec;
+  /** What has no counterpart, each by its name there: `raw.lxc`, `device eth0: maas.subnet.ipv4`. */
+  readonly left: readonly string[];
+}

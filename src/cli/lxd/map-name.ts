@@ -1,0 +1,48 @@
+import { createHash } from 'node:crypto';
+
+export const namedKinds = [
+  'acl',
+  'group',
+  'image',
+  'instance',
+  'member',
+  'network',
+  'pool',
+  'profile',
+  'project',
+  'snapshot',
+  'volume',
+] as const;
+export type NamedKind = (typeof namedKinds)[number];
+
+const mayBeginWithDigit: readonly NamedKind[] = [
+  'acl',
+  'group',
+  'image',
+  'pool',
+  'profile',
+  'project',
+  'snapshot',
+];
+
+/** The name itself if it is allowed here, else one like it. With `isMarked` it differs from those of all other names. */
+export function mapName(kind: NamedKind, name: string, isMarked = false): string {
+  const [fewest, most] = kind === 'network' ? [2, 15] : [1, 63];
+  const words = name.toLowerCase().match(/[a-z0-9]+/g) ?? [];
+  const plain = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(name) ? name : words.join('-');
+  const isBegun = plain.length >= fewest && (mayBeginWithDigit.includes(kind) || /^[a-z]/.test(plain));
+  const whole = isBegun ? plain : [kind, ...words].join('-');
+  if (whole.length <= most && words.length > 0 && !isMarked) return whole;
+  const mark = createHash('sha256').update(name).digest('hex').slice(0, 4);
+  return `${whole.slice(0, most - 5).replace(/-+$/, '')}-${mark}`;
+}
+
+/** Of names that live side by side, such as `Web` and `web`: those that are allowed stay, and no two become one. */
+export function mapNames(kind: NamedKind, names: readonly string[]): ReadonlyMap<string, string> {
+  const alike = Map.groupBy(new Set(names), (name) => mapName(kind, name));
+  return new Map(
+    [...alike].flatMap(([mapped, given]) =>
+      given.map((name) => [name, given.length === 1 || name === mapped ? mapped : mapName(kind, name, true)]),
+    ),
+  );
+}

@@ -1,0 +1,115 @@
+import type { InstanceDevice } from '../../api/generated/instance.ts';
+import { translateDevice } from '../init/translate-device.ts';
+import { UsageError } from '../usage-error.ts';
+import type { LxdDevices, Translation, Values } from './lxd-objects.ts';
+import { mapName } from './map-name.ts';
+
+/** What the things are called here that an instance or a profile refers to. Undefined: there is no such thing here. */
+export interface Naming {
+  nameOf(kind: 'acl' | 'pool' | 'profile', name: string): string;
+  volumeOf(pool: string, name: string): string | undefined;
+  networkOf(card: Values): string | undefined;
+  /** Whether it is a bridge that LXD still runs: cards on it have no ACLs, routes or NAT of ours. */
+  isBorrowed?(network: string): boolean;
+}
+
+/** Where each thing has the name that it had, as far as that is allowed. */
+export const plainNaming: Naming = {
+  nameOf: (kind, name) => mapName(kind, name),
+  volumeOf: (_pool, name) => mapName('volume', name),
+  networkOf({ network, nictype, parent, vlan }) {
+    const words =
+      network ?? (nictype === 'bridged' ? parent : [nictype, parent, vlan].filter(Boolean).join('-'));
+    return words === undefined || words === '' ? undefined : mapName('network', words);
+  },
+};
+
+const needless =
+  /^(user\..*|size\.state=.*|gputype=physical|security\.(mac|ipv4|ipv6)_filtering=.*|[^=]*=)$/s;
+const ownDrives = ['agent:config', 'cloud-init:config'];
+const notOnBorrowed = ['security.acls', 'ipv4.routes', 'ipv6.routes'];
+
+export function translateDevices(
+  devices: LxdDevices,
+  naming: Naming,
+): Translation<Record<string, InstanceDevice>> {
+  const cards = Object.values(devices).filter(({ type }) => type === 'nic');
+  const isBorrowed = (card: Values): boolean => naming.isBorrowed?.(naming.networkOf(card) ?? '') === true;
+  const translated = Object.entries(devices)
+    .filter(([, { source = '' }]) => !ownDrives.includes(source))
+    .map(([name, device]) => {
+      const lacking = device['type'] === 'proxy' && cards.some(isBorrowed) ? ['nat'] : [];
+      const keys = device['type'] === 'nic' && isBorrowed(device) ? notOnBorrowed : lacking;
+      return [name, translateOne(device, naming, keys)] as const;
+    });
+  return {
+    // Without "none", a namesake of a profile would take the place of what was left.
+    spec: Object.fromEntries(translated.map(([name, one]) => [name, one?.spec ?? { type: 'none' }])),
+    left: translated.flatMap(
+      ([name, one]) => one?.left.map((key) => `device ${name}: ${key}`) ?? `device ${name}`,
+    ),
+  };
+}
+
+function translateOne(
+  device: Values,
+  naming: Naming,
+  lacking: readonly string[],
+): Translation<InstanceDevice> | undefined {
+  const said = Object.entries(device).filter(([key, value]) => !needless.test(`${key}=${value}`));
+  const { type = '', ...fields } = inOurWords(Object.fromEntries(said), naming) ?? {};
+  if (!isServed({ type })) return undefined;
+  const { true: taken = [], false: left = [] } = Object.groupBy(Object.entries(fields), ([key, value]) =>
+    String(!lacking.includes(key) && (key === 'security.acls' || isServed({ type, [key]: value }))),
+  );
+  const { 'security.acls': acls, ...served } = Object.fromEntries(taken);
+  const spec = translateDevice({ type, ...served }, '') as InstanceDevice; // the API checks it
+  if (spec.nic !== undefined && acls !== undefined)
+    spec.nic.acls = acls.split(',').map((name) => naming.nameOf('acl', name.trim()));
+  return { spec, left: left.map(([key]) => key) };
+}
+
+function isServed(device: Values): boolean {
+  try {
+    translateDevice(device, '');
+    return true;
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
+}
+
+/** Undefined: nothing of it would work. */
+function inOurWords(device: Values, naming: Naming): Values | undefined {
+  switch (device['type'] ?? '') {
+    case 'disk':
+      return diskInOurWords(device, naming);
+    case 'nic': {
+      const { nictype: _nictype, parent: _parent, vlan, hwaddr, ...rest } = device;
+      const network = naming.networkOf(device);
+      // The VLAN of a card on a parent is part of its Network.
+      const isOwnVlan = vlan !== undefined && device['nictype'] === undefined;
+      const own = { ...(hwaddr && { hwaddr: hwaddr.toLowerCase() }), ...(isOwnVlan && { vlan }) };
+      return network === undefined ? undefined : { ...rest, ...own, network };
+    }
+    case 'proxy':
+      return ['container', 'guest'].includes(device['bind'] ?? '') ? { ...device, bind: 'instance' } : device;
+    case 'unix-block':
+    case 'unix-char':
+      return { source: device['path'] ?? '', ...device };
+    case 'gpu':
+      return device['gputype'] === undefined ? device : undefined;
+    default:
+      return device;
+  }
+}
+
+function diskInOurWords({ pool, source, ...rest }: Values, naming: Naming): Values | undefined {
+  if (pool === undefined)
+    return /^(\/|tmpfs:$)/.test(source ?? '') ? { ...rest, source: source ?? '' } : undefined;
+  if (source === undefined) return { ...rest, pool: naming.nameOf('pool', pool) };
+  // With a slash it is a folder within a volume, or a snapshot.
+  const name = source.replace(/^custom\//, '');
+  const volume = name.includes('/') ? undefined : naming.volumeOf(pool, name);
+  return volume === undefined ? undefined : { ...rest, volume };
+}

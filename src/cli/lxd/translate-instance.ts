@@ -1,0 +1,102 @@
+import type { InstanceSpec } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { instanceKeys, profileKeys, snapshotKeys, text } from '../init/key-tables.ts';
+import type { LxdDevices, LxdInstance, LxdProfile, LxdVolume, Translation, Values } from './lxd-objects.ts';
+import { describe, translateConfig, type ConfigRules } from './translate-config.ts';
+import { plainNaming, translateDevices, type Naming } from './translate-devices.ts';
+
+const olderKeys = {
+  'user.network-config': text('cloudInit', 'networkConfig'),
+  'user.user-data': text('cloudInit', 'userData'),
+  'user.vendor-data': text('cloudInit', 'vendorData'),
+};
+const needless = [
+  'image\\..*',
+  // What is wanted running is started with its host.
+  'boot\\.(autostart|autorestart)=.*',
+  'security\\.idmap\\.isolated=.*',
+  'security\\.(devlxd|guestapi|csm|syscalls\\.intercept\\.\\w+)=false',
+  'limits\\.memory\\.(enforce=hard|swap=true)',
+];
+const rules = (keys: ConfigRules['keys'], ...more: readonly string[]): ConfigRules => ({
+  keys: { ...olderKeys, ...keys },
+  free: /^(environment|user)\./,
+  needless: new RegExp(`^(${[...needless, ...more].join('|')})$`, 's'),
+});
+// Each instance takes those of snapshots over.
+const profileRules = rules(profileKeys.keys, 'snapshots\\.(schedule|schedule\\.stopped|expiry)=.*');
+const instanceRules = rules(instanceKeys);
+
+// What LXD gives a machine whose root disk names no size.
+const usualMachineDisk = '10GiB';
+
+export function translateProfile(profile: LxdProfile, naming: Naming): Translation<Profile['spec']> {
+  return translateLayer(profile, profileRules, naming);
+}
+
+/** Without an image, and stopped. It keeps its MAC addresses, so the cards of its profiles become its own. */
+export function translateInstance(instance: LxdInstance, naming = plainNaming): Translation<InstanceSpec> {
+  const { architecture = '', ephemeral } = instance;
+  const isMachine = instance.type === 'virtual-machine';
+  const inherited = Object.entries(instance.expanded_config ?? {}).filter(
+    ([key]) => key.startsWith('snapshots.') && Object.hasOwn(instanceKeys, key),
+  );
+  const config = { ...Object.fromEntries(inherited), ...instance.config };
+  const devices = listOwnDevices(instance, isMachine);
+  const { spec, left } = translateLayer({ ...instance, config, devices }, instanceRules, naming);
+  return {
+    spec: {
+      ...(isMachine && { type: 'virtual-machine' }),
+      ...(architecture !== '' && { architecture: architecture as InstanceSpec['architecture'] }), // the API checks it
+      running: false,
+      profiles: (instance.profiles ?? []).map((name) => naming.nameOf('profile', name)),
+      ...spec,
+    },
+    left: ephemeral === true ? ['ephemeral', ...left] : left,
+  };
+}
+
+function translateLayer(layer: LxdProfile, own: ConfigRules, naming: Naming): Translation<object> {
+  // The newer of two keys for one thing comes last, and wins.
+  const entries = Object.entries(layer.config ?? {});
+  const ordered = entries.toSorted(([a], [b]) => Number(b in olderKeys) - Number(a in olderKeys));
+  const config = translateConfig(Object.fromEntries(ordered), own);
+  const devices = translateDevices(layer.devices ?? {}, naming);
+  const hasDevices = Object.keys(devices.spec).length > 0;
+  return {
+    spec: { ...describe(layer), ...config.spec, ...(hasDevices && { devices: devices.spec }) },
+    left: [...config.left, ...devices.left],
+  };
+}
+
+function listOwnDevices({ config, devices, expanded_devices }: LxdInstance, isMachine: boolean): LxdDevices {
+  const own = Object.entries({ ...expanded_devices, ...devices }).flatMap(([name, device]) => {
+    const noted = (key: string): Values => {
+      const value = config?.[`volatile.${name}.${key}`];
+      return value === undefined ? {} : { [key]: value };
+    };
+    const { type, path, pool, source } = device;
+    if (type === 'nic') return [[name, { ...noted('hwaddr'), ...noted('name'), ...device }] as const];
+    if (isMachine && type === 'disk' && path === '/')
+      return [[name, { size: usualMachineDisk, ...device }] as const];
+    // Of the volumes that members have under one name, it uses that of its own.
+    const isVolume = pool !== undefined && source !== undefined;
+    return isVolume || devices?.[name] !== undefined ? [[name, device] as const] : [];
+  });
+  return Object.fromEntries(own);
+}
+
+const volumeRules: ConfigRules = {
+  keys: { size: text('size'), ...snapshotKeys },
+  needless: /^(security\.shifted|block\.filesystem|block\.mount_options)=/,
+};
+
+/** `pool` is the name here. */
+export function translateVolume(volume: LxdVolume, pool: string): Translation<StorageVolume['spec']> {
+  const { spec, left } = translateConfig(volume.config ?? {}, volumeRules);
+  const { content_type: contentType } = volume;
+  const ofDisk = contentType === 'block' ? ({ contentType, size: usualMachineDisk } as const) : {};
+  const iso = contentType === 'iso' ? ({ contentType, size: undefined } as const) : {};
+  return { spec: { pool, ...describe(volume), ...ofDisk, ...spec, ...iso }, left };
+}
