@@ -14,12 +14,12 @@ const emptyFolders = ['dev', 'proc', 'sys', 'run', 'tmp', 'root', 'var/log', 'mn
  * Builds a system container image from Debian's `busybox-static`, in LXD's unified form: one tarball with
  * `metadata.yaml` and `rootfs/`. The same busybox gives the same bytes, and so the same digest.
  */
-export async function buildBusyboxImage(target: string): Promise<void> {
+export async function buildBusyboxImage(target: string, creationDate = 0): Promise<void> {
   const work = await mkdtemp(path.join(tmpdir(), 'muster-image-'));
   const unfinished = `${target}.${process.pid}`; // tests beside each other may all find that it is missing
   try {
     await fillRootfs(path.join(work, 'rootfs'));
-    await writeFile(path.join(work, 'metadata.yaml'), await describeImage());
+    await writeFile(path.join(work, 'metadata.yaml'), await describeImage(creationDate));
     await mkdir(path.dirname(target), { recursive: true });
     // Sorted names and fixed times and owners: the tarball must not depend on when or where it was made.
     await runCommand('tar', [
@@ -53,11 +53,11 @@ export async function fillRootfs(rootfs: string): Promise<void> {
   await cp(path.join(root, 'images', 'busybox'), rootfs, { recursive: true });
 }
 
-async function describeImage(): Promise<string> {
+async function describeImage(creationDate: number): Promise<string> {
   const architecture = (await runCommand('uname', ['-m'])).trim();
   const version = /v(\S+)/.exec((await runCommand(busybox, [])).split('\n')[0] ?? '')?.[1] ?? 'unknown';
   return `architecture: ${architecture}
-creation_date: 0
+creation_date: ${creationDate}
 properties:
   os: BusyBox
   release: "${version}"

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { randomUUID, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:http';
@@ -11,7 +11,7 @@ import { WebSocket } from 'ws';
 
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { PromptAgent, type ApiEndpoint } from '../../src/runtime/api-connection.ts';
-import { lxdPrograms } from './lxd-daemons.ts';
+import { lxdPrograms } from '../../test/support/old-hosts/old-programs.ts';
 import { sendRequest } from './send-request.ts';
 import { patienceMs, pools, type Disks, type DiskSystem, type Launch } from './system.ts';
 
@@ -55,14 +55,14 @@ function operationOf({ operation }: Answer): string {
   return operation.replace(/\?.*/, '');
 }
 
-/** Makes a cluster of the daemons, with pools and a network like Muster's, which trusts the same client certificate. */
+/** Gives the cluster pools and a network like Muster's, and has it trust the same client certificate. */
 export async function formLxdCluster(
   members: readonly LabMember[],
   { certPem: cert = '', keyPem: key }: ApiEndpoint,
 ): Promise<DiskSystem> {
   const [first] = members;
   assert(first !== undefined);
-  const ca = await joinAll(first, members);
+  const ca = await readFile(path.join(first.dataDirectory, 'cluster.crt'), 'utf8');
   await furnish(first, members, cert);
   // Set up like the agent that asks Muster. LXD's certificate names the machine, and not the test host.
   const agent = new PromptAgent({
@@ -156,22 +156,6 @@ export function askForDisks(call: LxdCall): Disks & Pick<DiskSystem, 'addImage'>
 
 export function callAt({ dataDirectory }: Pick<LabMember, 'dataDirectory'>) {
   return createClient({ socketPath: path.join(dataDirectory, 'unix.socket') }).call;
-}
-
-/** Answers the certificate of the cluster. */
-async function joinAll(first: LabMember, members: readonly LabMember[]): Promise<string> {
-  const password = randomUUID();
-  const config = { 'core.https_address': first.address, 'core.trust_password': password };
-  await callAt(first)('PATCH', '/1.0', { config });
-  await callAt(first)('PUT', '/1.0/cluster', { enabled: true, server_name: first.name });
-  const certificate = await readFile(path.join(first.dataDirectory, 'cluster.crt'), 'utf8');
-  for (const member of members.slice(1)) {
-    await callAt(member)('PUT', '/1.0/cluster', {
-      ...{ enabled: true, server_name: member.name, server_address: member.address },
-      ...{ cluster_address: first.address, cluster_certificate: certificate, cluster_password: password },
-    });
-  }
-  return certificate;
 }
 
 async function furnish(first: LabMember, members: readonly LabMember[], clientPem: string): Promise<void> {

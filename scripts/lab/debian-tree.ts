@@ -1,17 +1,19 @@
 // Folders with a Debian of their own, in which nothing of what this machine has besides can help.
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import path from 'node:path';
 
 import { runCommand } from './run-command.ts';
 
 const treesFolder = path.join(import.meta.dirname, '..', '..', 'build', 'debian');
+/** Debian 13 with its Incus, which Debian 12 does not have. */
+export const incusTree = path.join(treesFolder, 'incus');
 const installMs = 20 * 60_000;
 
 /** A tree of the suite with git, npm and nothing else; whoever asked for it removes it. */
 export async function copyDebianTree(suite: string): Promise<string> {
-  const pristine = await ensureTree(suite);
+  const pristine = await ensureTree(path.join(treesFolder, suite), suite, ['git', 'npm']);
   const tree = await mkdtemp(path.join(treesFolder, 'run-'));
   await runCommand('cp', ['-a', '--reflink=auto', `${pristine}/.`, tree], { timeoutMs: installMs });
   return tree;
@@ -21,17 +23,24 @@ export async function removeDebianTree(tree: string): Promise<void> {
   await rm(tree, { recursive: true, force: true, maxRetries: 5 });
 }
 
-/** The tree of a suite as it is when new: made once, and copied for each run. */
-async function ensureTree(suite: string): Promise<string> {
-  const tree = path.join(treesFolder, suite);
+export async function ensureIncusTree(): Promise<void> {
+  const helpers = ['btrfs-progs', 'dnsmasq-base', 'nftables', 'iproute2', 'xz-utils', 'zstd', 'bzip2'];
+  await ensureTree(incusTree, 'trixie', ['incus-base', ...helpers]);
+}
+
+/** A tree as it is when new: made once, and never written afterwards. */
+async function ensureTree(tree: string, suite: string, packages: readonly string[]): Promise<string> {
   if (existsSync(tree)) return tree;
-  console.log(`bare-debian: installing ${suite} into ${tree}`);
+  console.log(`installing ${suite} into ${tree}`);
   const unfinished = `${tree}.new`;
   await rm(unfinished, { recursive: true, force: true });
   await mkdir(unfinished, { recursive: true });
   await installDebian(suite, unfinished, ['ca-certificates']);
   await copySettings(unfinished);
-  const install = 'apt-get update && apt-get install -y --no-install-recommends git npm && apt-get clean';
+  // No package starts its service.
+  await writeFile(path.join(unfinished, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
+  const get = `DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ${packages.join(' ')}`;
+  const install = `apt-get update && ${get} && apt-get clean && rm /usr/sbin/policy-rc.d`;
   await runCommand('chroot', [unfinished, 'sh', '-c', install], { timeoutMs: installMs });
   await rename(unfinished, tree);
   return tree;

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 
 import { testFileSystem } from '../../../test/support/ceph.ts';
-import { lxdPrograms } from '../../instances/lxd-daemons.ts';
+import { lxdPrograms } from '../../../test/support/old-hosts/old-programs.ts';
 import { askForDisks, callAt, type LxdCall } from '../../instances/lxd-system.ts';
 import type { Disks } from '../../instances/system.ts';
 import { image } from '../order.ts';

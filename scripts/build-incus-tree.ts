@@ -1,0 +1,3 @@
+import { ensureIncusTree } from './lab/debian-tree.ts';
+
+await ensureIncusTree();
