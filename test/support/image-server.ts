@@ -24,9 +24,13 @@ export interface ImageServer {
 const root = '/lxd';
 
 /** `tree` has metadata.yaml and rootfs/. The server's files are written beside them. */
-export async function startImageServer(tree: string, address = '127.0.0.1'): Promise<ImageServer> {
+export async function startImageServer(
+  tree: string,
+  address = '127.0.0.1',
+  aliases = 'small,small/default',
+): Promise<ImageServer> {
   const files = join(tree, 'served');
-  const digests = writeFiles(tree, files);
+  const digests = writeFiles(tree, files, aliases);
   const held: { server?: ImageServer } = {};
   const server = createServer((request, response) => {
     if (held.server?.intervene?.(request, response) === true) return;
@@ -39,7 +43,7 @@ export async function startImageServer(tree: string, address = '127.0.0.1'): Pro
   held.server = {
     url: `http://${address}:${port}${root}`,
     ...digests,
-    republish: () => writeFiles(tree, files).digest,
+    republish: () => writeFiles(tree, files, aliases).digest,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
@@ -77,7 +81,11 @@ function sendFile(files: string, { request, response, cutAfterBytes }: Sending):
   return true;
 }
 
-function writeFiles(tree: string, files: string): Pick<ImageServer, 'bareDigest' | 'digest'> {
+function writeFiles(
+  tree: string,
+  files: string,
+  aliases: string,
+): Pick<ImageServer, 'bareDigest' | 'digest'> {
   mkdirSync(join(files, 'streams', 'v1'), { recursive: true });
   const path = (name: string): string => join(files, name);
   const described = ['metadata.yaml', 'templates'].filter((name) => existsSync(join(tree, name)));
@@ -105,7 +113,7 @@ function writeFiles(tree: string, files: string): Pick<ImageServer, 'bareDigest'
     versions: { '20260901_0524': { items } },
   });
   const products = {
-    'busybox:1:amd64:default': product('small,small/default', {
+    'busybox:1:amd64:default': product(aliases, {
       ...{ metadata, root: item('squashfs', 'root.squashfs') },
     }),
     'busybox:1:amd64:bare': product('bare', { metadata, root: item('root.tar.xz', 'root.tar.xz') }),

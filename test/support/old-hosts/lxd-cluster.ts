@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
@@ -23,21 +22,18 @@ export async function startLxdCluster(
   return { daemons, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
-async function joinAll([first, ...others]: readonly OldDaemon[]): Promise<void> {
+/** Makes a cluster of new daemons, also of Incus. */
+export async function joinAll([first, ...others]: readonly OldDaemon[]): Promise<void> {
   if (first === undefined) return;
-  const password = randomUUID();
-  await first.client(
-    'config',
-    'set',
-    `core.https_address=${first.address}`,
-    `core.trust_password=${password}`,
-  );
+  await first.client('config', 'set', `core.https_address=${first.address}`);
   await first.client('cluster', 'enable', first.host.name);
   const certificate = await readFile(path.join(first.directory, 'cluster.crt'), 'utf8');
   for (const other of others) {
+    const token = (await first.client('cluster', 'add', '--quiet', other.host.name)).trim();
     const request = {
       ...{ enabled: true, server_name: other.host.name, server_address: other.address },
-      ...{ cluster_address: first.address, cluster_certificate: certificate, cluster_password: password },
+      ...{ cluster_address: first.address, cluster_certificate: certificate },
+      ...(first.kind === 'lxd' ? { cluster_password: token } : { cluster_token: token }),
     };
     await other.client('query', '--wait', '-X', 'PUT', '-d', JSON.stringify(request), '/1.0/cluster');
   }

@@ -44,7 +44,7 @@ export interface OldDaemonOptions {
   readonly directory?: string;
 }
 
-const port = 8444;
+const ports = { lxd: 8444, incus: 8445 };
 const limitMs = 180_000;
 
 /** The host's network has to be there, and musterd need not: `ensureMemberNetwork` makes a host that `lab.add` can join later. */
@@ -60,7 +60,7 @@ export async function startOldDaemon(
   const daemon: OldDaemon = {
     ...{ kind, host, directory, clientProgram, stop },
     socket: path.join(directory, 'unix.socket'),
-    address: `${host.ipAddress}:${port}`,
+    address: `${host.ipAddress}:${ports[kind]}`,
     client: (...args) => runCommand(clientProgram, args, { timeoutMs: limitMs }),
     tryClient: (...args) => tryCommand(clientProgram, args, { timeoutMs: limitMs }),
     [Symbol.asyncDispose]: stop,

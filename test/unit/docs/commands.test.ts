@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+
+import { parsePage } from '../../support/docs/parse-page.ts';
+import { runPage } from '../../support/docs/run-page.ts';
+
+const fence = '```';
+const block = (language: string, ...lines: readonly string[]) => [fence + language, ...lines, fence];
+const parse = (lines: readonly string[]) => parsePage('page.md', `${lines.join('\n')}\n`);
+const table = ['| Theirs | Ours |', '| - | - |'];
+
+describe('docs: the commands of a page', () => {
+  const found: readonly (readonly [string, readonly string[], readonly string[]])[] = [
+    ['lines of a block', block('sh', 'a # why', '', '# note', 'b'), ['2 a # why', '5 b']],
+    ['continued lines', block('sh', 'a \\', '  b |', '  c', 'd'), ['2 a \\\n  b |\n  c', '5 d']],
+    ['a here-document', block('sh', "a <<'E'", '', '# x', 'E', 'b'), ["2 a <<'E'\n\n# x\nE", '6 b']],
+    ['a block in a list', ['1. So:', ...block('sh', 'a').map((line) => `   ${line}`)], ['3 a']],
+    ['a transcript', block('console', '$ a', 'printed', '$ b'), ['2 a', '4 b']],
+    ['prose', ['Say `muster', 'list`, not `spec.list` or `muster`.'], ['1 muster list']],
+    ['the text of a link', ['[`muster init`](joining.md)'], ['1 muster init --help']],
+    ['a hidden command', ['<!-- run: a -->'], ['1 a']],
+    [
+      'all code in a column of commands',
+      [...table, '| `word` | `muster a \\| b`, `mustr c` |'],
+      ['3 muster a | b', '3 mustr c'],
+    ],
+    [
+      'rows before columns',
+      [...table, '| `lxc a` | `muster a` |', '| `lxc b` | |'],
+      ['3 lxc a', '3 muster a', '4 lxc b'],
+    ],
+    [
+      'nothing of a foreign column',
+      ['<!-- foreign column: Theirs -->', ...table, '| `kubectl a` | `kubectl b` |'],
+      ['4 kubectl b'],
+    ],
+  ];
+  for (const [what, lines, want] of found) {
+    it(`takes ${what}`, () => {
+      assert.deepEqual(
+        parse(lines).steps.map(({ command, line }) => `${line} ${command}`),
+        want,
+      );
+    });
+  }
+
+  const refused = [
+    [block('bash', 'muster list'), /page\.md:1: this block has a command, and is not marked as sh/],
+    [['', '<!-- skip -->'], /page\.md:2: a comment has to begin with/],
+    [['<!-- foreign column: Ours -->', ...table, '| | `muster a` |'], /"muster a" is ours/],
+    [['```sh', 'muster list'], /page\.md:1: this code has no end/],
+    [['Words alone.'], /page\.md has no commands/],
+  ] as const;
+  for (const [lines, want] of refused) {
+    it(`refuses: ${want.source}`, () => {
+      assert.throws(() => parse(lines), want);
+    });
+  }
+
+  async function run(lines: readonly string[]): Promise<void> {
+    const folder = await mkdtemp(path.join(tmpdir(), 'muster-page-'));
+    const terminal = { directory: path.join(folder, 'reader'), env: process.env };
+    await runPage(parse(lines), terminal).finally(() => rm(folder, { recursive: true }));
+  }
+
+  it('keeps files, variables and the folder from one command to the next', () =>
+    run([
+      ...['<!-- file: a.yaml -->', '', ...block('yaml', 'a: $b')],
+      ...block('sh', 'mkdir d', 'cd d', 'word=$(cat ../a.yaml)', `test "$word" = 'a: $b'`),
+    ]));
+
+  it('names the file and line of a command that fails, also within a pipe', () =>
+    assert.rejects(
+      run(block('sh', 'true', 'ls /nowhere | cat')),
+      /page\.md:3: ls .*\nended with code 2:\nls: /,
+    ));
+
+  it('fails when a command ends that should go on', () =>
+    assert.rejects(run(block('sh', 'true # until Ctrl-C')), /ended with code 0 before Ctrl-C/));
+});
