@@ -63,6 +63,7 @@ export async function renameInstance(
   { wait }: WaitFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
+  if (parseSnapshotWord(from) !== undefined) throw new UsageError('a snapshot cannot be renamed');
   const former = await getInstance(connection, from);
   const { labels: allLabels = {}, annotations: all = {}, ownerReferences: [owner] = [] } = former.metadata;
   if (owner !== undefined)

@@ -14,7 +14,8 @@ import { addInstanceCommands } from './instance-commands.ts';
 import { addClusterOption } from './link-commands.ts';
 import { addNetworkCommands } from './network-commands.ts';
 import { addProfileCommands } from './profile-commands.ts';
-import { addReplicaModeCommands, addReplicatorCommands } from './replication-commands.ts';
+import { addProjectCommands, addProjectFlags } from './project-commands.ts';
+import { addReplicatorCommands } from './replication-commands.ts';
 import { addMoveCommands } from './move-commands.ts';
 import { addSnapshotCommands } from './snapshot-commands.ts';
 import { addSessionCommands } from './session-commands.ts';
@@ -45,7 +46,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addSnapshotCommands(program);
   addMoveCommands(program);
   addReplicatorCommands(program);
-  addReplicaModeCommands(program);
+  addProjectCommands(program);
   addStorageCommands(program);
   addNetworkCommands(program);
   addSessionCommands(program);
@@ -71,6 +72,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
     .action(() => {
       console.log(readVersion());
     });
+  addProjectFlags(program);
   addCompletionCommands(program);
   addHelpCommands(program);
   return program;

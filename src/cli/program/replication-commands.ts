@@ -51,12 +51,9 @@ export function addReplicatorCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).runReplicator, longestMs));
 }
 
-/** `lxc project promote-replica` and its kin. A project is a namespace. */
-export function addReplicaModeCommands(program: Command): void {
+/** `lxc project promote-replica` and its kin. */
+export function addReplicaModeCommands(project: Command): void {
   const load = () => import('../replication/replica-modes.ts');
-  const project = program
-    .command('project')
-    .description('say whether a namespace is the leader or a standby');
   project
     .command('promote-replica <namespace>')
     .description('make it the leader: its instances start')

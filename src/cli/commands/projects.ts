@@ -1,0 +1,87 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isApiError } from '../../api/api-error.ts';
+import { namespaces, type Namespace } from '../../api/builtin.ts';
+import { instances, storageVolumes } from '../../api/generated/resources.ts';
+import { readReplicaState } from '../../api/replica.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { formatObjects, type Column } from '../output.ts';
+import type { OutputFlags, WaitFlags } from '../program/flags.ts';
+import { isWorthShowing, openProgressLine } from '../progress-line.ts';
+import { UsageError } from '../usage-error.ts';
+
+const namesShown = 5;
+const lookEveryMs = 300;
+
+export async function listProjects(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  { output }: OutputFlags,
+): Promise<void> {
+  const columns: readonly Column<Namespace>[] = [
+    { title: 'NAME', cell: ({ metadata }) => metadata.name },
+    { title: 'CURRENT', cell: ({ metadata }) => (metadata.name === namespace ? 'yes' : undefined) },
+    { title: 'STATE', cell: ({ status }) => status?.phase },
+    { title: 'REPLICA MODE', cell: (one) => readReplicaState(one).mode },
+  ];
+  const { items } = await clusterApi.list(namespaces, {}, signal);
+  process.stdout.write(formatObjects(items, columns, output));
+}
+
+export async function createProject({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
+  const { apiVersion, kind } = namespaces;
+  try {
+    await clusterApi.create(namespaces, { apiVersion, kind, metadata: { name } }, signal);
+  } catch (error) {
+    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`namespace "${name}" exists already`);
+    throw error;
+  }
+  console.error(`Namespace ${name} is made; "-n ${name}" means it`);
+}
+
+export async function deleteProject(
+  connection: ClusterConnection,
+  name: string,
+  { force, wait }: WaitFlags & { readonly force?: boolean },
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const { uid } = (await clusterApi.get(namespaces, { name }, signal))?.metadata ?? {};
+  if (uid === undefined)
+    throw new UsageError(`namespace "${name}" does not exist; "muster project list" shows them`);
+  // The API would accept the deletion, which cannot be taken back. Whoever comes from LXD counts on a refusal.
+  if (force !== true) await requireNoData(connection, name);
+  await clusterApi.delete(namespaces, { name }, { uid }, signal);
+  if (wait === false) return;
+  await waitUntilGone(connection, name, uid);
+  console.error(`Namespace ${name} is deleted`);
+}
+
+async function requireNoData({ clusterApi, signal }: ClusterConnection, namespace: string): Promise<void> {
+  const held = [
+    ...(await clusterApi.list(instances, { namespace }, signal)).items.map(
+      (one) => ['instance', one] as const,
+    ),
+    ...(await clusterApi.list(storageVolumes, { namespace }, signal)).items.map(
+      (one) => ['volume', one] as const,
+    ),
+  ]
+    .filter(([, { metadata }]) => metadata.deletionTimestamp === undefined)
+    .map(([what, { metadata }]) => `${what} ${metadata.name}`);
+  if (held.length === 0) return;
+  const some = held.slice(0, namesShown).join(', ') + (held.length > namesShown ? ' and others' : '');
+  throw new UsageError(`namespace "${namespace}" has ${some}; delete them first, or pass --force`);
+}
+
+async function waitUntilGone(
+  { clusterApi, signal }: ClusterConnection,
+  name: string,
+  uid: string,
+): Promise<void> {
+  const startMs = performance.now();
+  using line = openProgressLine();
+  for (;;) {
+    const seen = await clusterApi.get(namespaces, { name }, signal);
+    if (seen?.metadata.uid !== uid) return;
+    const left = seen.status?.conditions?.find(({ status }) => status === 'True')?.message;
+    if (isWorthShowing(performance.now() - startMs)) line.show(`${name}: ${left ?? 'being emptied'}`);
+    await sleep(lookEveryMs, undefined, { signal });
+  }
+}

@@ -1,0 +1,39 @@
+import { type Command, Option } from 'commander';
+import { instanceCommandMs } from '../instances/wait-for-instance.ts';
+import { doesInCluster, formatOption, noWaitOption, outputOption } from './flags.ts';
+import { addReplicaModeCommands } from './replication-commands.ts';
+
+/** `lxc project …`. A project is a namespace. */
+export function addProjectCommands(program: Command): void {
+  const load = () => import('../commands/projects.ts');
+  const project = program.command('project').description('namespaces, as LXD calls them');
+  project
+    .command('list')
+    .alias('ls')
+    .description('list the namespaces')
+    .addOption(outputOption())
+    .addOption(formatOption())
+    .action(doesInCluster(async () => (await load()).listProjects));
+  project
+    .command('create <name>')
+    .description('make a namespace, with a profile "default" of its own')
+    .action(doesInCluster(async () => (await load()).createProject));
+  project
+    .command('delete <namespace>')
+    .alias('rm')
+    .description('delete a namespace that has no instances and volumes, with all else that is in it')
+    .option('-f, --force', 'also its instances and volumes, with their data')
+    .addOption(noWaitOption())
+    .action(doesInCluster(async () => (await load()).deleteProject, instanceCommandMs));
+  addReplicaModeCommands(project);
+}
+
+/** Wherever a command takes `--namespace`, LXD's word does the same. */
+export function addProjectFlags(command: Command): void {
+  for (const below of command.commands) addProjectFlags(below);
+  const flags = command.options.map(({ long }) => long);
+  if (!flags.includes('--namespace') || flags.includes('--project')) return;
+  command
+    .addOption(new Option('--project <namespace>').hideHelp())
+    .on('option:project', (name: string) => command.setOptionValue('namespace', name));
+}
