@@ -15,7 +15,6 @@ import {
   parseIndex,
   snapshotEntry,
   specForImport,
-  type ExportedDisk,
   type ExportedSnapshot,
   type ExportIndex,
 } from '../../api/export-index.ts';
@@ -40,9 +39,7 @@ export async function importInstance(
   if (instance === undefined)
     throw new UsageError(`${file} holds a volume; for that there is "muster volume import"`);
   const name = given ?? instance.name;
-  if ((await clusterApi.get(instances, { name, namespace }, signal)) !== undefined) {
-    throw new UsageError(`instance "${name}" exists already; say another name behind the file`);
-  }
+  await requireFreeName(connection, name);
   const { apiVersion, kind } = instances;
   const head = { apiVersion, kind, metadata: { name, namespace } };
   const where = await choosePlace(connection, { ...head, spec: instance.spec }, flags);
@@ -76,7 +73,15 @@ export async function importInstance(
   console.error(`${name} is here with ${index.snapshots.length} snapshots; "muster start ${name}" starts it`);
 }
 
-function withoutRootSize(spec: InstanceSpec): InstanceSpec {
+export async function requireFreeName(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  name: string,
+): Promise<void> {
+  if ((await clusterApi.get(instances, { name, namespace }, signal)) !== undefined)
+    throw new UsageError(`instance "${name}" exists already; say another name behind the file`);
+}
+
+export function withoutRootSize(spec: InstanceSpec): InstanceSpec {
   const changed = structuredClone(spec);
   for (const { disk } of Object.values(changed.devices ?? {})) if (disk?.path === '/') delete disk.size;
   return changed;
@@ -105,13 +110,13 @@ export async function readIndex(archive: ArchiveReader, file: string): Promise<E
 
 export async function bringSnapshot(
   connection: ClusterConnection,
-  archive: ArchiveReader,
+  archive: Tree['archive'],
   {
     of,
     name,
     member,
   }: { readonly of: SnapshotOf; readonly name: string; readonly member: string | undefined },
-  snapshot: ExportedSnapshot,
+  snapshot: Omit<ExportedSnapshot, 'metadataBytes'> & Tree['disk'],
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const { name: short, expiresAt, description } = snapshot;
@@ -124,10 +129,10 @@ export async function bringSnapshot(
   });
 }
 
-interface Tree extends Pick<SentImage, 'type'> {
-  readonly archive: ArchiveReader;
+export interface Tree extends Pick<SentImage, 'type'> {
+  readonly archive: Pick<ArchiveReader, 'read'>;
   readonly entry: string;
-  readonly disk: ExportedDisk;
+  readonly disk: Pick<SentImage, 'digest' | 'metadataBytes'>;
   /** Who is to have it; any member unless said. */
   readonly member?: string | undefined;
 }

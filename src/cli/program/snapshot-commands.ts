@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
-import { doesInCluster, longestMs, namespaceOption, noSizeOption } from './flags.ts';
+import { doesInCluster, listOption, longestMs, namespaceOption, noSizeOption } from './flags.ts';
 
 /** `lxc snapshot`, `restore` and what builds on them. A snapshot is called INSTANCE/NAME, as there. */
 export function addSnapshotCommands(program: Command): void {
@@ -35,12 +35,20 @@ export function addSnapshotCommands(program: Command): void {
     );
   program
     .command('import <file> [name]')
-    .description('make an instance from such a file')
+    .description(
+      'make an instance from such a file, an export of LXD or Incus, a dump of Proxmox, a root file system or a disk',
+    )
     .option('--target <member>', 'where it goes, or @GROUP')
     .option('-s, --storage <pool>', 'where its root disk is')
+    .option('--network <network>', 'where its cards are')
+    .addOption(listOption('-p, --profile <profile>', 'in the place of those that it had'))
+    .option('--no-profiles', 'what its profiles said becomes its own')
+    .addOption(listOption('-c, --config <key=value>', 'a setting to change'))
+    .addOption(listOption('-d, --device <name,key=value>', 'a device to change'))
+    .option('--dry-run', 'print the instance as YAML, and make nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
     .action(
-      doesInCluster(async () => (await import('../commands/instance-import.ts')).importInstance, longestMs),
+      doesInCluster(async () => (await import('../commands/backup-import.ts')).importAnyInstance, longestMs),
     );
 }

@@ -169,14 +169,17 @@ function addVolumeCopyCommands(volume: Command): void {
     .action(doesInCluster(async () => (await load()).exportVolume, longestMs));
   volume
     .command('import <pool> <file> [name]')
-    .description('make a volume from such a file, or from an ISO image')
+    .description('make a volume from such a file, an export of LXD or Incus, a tarball or an ISO image')
     .addOption(
       new Option('--type <type>', 'by default iso for a name that ends with .iso').choices(['backup', 'iso']),
     )
     .option('--target <member>', 'where; by default on any member')
+    .option('--dry-run', 'print the volume as YAML, and make nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).importVolume, longestMs));
+    .action(
+      doesInCluster(async () => (await import('../commands/backup-import.ts')).importAnyVolume, longestMs),
+    );
 }
 
 function whoseOption(): Option {

@@ -1,5 +1,5 @@
+import { detectDisk, diskHeaderBytes } from '../../api/disk-format.ts';
 import type { VolumeImage } from '../storage/driver.ts';
-import { detectDisk, diskHeaderBytes } from '../storage/unpack-disk.ts';
 
 const magics: readonly (readonly [VolumeImage['compression'], string])[] = [
   ['xz', 'fd377a585a00'],

@@ -1,0 +1,169 @@
+import { expandPresent } from '../../api/expand-instance.ts';
+import type { InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { readKeyValues } from '../key-values.ts';
+import type { LxdDevices, LxdInstance } from '../lxd/lxd-objects.ts';
+import { translateInstance } from '../lxd/translate-instance.ts';
+import { UsageError } from '../usage-error.ts';
+import { showText } from './tar/entry.ts';
+
+export interface FitFlags {
+  readonly config: readonly string[];
+  readonly device: readonly string[];
+  readonly profile: readonly string[];
+  /** `--no-profiles` makes it false. */
+  readonly profiles: boolean;
+  readonly network?: string | undefined;
+  readonly storage?: string | undefined;
+}
+
+/** What the cluster has. Undefined where the user may not see it: then the instance says what is missing. */
+export interface Here {
+  readonly profiles: readonly Profile[] | undefined;
+  readonly networks: readonly string[] | undefined;
+  readonly pools: readonly string[] | undefined;
+  readonly volumes: readonly string[] | undefined;
+}
+
+export interface Fitted {
+  readonly spec: InstanceSpec;
+  /** What has no counterpart. */
+  readonly left: readonly string[];
+  /** What is otherwise here than it was there, in sentences. */
+  readonly notes: readonly string[];
+}
+
+/** An instance of elsewhere among the profiles, pools and networks of this cluster. Fails with the way on where one is missing. */
+export function fitInstance(original: LxdInstance, flags: FitFlags, here: Here): Fitted {
+  if (!flags.profiles && flags.profile.length > 0)
+    throw new UsageError('--profile and --no-profiles exclude each other');
+  const wished = withWishes(flags.profiles ? original : withoutProfiles(original), flags);
+  const { spec, left } = translateInstance(wished);
+  const profiles = flags.profile.length > 0 ? [...flags.profile] : (spec.profiles ?? []);
+  const known = here.profiles?.map(({ metadata }) => metadata.name);
+  for (const name of profiles)
+    requireHere(
+      'profile',
+      name,
+      known,
+      '--profile names others, and with --no-profiles what they said becomes its own',
+    );
+  const find = (name: string) => here.profiles?.find(({ metadata }) => metadata.name === name);
+  const usual = expandPresent({ spec: { profiles } }, find).devices;
+  const notes = flags.profiles ? describeInherited(wished) : [];
+  const fitting = { flags, here, usual, notes };
+  const devices = Object.entries(spec.devices ?? {}).map(([name, device]) => {
+    const isOwn = Object.hasOwn(wished.devices ?? {}, name);
+    return [
+      name,
+      device.nic === undefined ? fitDisk(name, device, fitting) : fitCard(name, device, isOwn, fitting),
+    ] as const;
+  });
+  if (flags.network !== undefined && !devices.some(([, { nic }]) => nic !== undefined))
+    devices.push(['eth0', { type: 'nic', nic: { network: flags.network } }]);
+  const own = devices.length === 0 ? {} : { devices: Object.fromEntries(devices) };
+  return { spec: { ...spec, profiles, ...own }, left, notes };
+}
+
+function withoutProfiles(instance: LxdInstance): LxdInstance {
+  const config = { ...instance.expanded_config, ...instance.config };
+  return {
+    ...instance,
+    profiles: [],
+    config,
+    devices: { ...instance.expanded_devices, ...instance.devices },
+  };
+}
+
+/** `--config` and `--device`, in the words of LXD. An empty value takes a key away. */
+function withWishes(instance: LxdInstance, flags: FitFlags): LxdInstance {
+  let devices: LxdDevices = instance.devices ?? {};
+  for (const text of flags.device) {
+    const [name = '', ...words] = text.split(',');
+    const given = Object.fromEntries(readKeyValues(words));
+    const before = given['type'] === undefined ? { ...instance.expanded_devices, ...devices }[name] : {};
+    if (before === undefined || words.length === 0)
+      throw new UsageError(
+        `--device "${text}": write one of its devices and settings, such as eth0,network=lan; a new one needs its type=`,
+      );
+    devices = { ...devices, [name]: { ...before, ...given } };
+  }
+  return {
+    ...instance,
+    devices,
+    config: { ...instance.config, ...Object.fromEntries(readKeyValues(flags.config)) },
+  };
+}
+
+function describeInherited({ config, devices, expanded_config, expanded_devices }: LxdInstance): string[] {
+  const keys = Object.keys(expanded_config ?? {}).filter(
+    (key) => !Object.hasOwn(config ?? {}, key) && !key.startsWith('snapshots.'),
+  );
+  const others = Object.entries(expanded_devices ?? {}).filter(([name, { type, path, size, pool }]) => {
+    const isSettled = type === 'nic' || (path === '/' ? size === undefined : pool !== undefined);
+    return !isSettled && !Object.hasOwn(devices ?? {}, name);
+  });
+  const given = [...keys, ...others.map(([name]) => `device ${name}`)].join(', ');
+  return given === ''
+    ? []
+    : [`Its profiles gave it ${given}; now those of this cluster count. --no-profiles keeps what it had`];
+}
+
+interface Fitting {
+  readonly flags: FitFlags;
+  readonly here: Here;
+  /** The devices of its profiles here. */
+  readonly usual: ReadonlyMap<string, InstanceDevice>;
+  readonly notes: string[];
+}
+
+/** A card that a profile brought goes where its namesake in the profiles here is, unless its network is here too. */
+function fitCard(
+  name: string,
+  card: InstanceDevice,
+  isOwn: boolean,
+  { flags, here, usual, notes }: Fitting,
+): InstanceDevice {
+  const was = card.nic?.network ?? '';
+  const standIn = isOwn || here.networks?.includes(was) === true ? undefined : usual.get(name)?.nic?.network;
+  const network = flags.network ?? standIn ?? was;
+  requireHere(
+    'network',
+    network,
+    here.networks,
+    `--network names one for all its cards, --device ${name},network=NAME for this one`,
+  );
+  if (network !== was && flags.network === undefined)
+    notes.push(`Card ${name} was on ${was}, and is on ${network} here`);
+  return { ...card, nic: { ...card.nic, network } };
+}
+
+function fitDisk(
+  name: string,
+  device: InstanceDevice,
+  { flags, here, usual, notes }: Fitting,
+): InstanceDevice {
+  const { disk } = device;
+  if (disk?.volume !== undefined)
+    requireHere(
+      'volume',
+      disk.volume,
+      here.volumes,
+      `"muster volume import" brings it, and --device ${name},type=none leaves it out`,
+    );
+  if (disk?.pool === undefined) return device;
+  const isHere = here.pools?.includes(disk.pool) !== false;
+  const standIn = isHere ? undefined : usual.values().find((one) => one.disk?.path === '/')?.disk?.pool;
+  const pool = flags.storage ?? standIn ?? disk.pool;
+  requireHere('storage pool', pool, here.pools, '--storage names another');
+  if (pool !== disk.pool && flags.storage === undefined)
+    notes.push(`Its root disk was in pool ${disk.pool}, and is in ${pool} here`);
+  return { ...device, disk: { ...disk, pool } };
+}
+
+function requireHere(what: string, name: string, known: readonly string[] | undefined, wayOn: string): void {
+  if (known?.includes(name) !== false) return;
+  throw new UsageError(
+    showText(`${what} "${name}" does not exist here; there are: ${known.join(', ') || 'none'}; ${wayOn}`),
+  );
+}

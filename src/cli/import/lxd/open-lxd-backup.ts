@@ -1,0 +1,66 @@
+import type { Backup } from '../backup.ts';
+import { openContent, type Source } from '../open-content.ts';
+import { readText, type Entry } from '../tar/entry.ts';
+import { readEntries } from '../tar/read-entries.ts';
+import { findLayout } from './layout.ts';
+import { mostYamlBytes, parseLxdIndex, type LxdIndex } from './parse-index.ts';
+import { receiveStreams, requireReceiver } from './receive-streams.ts';
+import { splitDisks } from './split-disks.ts';
+
+export const lxdIndexEntry = 'backup/index.yaml';
+
+/** What `lxc export`, `incus export` and their `storage volume export` write. */
+export async function openLxdBackup(source: Source, indexText: string): Promise<Backup> {
+  const index = await completeIndex(source, indexText);
+  const { instance, volume, snapshots, optimizedFor, type } = index;
+  const hasTpm = Object.values(instance?.expanded_devices ?? {}).some((device) => device['type'] === 'tpm');
+  const isStateful = snapshots.some(({ stateful }) => stateful === true);
+  return {
+    what: 'an export of LXD or Incus',
+    instance,
+    volume,
+    snapshots,
+    left: [
+      ...(type === 'virtual-machine' ? ['the variables of its UEFI firmware'] : []),
+      ...(hasTpm ? ['what its TPM holds'] : []),
+      ...(isStateful ? ['the memory in its stateful snapshots'] : []),
+    ],
+    async read(reading) {
+      const receiver = optimizedFor === undefined ? undefined : requireReceiver(index);
+      await using content = await openContent({ ...source, tell: reading.tell });
+      const entries = withoutIndex(readEntries(content.reader));
+      const plain =
+        receiver === undefined
+          ? entries
+          : receiveStreams(
+              { ...reading, receiver, layout: findLayout(index), signal: source.signal },
+              entries,
+            );
+      return await splitDisks(index, plain, reading);
+    },
+  };
+}
+
+async function* withoutIndex(entries: AsyncIterable<Entry>): AsyncGenerator<Entry> {
+  let count = 0;
+  for await (const entry of entries) {
+    if (entry.name !== lxdIndexEntry) yield entry;
+    else if (++count > 1) throw new Error(`it has ${lxdIndexEntry} twice`);
+  }
+}
+
+/** Older exports say what the instance is only on its disk, which takes one more pass. */
+async function completeIndex(source: Source, text: string): Promise<LxdIndex> {
+  const index = parseLxdIndex(text);
+  if (index.instance !== undefined || index.volume !== undefined) return index;
+  await using content = await openContent(source);
+  const wanted = `${findLayout(index).folders.get('') ?? ''}/backup.yaml`;
+  for await (const entry of readEntries(content.reader)) {
+    if (entry.name !== wanted) continue;
+    const whole = parseLxdIndex(text, await readText(entry, mostYamlBytes));
+    if (whole.instance !== undefined) return whole;
+  }
+  throw new Error(
+    'it does not say what the instance is; export it with LXD 5.0 or later, or without --optimized-storage',
+  );
+}

@@ -1,0 +1,129 @@
+import { isRecord } from '../../../base/is-record.ts';
+import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, Values } from '../../lxd/lxd-objects.ts';
+import { parseYaml } from '../../yaml.ts';
+import { showText } from '../tar/entry.ts';
+import type { IdRange } from '../tar/owners.ts';
+
+export interface LxdIndex {
+  readonly type: 'container' | 'custom' | 'virtual-machine';
+  /** The storage driver whose streams it holds; absent where it holds files. */
+  readonly optimizedFor?: string | undefined;
+  /** Neither is there where the index is older than LXD 5.0: then `backup.yaml` on the disk has them. */
+  readonly instance?: LxdInstance | undefined;
+  readonly volume?: LxdVolume | undefined;
+  readonly snapshots: readonly LxdSnapshot[];
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export const mostYamlBytes = 16 * 1024 ** 2;
+const mostSnapshots = 10_000;
+
+/** Versions 1 and 2. `backupYaml` stands in for a `config` that the index lacks. */
+export function parseLxdIndex(text: string, backupYaml?: string): LxdIndex {
+  const index = parseFields(text, 'index.yaml');
+  const config =
+    backupYaml === undefined ? fieldsOf(index['config']) : parseFields(backupYaml, 'backup.yaml');
+  const version = textOf(config['version']);
+  if (!['', '0', '1', '2'].includes(version))
+    throw new Error(`its index has version ${showText(version)}, and this release reads 1 and 2`);
+  const type = textOf(index['type']) || 'container';
+  if (type !== 'container' && type !== 'virtual-machine' && type !== 'custom')
+    throw new Error(`it holds a ${showText(type)}, which is not served`);
+  const name = textOf(index['name']);
+  const optimizedFor = index['optimized'] === true ? textOf(index['backend']) : undefined;
+  if (type === 'custom') {
+    const volume = config['volume'] ?? listOf(config['volumes'])[0];
+    const snapshots = readSnapshots(index, config['volume_snapshots'] ?? fieldsOf(volume)['snapshots']);
+    const contentType = textOf(fieldsOf(volume)['content_type']);
+    return {
+      type,
+      optimizedFor,
+      snapshots,
+      volume: { ...readDescribed(volume, name), content_type: contentType },
+    };
+  }
+  const said = config['instance'] ?? config['container'];
+  const instance = isRecord(said) ? { ...readInstance(said, name), type } : undefined;
+  return { type, optimizedFor, instance, snapshots: readSnapshots(index, config['snapshots']) };
+}
+
+/** Neither program writes aliases, with which a few lines could name billions. */
+export function parseFields(text: string, file: string): Fields {
+  try {
+    return fieldsOf(parseYaml(text, { maxAliases: 0 }));
+  } catch (error) {
+    const [why = ''] = String(error instanceof Error ? error.message : error).split('\n', 1);
+    throw new Error(`${file} is not the YAML of LXD or Incus`, { cause: showText(why) });
+  }
+}
+
+function readDescribed(value: unknown, name: string) {
+  const { description, config } = fieldsOf(value);
+  return { name, description: textOf(description), config: valuesOf(config) };
+}
+
+function readInstance(said: Fields, name: string): LxdInstance {
+  return {
+    ...readDescribed(said, name),
+    architecture: textOf(said['architecture']),
+    ephemeral: said['ephemeral'] === true,
+    profiles: listOf(said['profiles']).map(textOf),
+    devices: devicesOf(said['devices']),
+    expanded_config: valuesOf(said['expanded_config']),
+    expanded_devices: devicesOf(said['expanded_devices']),
+  };
+}
+
+/** The index names those that are in the file; the configuration may know of more. */
+function readSnapshots(index: Fields, described: unknown): readonly LxdSnapshot[] {
+  const names = listOf(index['snapshots']).map(textOf);
+  if (names.length > mostSnapshots) throw new Error(`it has more than ${mostSnapshots} snapshots`);
+  if (new Set(names).size < names.length || names.some((name) => !/^[^/]+$/.test(name)))
+    throw new Error('its index names a snapshot twice, or by what is no name');
+  const known = new Map(
+    listOf(described).map((one) => [textOf(fieldsOf(one)['name']).split('/').at(-1), one]),
+  );
+  return names.map((name) => {
+    const said = fieldsOf(known.get(name));
+    const times = { created_at: textOf(said['created_at']), expires_at: textOf(said['expires_at']) };
+    return { ...readDescribed(said, name), ...times, stateful: said['stateful'] === true };
+  });
+}
+
+/** By which the owners on that disk are shifted. */
+export function readIdRanges(config: Values | null | undefined): readonly IdRange[] {
+  const text = config?.['volatile.last_state.idmap'] ?? config?.['volatile.idmap.last'] ?? '';
+  const ranges = listOf(text === '' ? [] : JSON.parse(text)).map(fieldsOf);
+  // The kernel takes no more.
+  if (ranges.length > 680) throw new Error('its map of ids is too long');
+  return ranges.map(({ Isuid, Isgid, Hostid, Nsid, Maprange }) => {
+    const [hostId, insideId, count] = [Hostid, Nsid, Maprange].map((id) => {
+      if (typeof id === 'number' && id >>> 0 === id) return id;
+      throw new Error('its map of ids has a number that is none');
+    }) as [number, number, number]; // three were given
+    return { isUser: Isuid === true, isGroup: Isgid === true, hostId, insideId, count };
+  });
+}
+
+export function fieldsOf(value: unknown): Fields {
+  return isRecord(value) ? value : {};
+}
+
+export function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+export function textOf(value: unknown): string {
+  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
+    ? String(value)
+    : '';
+}
+
+function valuesOf(value: unknown): Values {
+  return Object.fromEntries(Object.entries(fieldsOf(value)).map(([key, one]) => [key, textOf(one)]));
+}
+
+function devicesOf(value: unknown): LxdDevices {
+  return Object.fromEntries(Object.entries(fieldsOf(value)).map(([name, one]) => [name, valuesOf(one)]));
+}

@@ -1,0 +1,101 @@
+import { diskFile, type Reading } from '../backup.ts';
+import { openSpool, spoolAll, type Range } from '../scratch-file.ts';
+import { createByteReader } from '../tar/byte-reader.ts';
+import { readText, showName, showText, type Entry } from '../tar/entry.ts';
+import { cleanName, readEntries } from '../tar/read-entries.ts';
+import { toBytes, type Layout } from './layout.ts';
+import { fieldsOf, listOf, mostYamlBytes, parseFields, textOf, type LxdIndex } from './parse-index.ts';
+import { openBtrfs, openZfs, type OpenReceiver } from './receivers.ts';
+
+interface Receiving extends Reading {
+  readonly receiver: OpenReceiver;
+  readonly layout: Layout;
+  readonly signal: AbortSignal;
+}
+
+const headerEntry = 'backup/optimized_header.yaml';
+const plainWay = 'export it without --optimized-storage';
+
+export function requireReceiver({ optimizedFor = '', type, volume }: LxdIndex): OpenReceiver {
+  if (optimizedFor !== 'btrfs' && optimizedFor !== 'zfs')
+    throw new Error(
+      `it holds streams of the driver "${showText(optimizedFor)}", which is not served; ${plainWay}`,
+    );
+  if (optimizedFor === 'zfs' && (type === 'virtual-machine' || volume?.content_type === 'block'))
+    throw new Error(`it holds streams of ZFS volumes (zvols), which are not served; ${plainWay}`);
+  if (process.getuid?.() !== 0)
+    throw new Error(
+      `it holds streams of ${optimizedFor}, which only root can read, on a host with its tools; or ${plainWay}`,
+    );
+  return optimizedFor === 'zfs' ? openZfs : openBtrfs;
+}
+
+/** Makes of the entries of an optimized export those of a plain one. No stream is received unless the archive is whole. */
+export async function* receiveStreams(
+  { receiver, layout, leaveOut, tell, signal }: Receiving,
+  entries: AsyncIterable<Entry>,
+): AsyncGenerator<Entry> {
+  await using spool = await openSpool();
+  const streams = new Map<string, Range>();
+  let header = '{}';
+  for await (const entry of entries) {
+    if (entry.name === headerEntry) header = await readText(entry, mostYamlBytes);
+    else if (entry.type !== 'file' || !entry.name.endsWith('.bin')) yield entry;
+    else if (streams.has(entry.name)) throw new Error(`it has ${showName(entry.name)} twice`);
+    else if (streams.size === mostStreams) throw new Error(`it has more than ${mostStreams} streams`);
+    else streams.set(entry.name, await spoolAll(spool, bytesOf(entry)));
+  }
+  const nested = listNested(header);
+  await using scratch = await receiver(signal);
+  for (const [disk, folder] of layout.folders) {
+    for (const path of ['', ...(nested.get(disk) ?? [])]) {
+      const name = nameStream(folder, path);
+      const range = streams.get(name);
+      if (range === undefined) throw new Error(`it lacks ${showName(name)}`);
+      streams.delete(name);
+      tell(`receiving ${showName(name)}`);
+      const tree = scratch.receive(spool.read([range]));
+      try {
+        for await (const entry of readEntries(createByteReader(tree)))
+          yield place(entry, folder, path, layout);
+      } finally {
+        await tree.return(undefined);
+      }
+    }
+  }
+  for (const name of streams.keys()) leaveOut('streams that belong to none of its disks', showName(name));
+}
+
+const mostStreams = 100_000;
+
+async function* bytesOf({ content }: Entry): AsyncGenerator<Buffer> {
+  let end = 0;
+  for await (const { at, bytes } of content) {
+    // An archive that was packed anew may have holes in it.
+    for (; end < at; end += Math.min(at - end, 1024 ** 2)) yield Buffer.alloc(Math.min(at - end, 1024 ** 2));
+    yield bytes;
+    end += bytes.length;
+  }
+}
+
+/** Subvolumes within a disk, such as Docker makes, each after those that it lies in. */
+function listNested(header: string): ReadonlyMap<string, readonly string[]> {
+  const all = listOf(parseFields(header, 'optimized_header.yaml')['subvolumes']).map(fieldsOf);
+  const byDisk = Map.groupBy(all, ({ snapshot }) => textOf(snapshot));
+  const pathsOf = (some: typeof all) => some.map(({ path }) => cleanName(toBytes(textOf(path))));
+  return new Map([...byDisk].map(([disk, some]) => [disk, pathsOf(some).filter(Boolean).toSorted()]));
+}
+
+function nameStream(folder: string, path: string): string {
+  return path === '' ? `${folder}.bin` : `${folder}_${path.replaceAll('-', '--').replaceAll('/', '-')}.bin`;
+}
+
+function place(entry: Entry, folder: string, path: string, { isBlock }: Layout): Entry {
+  if (isBlock && path === '' && entry.name === diskFile) return { ...entry, name: `${folder}.img` };
+  const below = (name: string): string => [folder, path, name].filter(Boolean).join('/');
+  return {
+    ...entry,
+    name: below(entry.name),
+    target: entry.type === 'link' ? below(entry.target) : entry.target,
+  };
+}

@@ -1,0 +1,65 @@
+import { basename } from 'node:path';
+import { detectDisk } from '../../api/disk-format.ts';
+import { UsageError } from '../usage-error.ts';
+import type { Backup } from './backup.ts';
+import { lxdIndexEntry, openLxdBackup } from './lxd/open-lxd-backup.ts';
+import { mostYamlBytes } from './lxd/parse-index.ts';
+import { openContent, type Source } from './open-content.ts';
+import { openMachineDisk } from './open-machine-disk.ts';
+import { openFiles, openRootFileSystem, openVzdump, pctConfigEntry } from './open-tarball.ts';
+import { readText, type Entry } from './tar/entry.ts';
+import { isTarHeader } from './tar/header-fields.ts';
+import { readEntries } from './tar/read-entries.ts';
+
+const refusals: readonly (readonly [RegExp, string])[] = [
+  [
+    /^VMA\0/,
+    'it is the dump of a virtual machine of Proxmox; there "vma extract" makes raw disks of it, and those can be imported',
+  ],
+  [
+    /^# Disk DescriptorFile/,
+    'it only names the files that hold a disk, which are not followed; import the file NAME-flat.vmdk, or what "qemu-img convert -O qcow2" makes of a disk that you trust',
+  ],
+  [/^conectix/, 'the format VHD is not served; "qemu-img convert -f vpc -O qcow2" makes a disk that is'],
+];
+
+/** Says by its first bytes what a file is. Undefined: an export of our own. */
+export async function openBackup(source: Source, wanted: 'instance' | 'volume'): Promise<Backup | undefined> {
+  try {
+    return await recognise(source, wanted);
+  } catch (cause) {
+    source.signal.throwIfAborted();
+    throw cause instanceof UsageError ? cause : new UsageError(`cannot import ${source.file}`, { cause });
+  }
+}
+
+async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise<Backup | undefined> {
+  const name = basename(source.file).replace(
+    /(\.(tar|t?[gx]z|bz2|lzma|lz4|lzo|zst|squashfs|qcow2|raw|img|vmdk|vhdx|vdi))+$/i,
+    '',
+  );
+  await using content = await openContent(source);
+  const head = await content.reader.peek(512);
+  if (!isTarHeader(head)) {
+    const format = detectDisk(head);
+    if (format !== undefined) return openMachineDisk(source, name, format);
+    const [, why] = refusals.find(([mark]) => mark.test(head.toString('latin1'))) ?? [];
+    throw new Error(why ?? 'it is neither a tar archive nor a disk with a partition table, or it is damaged');
+  }
+  const first = await findTelling(readEntries(content.reader), content.compression === 'squashfs');
+  if (first?.name === lxdIndexEntry) return await openLxdBackup(source, await readText(first, mostYamlBytes));
+  if (first?.name === pctConfigEntry) return openVzdump(source, name, await readText(first, 1024 ** 2));
+  if (!/^backup\/(disk|index\.json|snapshots\/[^/]+)$/.test(first?.name ?? ''))
+    return wanted === 'instance' ? openRootFileSystem(source, name) : openFiles(source, name);
+  if (content.compression === undefined) return undefined;
+  throw new Error(`it is an export of Muster in ${content.compression}; take that compression off first`);
+}
+
+/** All these programs begin with a file that says what the rest is. A squashfs is sorted by name, though. */
+async function findTelling(entries: AsyncIterable<Entry>, isSorted: boolean): Promise<Entry | undefined> {
+  for await (const entry of entries) {
+    const isOnTheWay = isSorted && entry.name.startsWith('backup/') && entry.name !== lxdIndexEntry;
+    if (entry.type !== 'directory' && !isOnTheWay) return entry;
+  }
+  return undefined;
+}

@@ -1,0 +1,90 @@
+import { open } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { UsageError } from '../usage-error.ts';
+import { readTool } from './read-tool.ts';
+import { readRange } from './scratch-file.ts';
+import { createByteReader, type ByteReader } from './tar/byte-reader.ts';
+import { isTarHeader } from './tar/header-fields.ts';
+
+/** A file of this host, without its compression. */
+export interface Content extends AsyncDisposable {
+  readonly compression: string | undefined;
+  /** Unknown where it is compressed. */
+  readonly sizeBytes: number | undefined;
+  readonly reader: ByteReader;
+}
+
+export interface Source {
+  readonly file: string;
+  readonly signal: AbortSignal;
+  /** Hears how far the reading is. */
+  readonly tell?: (how: string) => void;
+}
+
+const xz = ['xz', '-dc', '--memlimit=1GiB'];
+const compressions = [
+  { name: 'gzip', magic: /^1f8b08/, packageName: 'gzip', words: ['gzip', '-dc'] },
+  { name: 'bzip2', magic: /^425a68/, packageName: 'bzip2', words: ['bzip2', '-dc'] },
+  { name: 'xz', magic: /^fd377a585a00/, packageName: 'xz-utils', words: xz },
+  { name: 'lzma', magic: /^5d0000/, packageName: 'xz-utils', words: [...xz, '--format=lzma'] },
+  { name: 'zstd', magic: /^28b52ffd|^5.2a4d18/, packageName: 'zstd', words: ['zstd', '-dcq'] },
+  { name: 'lz4', magic: /^04224d18/, packageName: 'lz4', words: ['lz4', '-dcq'] },
+  { name: 'lzo', magic: /^894c5a4f00/, packageName: 'lzop', words: ['lzop', '-dc'] },
+  {
+    name: 'squashfs',
+    magic: /^68737173/,
+    packageName: 'squashfs-tools-ng',
+    words: ['sqfs2tar', '--no-skip'],
+  },
+] as const;
+
+export async function openContent({ file, signal, tell }: Source): Promise<Content> {
+  const { handle, sizeBytes, start } = await openFile(file);
+  const hex = start.toString('hex', 0, 8);
+  const compression = isTarHeader(start) ? undefined : compressions.find(({ magic }) => magic.test(hex));
+  async function* count(chunks: AsyncIterable<Buffer>, say: (bytes: number) => string) {
+    let doneBytes = 0;
+    for await (const chunk of chunks) {
+      signal.throwIfAborted();
+      tell?.(say((doneBytes += chunk.length)));
+      yield chunk;
+    }
+  }
+  const read = (): AsyncGenerator<Buffer> => {
+    const whole = readRange(handle, { start: 0, end: sizeBytes });
+    const input = count(whole, (bytes) => `${Math.floor((100 * bytes) / sizeBytes)} %`);
+    if (compression === undefined) return input;
+    if (compression.name !== 'squashfs') return readTool({ ...compression, input }, signal);
+    // It moves about in the file by itself.
+    const output = readTool({ ...compression, words: [...compression.words, resolve(file)] }, signal);
+    return count(output, (bytes) => `${Math.floor(bytes / 1024 ** 2)} MiB`);
+  };
+  const chunks = read();
+  return {
+    compression: compression?.name,
+    sizeBytes: compression === undefined ? sizeBytes : undefined,
+    reader: createByteReader(chunks),
+    async [Symbol.asyncDispose]() {
+      await chunks.return(undefined);
+      await handle.close();
+    },
+  };
+}
+
+async function openFile(file: string) {
+  let handle;
+  try {
+    handle = await open(file);
+    const found = await handle.stat();
+    if (!found.isFile()) throw new Error('it is no plain file');
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(512), { position: 0 });
+    return { handle, sizeBytes: found.size, start: buffer.subarray(0, bytesRead) };
+  } catch (cause) {
+    await handle?.close();
+    throw new UsageError(`cannot read ${file}`, { cause });
+  }
+}
+
+export async function* readRest(reader: ByteReader): AsyncGenerator<Buffer> {
+  for (let bytes; (bytes = await reader.some(Infinity)) !== undefined;) yield bytes;
+}

@@ -1,0 +1,48 @@
+import { createReadStream } from 'node:fs';
+import type { DiskFormat } from '../../api/disk-format.ts';
+import { diskFile, packMetadata, spooledDisk, type Backup, type Disk, type Reading } from './backup.ts';
+import { openContent, readRest, type Source } from './open-content.ts';
+import { spoolAll } from './scratch-file.ts';
+import type { ByteReader } from './tar/byte-reader.ts';
+import { describeFile, type Piece } from './tar/entry.ts';
+import { createTreeWriter } from './tree-writer.ts';
+
+/** A raw disk is sent without its holes. Other formats go as they are: qemu-img reads them in the jail of a member, and never here. */
+export function openMachineDisk(source: Source, name: string, format: DiskFormat): Backup {
+  async function readDisk({ spool, leaveOut, tell }: Reading): Promise<Disk> {
+    await using content = await openContent({ ...source, tell });
+    if (format !== 'raw') {
+      if (content.compression === undefined) return { open: () => createReadStream(source.file) };
+      const range = await spoolAll(spool, readRest(content.reader));
+      return { open: () => spool.read([range]) };
+    }
+    const writer = createTreeWriter(spool, leaveOut);
+    const sizeBytes = content.sizeBytes ?? (await measure({ ...source, tell }));
+    await writer.add(describeFile(diskFile, sizeBytes, readPieces(content.reader, sizeBytes)));
+    return spooledDisk(spool, await writer.end(), packMetadata({ architecture: 'x86_64' }));
+  }
+  return {
+    what: `a disk in the format ${format}`,
+    instance: { name, type: 'virtual-machine', profiles: ['default'] },
+    snapshots: [],
+    left: [],
+    read: async (reading) => new Map([['', await readDisk(reading)]]),
+  };
+}
+
+/** How long a compressed disk is, only its end says. */
+async function measure(source: Source): Promise<number> {
+  await using content = await openContent(source);
+  let sizeBytes = 0;
+  for await (const { length } of readRest(content.reader)) sizeBytes += length;
+  return sizeBytes;
+}
+
+async function* readPieces(reader: ByteReader, sizeBytes: number): AsyncGenerator<Piece> {
+  let at = 0;
+  for await (const bytes of readRest(reader)) {
+    yield { at, bytes };
+    at += bytes.length;
+  }
+  if (at !== sizeBytes) throw new Error('it has changed meanwhile');
+}

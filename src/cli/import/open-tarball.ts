@@ -1,0 +1,55 @@
+import { machine } from 'node:os';
+import type { LxdInstance } from '../lxd/lxd-objects.ts';
+import { packMetadata, spooledDisk, type Backup, type Disk, type Reading } from './backup.ts';
+import { within } from './lxd/layout.ts';
+import { openContent, type Source } from './open-content.ts';
+import { parsePctConfig } from './parse-pct-config.ts';
+import type { Entry } from './tar/entry.ts';
+import { readEntries } from './tar/read-entries.ts';
+import { createTreeWriter } from './tree-writer.ts';
+
+export const pctConfigEntry = 'etc/vzdump/pct.conf';
+
+/** What `vzdump` writes of a container. */
+export function openVzdump(source: Source, name: string, pctConfig: string): Backup {
+  const { instance, left } = parsePctConfig(pctConfig, name);
+  const read = (reading: Reading) =>
+    readTree(source, reading, instance, ({ name: path }) => {
+      if (path === 'etc/vzdump/pct.fw') reading.leaveOut('the rules of its firewall', 'pct.fw');
+      return within('etc/vzdump', path) === undefined;
+    });
+  return { what: 'a dump of Proxmox', instance, snapshots: [], left, read };
+}
+
+export function openRootFileSystem(source: Source, name: string): Backup {
+  const instance: LxdInstance = { name, profiles: ['default'] };
+  async function read(reading: Reading) {
+    const seen = { system: false };
+    const disks = await readTree(source, reading, instance, ({ name: path }) => {
+      if (path === 'metadata.yaml')
+        throw new Error('it is an image; for that there is "muster image import"');
+      seen.system ||= /^(usr\/)?s?bin(\/|$)/.test(path);
+      return true;
+    });
+    if (seen.system) return disks;
+    throw new Error('it is no export, and no root file system: it has neither bin nor sbin at its top');
+  }
+  return { what: 'a root file system', instance, snapshots: [], left: [], read };
+}
+
+export function openFiles(source: Source, name: string): Backup {
+  const read = (reading: Reading) => readTree(source, reading, {}, () => true);
+  return { what: 'an archive of files', volume: { name }, snapshots: [], left: [], read };
+}
+
+async function readTree(
+  source: Source,
+  { spool, leaveOut, tell }: Reading,
+  { architecture = machine() }: Pick<LxdInstance, 'architecture'>,
+  isWanted: (entry: Entry) => boolean,
+): Promise<ReadonlyMap<string, Disk>> {
+  await using content = await openContent({ ...source, tell });
+  const writer = createTreeWriter(spool, leaveOut);
+  for await (const entry of readEntries(content.reader)) if (isWanted(entry)) await writer.add(entry);
+  return new Map([['', spooledDisk(spool, await writer.end(), packMetadata({ architecture }))]]);
+}

@@ -1,0 +1,48 @@
+import { spawn } from 'node:child_process';
+import { pipeline } from 'node:stream/promises';
+import { showText } from './tar/entry.ts';
+
+export interface Tool {
+  readonly words: readonly string[];
+  /** Of Debian. */
+  readonly packageName: string;
+  readonly input?: AsyncIterable<Buffer>;
+}
+
+const mostSaidChars = 500;
+
+/** What a program of this host prints. Fails at the end with what it has said; it is killed when nobody reads on. */
+export async function* readTool(
+  { words, packageName, input }: Tool,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const [program = '', ...args] = words;
+  const child = spawn(program, args, { signal, killSignal: 'SIGKILL' });
+  let said = '';
+  let failure: Error | undefined;
+  child.stderr.on('data', (chunk: Buffer) => (said = `${said}${chunk.toString()}`.slice(-mostSaidChars)));
+  child.once('error', (cause) => {
+    failure = new Error(`it takes the program ${program}, of the package ${packageName}`, { cause });
+  });
+  const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
+  async function* feed(): AsyncGenerator<Buffer> {
+    try {
+      yield* input ?? [];
+    } catch (cause) {
+      // The program would take it for the end.
+      if (!child.stdin.destroyed) failure ??= new Error(`feeding ${program}`, { cause });
+    }
+  }
+  // Where it stops reading, its exit code says why.
+  const fed = pipeline(feed, child.stdin).catch(() => undefined);
+  try {
+    yield* child.stdout as AsyncIterable<Buffer>;
+    const code = await ended;
+    signal.throwIfAborted();
+    if (failure !== undefined) throw failure;
+    if (code !== 0) throw new Error(showText(said.trim().replaceAll('\n', '; ')) || `${program} has failed`);
+  } finally {
+    child.kill('SIGKILL');
+    await Promise.all([ended, fed]);
+  }
+}

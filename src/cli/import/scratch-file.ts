@@ -1,0 +1,71 @@
+import { constants, open, statfs, type FileHandle } from 'node:fs/promises';
+
+/** Not /tmp, which is memory on many systems. */
+export const scratchFolder = process.env['TMPDIR'] || '/var/tmp';
+
+const keptFreeBytes = 256 * 1024 ** 2;
+const chunkBytes = 1024 ** 2;
+/** O_TMPFILE, for which Node has no name. */
+const withoutName = 0o20_000_000 | constants.O_DIRECTORY;
+
+/** It never has a name, so nothing is left of it however this program ends. */
+export function openScratchFile(): Promise<FileHandle> {
+  return open(scratchFolder, withoutName | constants.O_RDWR, 0o600).catch((cause: unknown) => {
+    throw new Error(`making a temporary file in ${scratchFolder}; TMPDIR names another folder`, { cause });
+  });
+}
+
+/** An archive may hold far more than it seems to, and must not fill this host. */
+export async function requireRoom(): Promise<number> {
+  const { bavail, bsize } = await statfs(scratchFolder);
+  const roomBytes = bavail * bsize - keptFreeBytes;
+  if (roomBytes > 0) return roomBytes;
+  throw new Error(`${scratchFolder} has no room for what it holds; TMPDIR names another folder`);
+}
+
+export interface Range {
+  readonly start: number;
+  readonly end: number;
+}
+
+export async function* readRange(file: FileHandle, { start, end }: Range): AsyncGenerator<Buffer> {
+  for (let at = start; at < end;) {
+    const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(Math.min(chunkBytes, end - at)), {
+      position: at,
+    });
+    if (bytesRead === 0) return;
+    yield buffer.subarray(0, bytesRead);
+    at += bytesRead;
+  }
+}
+
+/** One scratch file, which holds what is to be sent until all of the archive has been found whole. */
+export interface Spool extends AsyncDisposable {
+  append(bytes: Buffer): Promise<Range>;
+  read(ranges: readonly Range[]): AsyncGenerator<Buffer>;
+}
+
+export async function openSpool(): Promise<Spool> {
+  const file = await openScratchFile();
+  let [end, checkedEnd] = [0, 0];
+  return {
+    async append(bytes) {
+      if (end >= checkedEnd) checkedEnd = end + Math.min(await requireRoom(), 64 * chunkBytes);
+      await file.appendFile(bytes);
+      end += bytes.length;
+      return { start: end - bytes.length, end };
+    },
+    async *read(ranges) {
+      for (const range of ranges) yield* readRange(file, range);
+    },
+    [Symbol.asyncDispose]: () => file.close(),
+  };
+}
+
+/** Keeps bytes as they are. Nothing else may be appended meanwhile. */
+export async function spoolAll(spool: Spool, chunks: AsyncIterable<Buffer>): Promise<Range> {
+  const { start } = await spool.append(Buffer.alloc(0));
+  let end = start;
+  for await (const chunk of chunks) ({ end } = await spool.append(chunk));
+  return { start, end };
+}

@@ -1,0 +1,48 @@
+/** A stream, taken in portions. */
+export interface ByteReader {
+  /** What comes next, without taking it; less only at the end. */
+  peek(count: number): Promise<Buffer>;
+  /** At least one byte and at most so many; undefined at the end. */
+  some(most: number): Promise<Buffer | undefined>;
+  /** Fails where there are fewer. */
+  exactly(count: number): Promise<Buffer>;
+}
+
+export function cutOff(): Error {
+  return new Error('it is cut off');
+}
+
+export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {
+  let held: Buffer = Buffer.alloc(0);
+  const peek = async (count: number): Promise<Buffer> => {
+    while (held.length < count) {
+      const next = await chunks.next();
+      if (next.done === true) break;
+      held = held.length === 0 ? next.value : Buffer.concat([held, next.value]);
+    }
+    return held.subarray(0, count);
+  };
+  const take = (count: number): Buffer => {
+    const taken = held.subarray(0, count);
+    held = held.subarray(count);
+    return taken;
+  };
+  return {
+    peek,
+    some: async (most) => ((await peek(1)).length === 0 ? undefined : take(most)),
+    async exactly(count) {
+      if ((await peek(count)).length < count) throw cutOff();
+      return take(count);
+    },
+  };
+}
+
+const zeros = Buffer.alloc(1024 * 1024);
+
+export function isZero(bytes: Buffer): boolean {
+  for (let at = 0; at < bytes.length; at += zeros.length) {
+    const part = bytes.subarray(at, at + zeros.length);
+    if (!part.equals(zeros.subarray(0, part.length))) return false;
+  }
+  return true;
+}

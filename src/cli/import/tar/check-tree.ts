@@ -1,0 +1,37 @@
+import { showName, type Entry } from './entry.ts';
+
+/** Of all names of one tree, which are held in memory. */
+const mostNameBytes = 1024 ** 3;
+const bytesBesideName = 100;
+
+/**
+ * Answers a function that fails for an entry which no tree of files could have had. A member unpacks without rights and
+ * would come to no harm, but what it made of such an archive would be anybody's guess.
+ */
+export function createTreeCheck(): (entry: Pick<Entry, 'name' | 'target' | 'type'>) => void {
+  const isDirectory = new Map([['', true]]);
+  let heldBytes = 0;
+  const remember = (name: string, value: boolean): void => {
+    heldBytes += name.length + bytesBesideName;
+    if (heldBytes > mostNameBytes) throw new Error(`it has more than ${isDirectory.size} files in one tree`);
+    // A part of a string would keep all of that alive.
+    isDirectory.set(Buffer.from(name, 'latin1').toString('latin1'), value);
+  };
+  return ({ name, target, type }) => {
+    const known = isDirectory.get(name);
+    if (known === true && type === 'directory') return;
+    if (name === '') throw new Error('its root is no directory');
+    if (known !== undefined) throw new Error(`it has ${showName(name)} twice`);
+    if (type === 'link' && isDirectory.get(target) !== false)
+      throw new Error(`${showName(name)} is a hard link to ${showName(target)}, which is no file before it`);
+    let parent = parentOf(name);
+    for (; !isDirectory.has(parent); parent = parentOf(parent)) remember(parent, true);
+    if (isDirectory.get(parent) === false)
+      throw new Error(`${showName(name)} lies below ${showName(parent)}, which is no directory`);
+    remember(name, type === 'directory');
+  };
+}
+
+function parentOf(name: string): string {
+  return name.slice(0, Math.max(0, name.lastIndexOf('/')));
+}

@@ -1,0 +1,59 @@
+/** The letters are those of the format. */
+export const entryTypes = {
+  file: '0',
+  link: '1',
+  symlink: '2',
+  char: '3',
+  block: '4',
+  directory: '5',
+  fifo: '6',
+} as const;
+
+/** Names and values of attributes are bytes, one in each character: they need not be UTF-8. */
+export interface Entry {
+  /** Without "./" before it or "/" at either end; the top is "". */
+  readonly name: string;
+  readonly type: keyof typeof entryTypes;
+  /** Of a link, written as a name is; of a symlink, as it is. */
+  readonly target: string;
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  /** Seconds, perhaps with a fraction. */
+  readonly mtime: string;
+  readonly isWhiteout: boolean;
+  /** What else is said of it, by the keywords of pax: attributes and ACLs. */
+  readonly records: ReadonlyMap<string, string>;
+  /** With its holes. */
+  readonly sizeBytes: number;
+  /** In order. What lies between them is zero. It can be read until the next entry is asked for. */
+  readonly content: AsyncIterable<Piece> | Iterable<Piece>;
+}
+
+export interface Piece {
+  readonly at: number;
+  readonly bytes: Buffer;
+}
+
+/** For what is a file in the archive that we make, and was none in the one that we read. */
+export function describeFile(name: string, sizeBytes: number, content: Entry['content']): Entry {
+  const owner = { mode: 0o600, uid: 0, gid: 0, mtime: '0', records: new Map<string, string>() };
+  return { name, type: 'file', target: '', isWhiteout: false, ...owner, sizeBytes, content };
+}
+
+/** A name for a terminal, which must not obey it. */
+export function showName(name: string): string {
+  return showText(Buffer.from(name.slice(0, 200), 'latin1').toString());
+}
+
+export function showText(text: string): string {
+  return text.replaceAll(/\p{C}/gu, '?');
+}
+
+/** Of a file that says something about the rest. */
+export async function readText({ name, sizeBytes, content }: Entry, mostBytes: number): Promise<string> {
+  if (sizeBytes > mostBytes) throw new Error(`${showName(name)} has more than ${mostBytes} bytes`);
+  const whole = Buffer.alloc(sizeBytes);
+  for await (const { at, bytes } of content) bytes.copy(whole, at);
+  return whole.toString();
+}

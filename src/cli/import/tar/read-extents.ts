@@ -1,0 +1,75 @@
+import { tarBlockBytes } from '../../../base/tar.ts';
+import type { ByteReader } from './byte-reader.ts';
+import { damaged, readCount, readNumber } from './header-fields.ts';
+
+/** A part of a file that is no hole. */
+export interface Extent {
+  readonly at: number;
+  readonly lengthBytes: number;
+}
+
+export interface Layout {
+  readonly sizeBytes: number;
+  readonly extents: readonly Extent[];
+}
+
+const mostExtents = 4_000_000;
+
+/** Where the stored bytes of a file belong. Takes from the archive what says so. */
+export async function readLayout(
+  reader: ByteReader,
+  header: Buffer,
+  records: ReadonlyMap<string, string>,
+  storedBytes: number,
+): Promise<Layout> {
+  if (header.toString('latin1', 156, 157) === 'S')
+    return check(readNumber(header, 483, 12), await readGnuMap(reader, header), storedBytes);
+  if (records.get('GNU.sparse.major') === '1') {
+    const { extents, mapBytes } = await readPaxMap(reader);
+    return check(readCount(records.get('GNU.sparse.realsize') ?? ''), extents, storedBytes - mapBytes);
+  }
+  if (records.has('GNU.sparse.size'))
+    throw new Error('it has sparse files in the format 0.0 or 0.1 of GNU tar, which is not served');
+  return { sizeBytes: storedBytes, extents: [{ at: 0, lengthBytes: storedBytes }] };
+}
+
+function check(sizeBytes: number, extents: readonly Extent[], storedBytes: number): Layout {
+  let [end, sum] = [0, 0];
+  for (const { at, lengthBytes } of extents) {
+    if (at < end || lengthBytes < 0) throw damaged('the parts of a sparse file overlap');
+    end = at + lengthBytes;
+    sum += lengthBytes;
+  }
+  if (end > sizeBytes || sum !== storedBytes) throw damaged('the parts of a sparse file do not add up');
+  return { sizeBytes, extents };
+}
+
+async function readGnuMap(reader: ByteReader, header: Buffer): Promise<readonly Extent[]> {
+  const extents: Extent[] = [];
+  for (let map = header.subarray(386, 483); extents.length < mostExtents;) {
+    for (let at = 0; at + 24 < map.length && map[at + 12] !== 0; at += 24)
+      extents.push({ at: readNumber(map, at, 12), lengthBytes: readNumber(map, at + 12, 12) });
+    if (map.at(-1) === 0) return extents;
+    map = (await reader.exactly(tarBlockBytes)).subarray(0, 505);
+  }
+  throw new Error(`a sparse file has more than ${mostExtents} parts`);
+}
+
+/** Lines: how many parts there are, and then the place and the length of each. */
+async function readPaxMap(reader: ByteReader): Promise<{ extents: readonly Extent[]; mapBytes: number }> {
+  const numbers: number[] = [];
+  let [rest, mapBytes] = ['', 0];
+  while (numbers.length < 1 + 2 * (numbers[0] ?? 0)) {
+    if ((numbers[0] ?? 0) > mostExtents) throw new Error(`a sparse file has more than ${mostExtents} parts`);
+    if (rest.length > 20) throw damaged('the map of a sparse file is not whole');
+    const lines = (rest + (await reader.exactly(tarBlockBytes)).toString('latin1')).split('\n');
+    mapBytes += tarBlockBytes;
+    rest = lines.pop() ?? '';
+    numbers.push(...lines.map(readCount));
+  }
+  const extents = Array.from({ length: numbers[0] ?? 0 }, (_, index) => ({
+    at: numbers[1 + 2 * index] ?? 0,
+    lengthBytes: numbers[2 + 2 * index] ?? 0,
+  }));
+  return { extents, mapBytes };
+}

@@ -1,0 +1,94 @@
+import { readFileSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { tarEnd, tarPadding } from '../../base/tar.ts';
+import type { Range, Spool } from './scratch-file.ts';
+import { createTreeCheck } from './tar/check-tree.ts';
+import { showName, type Entry } from './tar/entry.ts';
+import { withoutHoles } from './tar/find-holes.ts';
+import { formatHeaders } from './tar/format-headers.ts';
+import { withAclsAsAttributes, type FindId } from './tar/owners.ts';
+
+/** Packs files as members unpack them. Nothing of them becomes a file of this host. */
+export interface TreeWriter {
+  add(entry: Entry): Promise<void>;
+  /** Where the gzipped tarball is in the spool. */
+  end(): Promise<readonly Range[]>;
+}
+
+/** Hears of what is left out: what kind of thing, and which. */
+export type LeaveOut = (what: string, example: string) => void;
+
+const batchBytes = 1024 ** 2;
+const compress = promisify(gzip);
+
+/** Each batch is gzipped by itself. So the header of a large file, which is known only behind it, can be put before it. */
+export function createTreeWriter(spool: Spool, leaveOut: LeaveOut): TreeWriter {
+  const ranges: Range[] = [];
+  const check = createTreeCheck();
+  let batch = { parts: [] as Uint8Array[], sizeBytes: 0 };
+  const store = async (bytes: Buffer): Promise<Range> => spool.append(await compress(bytes, { level: 1 }));
+  const flush = async (): Promise<void> => {
+    if (batch.sizeBytes > 0) ranges.push(await store(Buffer.concat(batch.parts)));
+    batch = { parts: [], sizeBytes: 0 };
+  };
+  const write = async (bytes: Uint8Array): Promise<void> => {
+    batch.parts.push(bytes);
+    batch.sizeBytes += bytes.length;
+    if (batch.sizeBytes >= batchBytes) await flush();
+  };
+  return {
+    async add(given) {
+      const entry = keepServed(given, leaveOut);
+      if (entry === undefined) return;
+      check(entry);
+      const extents: { at: number; lengthBytes: number }[] = [];
+      if (entry.sizeBytes <= batchBytes) {
+        const parts = [];
+        for await (const part of withoutHoles(entry, extents)) parts.push(part);
+        await write(Buffer.concat([formatHeaders(entry, extents), ...parts]));
+      } else {
+        await flush();
+        const place = ranges.length;
+        for await (const part of withoutHoles(entry, extents)) await write(part);
+        ranges.splice(place, 0, await store(formatHeaders(entry, extents)));
+      }
+      await write(tarPadding(extents.at(-1)?.lengthBytes ?? 0));
+    },
+    async end() {
+      await write(tarEnd);
+      await flush();
+      return ranges;
+    },
+  };
+}
+
+/** Root of a user namespace may make neither device nodes nor trusted attributes. Those of /dev nobody misses. */
+function keepServed(entry: Entry, leaveOut: LeaveOut): Entry | undefined {
+  const { name, type, isWhiteout, records } = entry;
+  if ((type === 'char' || type === 'block') && !isWhiteout) {
+    if (!name.startsWith('dev/')) leaveOut('device nodes', `/${showName(name)}`);
+    return undefined;
+  }
+  if (records.size === 0) return entry;
+  const kept = new Map([...records].filter(([key]) => !key.startsWith('SCHILY.xattr.trusted.')));
+  if (kept.size < records.size) leaveOut('attributes trusted.*', `of /${showName(name)}`);
+  return withAclsAsAttributes({ ...entry, records: kept }, findId, (rule) =>
+    leaveOut(
+      'rules of ACLs for names that this host does not know',
+      `${showName(rule)} of /${showName(name)}`,
+    ),
+  );
+}
+
+const ids = new Map<string, ReadonlyMap<string, number>>();
+
+/** As tar itself would. */
+const findId: FindId = (kind, name) => {
+  if (!ids.has(kind)) {
+    const lines = readFileSync(kind === 'user' ? '/etc/passwd' : '/etc/group', 'latin1').split('\n');
+    const rows = lines.map((line) => line.split(':'));
+    ids.set(kind, new Map(rows.map(([known = '', , id]) => [known, Number(id)])));
+  }
+  return ids.get(kind)?.get(name);
+};
