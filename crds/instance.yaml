@@ -107,10 +107,10 @@ spec:
               description: The instance that you want.
               type: object
               x-kubernetes-validations:
-                - rule: has(self.image) || self.?type.orValue('container') == 'virtual-machine' && !has(self.rebuild)
+                - rule: has(self.image) || (has(self.from) || has(self.renamedFrom) || self.?type.orValue('container') == 'virtual-machine') && !has(self.rebuild)
                   fieldPath: .image
                   reason: FieldValueRequired
-                  message: only a virtual machine can be without an image, and is not rebuilt then
+                  message: only a virtual machine, or what begins with another disk, can be without an image, and is not rebuilt then
                 - rule: "!self.?statefulStop.orValue(false) || self.?type.orValue('container') == 'virtual-machine'"
                   fieldPath: .statefulStop
                   message: only a virtual machine can be stopped with its memory
@@ -157,7 +157,7 @@ spec:
                   type: boolean
                 hold:
                   description: >-
-                    Set by a Transfer: it does not run, whatever running says, because its disk has not arrived from another cluster
+                    Set by a Transfer or by "muster adopt": it does not run, whatever running says, because its disk has not arrived from another cluster
                     or is leaving for one. Take it away only when you know that it does not run there.
                   type: string
                   minLength: 1
@@ -202,14 +202,14 @@ spec:
                   description: >-
                     What its root disk begins with, instead of the image: a Snapshot of the same namespace. The instance goes to
                     the member that has it, unless placement says otherwise. With a Transfer it begins empty, and gets its disk from
-                    another cluster. Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
+                    another cluster; with an Adoption from "muster adopt". Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
                   type: object
                   required: [kind, name]
                   properties:
                     kind:
                       description: The kind of that object.
                       type: string
-                      enum: [Snapshot, Transfer]
+                      enum: [Snapshot, Transfer, Adoption]
                     name:
                       description: Its name.
                       type: string

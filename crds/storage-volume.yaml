@@ -135,7 +135,7 @@ spec:
                 from:
                   description: >-
                     What it begins with: a Snapshot of another volume in the same namespace, in any pool of any member, or the
-                    files of an Image; with a Transfer it begins empty, and gets its files from another cluster.
+                    files of an Image; with a Transfer it begins empty, and gets its files from another cluster; with an Adoption from "muster adopt".
                     Used once, and cannot be changed. Default nothing. LXD: lxc storage volume copy.
                   type: object
                   required: [kind, name]
@@ -146,7 +146,7 @@ spec:
                     kind:
                       description: The kind of that object.
                       type: string
-                      enum: [Snapshot, Image, Transfer]
+                      enum: [Snapshot, Image, Transfer, Adoption]
                     name:
                       description: Its name.
                       type: string
@@ -154,7 +154,7 @@ spec:
                       maxLength: 253
                 hold:
                   description: >-
-                    Set by a Transfer: no instance runs with it, because its files have not arrived from another cluster or are
+                    Set by a Transfer or by "muster adopt": no instance runs with it, because its files have not arrived from another cluster or are
                     leaving for one.
                   type: string
                   minLength: 1

@@ -8,6 +8,7 @@ import { createImageStore, type ImageStore } from './image/image-store.ts';
 import { createLxcDriver } from './instance/lxc/lxc-driver.ts';
 import { readInstanceHost } from './instance/instance-host.ts';
 import type { InstanceDriver } from './instance/driver.ts';
+import type { Tell } from './jobs.ts';
 import type { Guard } from './lease/guard.ts';
 import { createProcessGuard } from './lease/process-guard.ts';
 import { createBridgeDriver } from './network/bridge/bridge-driver.ts';
@@ -26,6 +27,7 @@ import { createPoolFiles } from './storage/pool-files.ts';
 import { guardStorageDriver } from './storage/guard-driver.ts';
 import type { StorageDrivers } from './storage/locate-pool.ts';
 import { createZfsDriver } from './storage/zfs/zfs-driver.ts';
+import { fillFromFolder, type Filling } from './transfer/fill-from-folder.ts';
 import type { VirtualAddressDriver } from './virtual-address/driver.ts';
 import { createKeepalivedDriver } from './virtual-address/keepalived-driver.ts';
 import { readOnce } from '../base/read-once.ts';
@@ -67,6 +69,8 @@ export interface Host {
   /** Absent where networks are simulated. */
   readonly findObstacles?: FindObstacles;
   readonly places: HostPlaces;
+  /** Absent where volumes have no files. */
+  readonly fill?: (filling: Filling, tell: Tell, signal: AbortSignal) => Promise<boolean>;
   /** Absent where volumes have no owners. */
   readonly ids?: Pick<IdBook, 'release'>;
 }
@@ -91,6 +95,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     places,
     imageStore,
     ids,
+    fill: (...given) => fillFromFolder(trees, ...given),
     guard: createProcessGuard({ commands, clock, directory: places.instances }),
     virtualAddress: createKeepalivedDriver({ commands, clock, directory: places.virtualAddress }),
     bgp: new BgpSpeaker(commands, clock, places),

@@ -34,7 +34,7 @@ export interface InstanceSpec {
    */
   running?: boolean | undefined;
   /**
-   * Set by a Transfer: it does not run, whatever running says, because its disk has not arrived from another cluster or is leaving for one. Take it away only when you know that it does not run there.
+   * Set by a Transfer or by "muster adopt": it does not run, whatever running says, because its disk has not arrived from another cluster or is leaving for one. Take it away only when you know that it does not run there.
    */
   hold?: string | undefined;
   live?: InstanceLive | undefined;
@@ -135,13 +135,13 @@ export interface InstanceLive {
   uid?: string | undefined;
 }
 /**
- * What its root disk begins with, instead of the image: a Snapshot of the same namespace. The instance goes to the member that has it, unless placement says otherwise. With a Transfer it begins empty, and gets its disk from another cluster. Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
+ * What its root disk begins with, instead of the image: a Snapshot of the same namespace. The instance goes to the member that has it, unless placement says otherwise. With a Transfer it begins empty, and gets its disk from another cluster; with an Adoption from "muster adopt". Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
  */
 export interface InstanceFrom {
   /**
    * The kind of that object.
    */
-  kind: 'Snapshot' | 'Transfer';
+  kind: 'Snapshot' | 'Transfer' | 'Adoption';
   /**
    * Its name.
    */

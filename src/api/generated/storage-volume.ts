@@ -41,7 +41,7 @@ export interface StorageVolumeSpec {
   size?: string | undefined;
   from?: StorageVolumeFrom | undefined;
   /**
-   * Set by a Transfer: no instance runs with it, because its files have not arrived from another cluster or are leaving for one.
+   * Set by a Transfer or by "muster adopt": no instance runs with it, because its files have not arrived from another cluster or are leaving for one.
    */
   hold?: string | undefined;
   restore?: StorageVolumeRestore | undefined;
@@ -52,13 +52,13 @@ export interface StorageVolumeSpec {
   description?: string | undefined;
 }
 /**
- * What it begins with: a Snapshot of another volume in the same namespace, in any pool of any member, or the files of an Image; with a Transfer it begins empty, and gets its files from another cluster. Used once, and cannot be changed. Default nothing. LXD: lxc storage volume copy.
+ * What it begins with: a Snapshot of another volume in the same namespace, in any pool of any member, or the files of an Image; with a Transfer it begins empty, and gets its files from another cluster; with an Adoption from "muster adopt". Used once, and cannot be changed. Default nothing. LXD: lxc storage volume copy.
  */
 export interface StorageVolumeFrom {
   /**
    * The kind of that object.
    */
-  kind: 'Snapshot' | 'Image' | 'Transfer';
+  kind: 'Snapshot' | 'Image' | 'Transfer' | 'Adoption';
   /**
    * Its name.
    */

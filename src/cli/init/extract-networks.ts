@@ -15,7 +15,6 @@ const types: ReadonlyMap<string, Spec['type']> = new Map([
   ['physical', 'physical'],
   ['routed', 'routed'],
 ] as const);
-const instances = [`${defaultNamespace}/*`];
 
 /** In LXD a card names an interface of the host by itself. Here a Network does, and is made for each such card of the profiles. */
 export function extractNetworks({ networks, profiles }: Preseed): {
@@ -28,7 +27,7 @@ export function extractNetworks({ networks, profiles }: Preseed): {
     if (device['type'] !== 'nic' || nictype === undefined) return device;
     if (nictype === 'bridged' && networks.some(({ name }) => name === parent))
       return { ...rest, network: parent ?? '', ...(vlan === undefined ? {} : { vlan }) };
-    const spec = buildSpec(device, where);
+    const spec = describeParentNetwork(device, defaultNamespace, where);
     const name = nameOf([nictype, parent, vlan].filter((word) => word !== undefined).join('-'));
     const grants = [...(specs.get(name)?.grants ?? []), ...(spec.grants ?? [])];
     specs.set(name, { ...specs.get(name), ...spec, ...(grants.length === 0 ? {} : { grants }) });
@@ -47,7 +46,7 @@ export function extractNetworks({ networks, profiles }: Preseed): {
 }
 
 /** With what the card needs of it: who writes the preseed may write Networks. */
-function buildSpec(device: Values, where: string): Spec {
+export function describeParentNetwork(device: Values, namespace: string, where: string): Spec {
   const { nictype = '', parent, vlan } = device;
   const type = types.get(nictype);
   if (type === undefined)
@@ -61,11 +60,11 @@ function buildSpec(device: Values, where: string): Spec {
     type,
     ...(parent === undefined ? {} : { parent }),
     ...(vlan === undefined ? {} : { vlan: Number(vlan) }),
-    ...grantTo(device, type),
+    ...grantTo(device, type, [`${namespace}/*`]),
   };
 }
 
-function grantTo(device: Values, type: Spec['type']): Partial<Spec> {
+function grantTo(device: Values, type: Spec['type'], instances: string[]): Partial<Spec> {
   const listOf = (...keys: readonly string[]): string[] =>
     keys.flatMap((key) => device[key]?.match(/[^\s,]+/g) ?? []);
   const routes = (

@@ -45,6 +45,7 @@ import type { Surroundings } from '../../subresources/forward-request.ts';
 import { MemberConnections } from '../../subresources/member-connections.ts';
 import { createImageContent } from '../../subresources/image-content.ts';
 import { createRemoteImages } from '../../subresources/remote-images.ts';
+import { createFillSubresources } from '../../subresources/serve-fill.ts';
 import { createTransferSubresources } from '../../subresources/serve-transfer.ts';
 import { createSnapshotContent } from '../../subresources/snapshot-content.ts';
 import type { MemberContext } from './member-context.ts';
@@ -133,6 +134,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       }),
       createRemoteImages(context.clock),
       createNetworkState(serving),
+      ...createFillSubresources({ ...serving, findHost: () => held.host, findSurroundings }),
       ...createTransferSubresources({
         ...serving,
         findHost: () => held.host,

@@ -1,3 +1,4 @@
+import { cloudInitIdAnnotation } from '../../api/adoption.ts';
 import type { Instance, InstanceCloudInit } from '../../api/generated/instance.ts';
 
 /**
@@ -5,11 +6,13 @@ import type { Instance, InstanceCloudInit } from '../../api/generated/instance.t
  * everything anew, host keys included.
  */
 export function buildCloudSeed(
-  { name, uid = '' }: Pick<Instance['metadata'], 'name' | 'uid'>,
+  { annotations, name, uid = '' }: Pick<Instance['metadata'], 'annotations' | 'name' | 'uid'>,
   { userData, vendorData, networkConfig }: InstanceCloudInit,
 ): Readonly<Record<string, string>> {
+  const earlier = annotations?.[cloudInitIdAnnotation];
+  const id = earlier === undefined ? uid : JSON.stringify(earlier);
   return {
-    'meta-data': `instance-id: ${uid}\nlocal-hostname: ${name}\n`,
+    'meta-data': `instance-id: ${id}\nlocal-hostname: ${name}\n`,
     // Without this file there is no seed.
     'user-data': userData ?? '#cloud-config\n',
     ...(vendorData === undefined ? {} : { 'vendor-data': vendorData }),

@@ -1,3 +1,4 @@
+import { adoptionHold } from '../../api/adoption.ts';
 import { expandPresent } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { InstanceWorld } from './resolve-instance.ts';
@@ -7,6 +8,7 @@ export function findHold(
   instance: Instance,
   { getProfile, getVolume, isStandby }: Pick<InstanceWorld, 'getProfile' | 'getVolume' | 'isStandby'>,
 ): string | undefined {
+  if (instance.spec.hold === adoptionHold) return 'kept stopped by "muster adopt": its original may run';
   if (instance.spec.hold !== undefined) return 'kept stopped while its disk travels between clusters';
   if (isStandby === true) return 'kept stopped: its namespace is a standby';
   const held = [...expandPresent(instance, getProfile).devices.values()]

@@ -1,3 +1,4 @@
+import { beginsEmpty } from '../../api/adoption.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
@@ -184,7 +185,7 @@ async function findOrigin(
       message: `waits for ${spec.renamedFrom} to stop and hand over its disk`,
     };
   }
-  if (spec.from?.kind === 'Transfer' || (spec.from ?? spec.image) === undefined)
+  if (beginsEmpty(spec) || (spec.from ?? spec.image) === undefined)
     return { kind: 'found', from: { kind: 'nothing' }, digest: noImageDigest };
   if (spec.from === undefined) {
     const { image: name = '' } = spec;

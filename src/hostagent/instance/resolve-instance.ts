@@ -1,3 +1,4 @@
+import { cloudInitIdAnnotation } from '../../api/adoption.ts';
 import { bootSettings } from '../../api/defaults.ts';
 import { deviceId } from '../../api/device-names.ts';
 import { isHeld, isStopStateful } from '../../api/evacuation.ts';
@@ -118,7 +119,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   const { devices, missing } = resolveDevices(instance, expanded, world);
   const imageDigest = world.getImage(instance.spec.image ?? '')?.status?.digest;
   const cloudInit =
-    Object.keys(expanded.cloudInit).length === 0
+    Object.keys(expanded.cloudInit).length === 0 && instance.metadata.annotations?.[cloudInitIdAnnotation] === undefined
       ? undefined
       : buildCloudSeed(instance.metadata, expanded.cloudInit);
   const followed = new Map([...expanded.devices].filter(([, device]) => followsHost(device)));

@@ -11,6 +11,17 @@ export function withIds({ base, count }: IdMap, words: readonly string[]): Comma
   return { program: diskProgram, args: ['as', `${base}`, `${count}`, ...words] };
 }
 
+/** Has what `withBorrowed` shows, as its `rootfs/`. */
+export const borrowedFolder = '/run';
+
+/** The same command, which can read a folder as another process has it. */
+export function withBorrowed<T extends Pick<Command, 'args' | 'program'>>(
+  { pid, folder }: { readonly pid: number; readonly folder: string },
+  command: T,
+): T {
+  return { ...command, program: diskProgram, args: ['borrow', `${pid}`, folder, command.program, ...command.args] };
+}
+
 type Showing = readonly [command: Command, directory: string, stored: Pick<IdMap, 'base'>, shown: IdMap];
 
 /** The same command, to which files that belong to the ids from `stored` on belong to those of `shown`. */

@@ -124,16 +124,7 @@ export async function receiveFiles(
 ): Promise<void> {
   const { draft, source, snapshot, isFirst, isChanging, isUnrelated = false } = pass;
   const { hasDisk = false } = pass.offer;
-  const doing = `receiving ${draft.folder}`;
-  if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst)) {
-    const mark = asRootOf(draft, ['bash', '-c', markScript, 'mark', draft.folder]);
-    await feedCommand(
-      sessions,
-      { ...mark, doing },
-      (_output, until) => source({ kind: 'index', isChanging }, until),
-      signal,
-    );
-  }
+  if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst)) await markChanged(sessions, pass, signal);
   // rsync would read its holes. It finds the size and the time right, and sees to the rest.
   if (hasDisk) {
     await feedCommand(
@@ -151,20 +142,45 @@ export async function receiveFiles(
     isInPlace: isFirst || snapshot !== undefined,
     ...(isUnrelated && !hasDisk ? { isCompared: true } : {}),
   };
+  await pullFiles(sessions, pass, call, signal, hasDisk && isChanging ? [`--exclude=/${machineDiskFile}`] : []);
+}
+
+/** Gives the files of the draft that have changed at the source since the last pass a time that rsync cannot miss. */
+export async function markChanged(
+  sessions: SessionRunner,
+  { draft, source, isChanging }: Pick<FilesPass, 'draft' | 'isChanging' | 'source'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const mark = asRootOf(draft, ['bash', '-c', markScript, 'mark', draft.folder]);
+  await feedCommand(
+    sessions,
+    { ...mark, doing: `receiving ${draft.folder}` },
+    (_output, until) => source({ kind: 'index', isChanging }, until),
+    signal,
+  );
+}
+
+export async function pullFiles(
+  sessions: SessionRunner,
+  { draft, source }: Pick<FilesPass, 'draft' | 'source'>,
+  call: FilesCall,
+  signal: AbortSignal,
+  filters: readonly string[] = [],
+): Promise<void> {
   const args = [
     everything,
     ...optionsOf(call),
-    ...(hasDisk && isChanging ? [`--exclude=/${machineDiskFile}`] : []),
+    ...filters,
     '--delete',
     '--modify-window=-1',
     'source:./',
     `${draft.folder}/rootfs/`,
   ];
   const rsync = asRootOf(draft, ['sh', '-c', receiveScript, 'receive', ...args]);
-  const tolerated = isChanging ? rsyncRaces : [];
+  const tolerated = call.isChanging ? rsyncRaces : [];
   await feedCommand(
     sessions,
-    { ...rsync, doing, tolerated },
+    { ...rsync, doing: `receiving ${draft.folder}`, tolerated },
     (output, until) => source(call, until, output),
     signal,
   );

@@ -1,3 +1,4 @@
+import { beginsEmpty } from '../../api/adoption.ts';
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { storageVolumes as resource } from '../../api/generated/resources.ts';
@@ -176,7 +177,7 @@ async function findOrigin(
   { metadata: { namespace = 'default' }, spec }: StorageVolume,
   signal: AbortSignal,
 ): Promise<DiskOrigin | Saying> {
-  if (spec.from === undefined || spec.from.kind === 'Transfer') return { kind: 'nothing' };
+  if (spec.from === undefined || beginsEmpty(spec)) return { kind: 'nothing' };
   const { kind, name } = spec.from;
   if (kind === 'Image') {
     const digest = deps.images.get(formatKey({ namespace, name }))?.status?.digest;

@@ -10,6 +10,9 @@ struct space {
 
 _Noreturn void fail(const char *doing, const char *what);
 
+/* borrow.c */
+void borrow(const char *pid, const char *folder);
+
 /* cephfs.c */
 int is_in_ceph_fuse(const char *directory);
 int open_shifted(const char *directory, long offset);

@@ -33,6 +33,8 @@
  *       those from TO on; what it makes there is stored the same way back.
  *   muster-disk confine FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
  *       The same, and the kernel follows no symbolic link in the directory. The program can still read and make them.
+ *   muster-disk borrow PID FOLDER PROGRAM ARGUMENT...
+ *       Runs the program, which finds that process's folder at /run/rootfs, to be read only: see borrow.c.
  *   muster-disk as BASE COUNT PROGRAM ARGUMENT...
  *       Runs the program as root of a new user namespace, which has the users and groups from BASE on.
  */
@@ -202,6 +204,11 @@ int main(int argc, char **argv)
 		map_ids(argv + 2, argv[5], strcmp(argv[1], "confine") == 0 ? MOUNT_ATTR_NOSYMFOLLOW : 0);
 		execvp(argv[6], argv + 6);
 		fail("starting", argv[6]);
+	}
+	if (argc > 4 && strcmp(argv[1], "borrow") == 0) {
+		borrow(argv[2], argv[3]);
+		execvp(argv[4], argv + 4);
+		fail("starting", argv[4]);
 	}
 	if (argc > 4 && strcmp(argv[1], "as") == 0) {
 		become_root_of(argv[2], argv[3]);

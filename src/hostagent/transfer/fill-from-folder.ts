@@ -1,0 +1,141 @@
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { FillOrder } from '../../api/adoption.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Command } from '../exec/command.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { SessionRunner } from '../exec/session.ts';
+import { feedCommand, readCommand } from '../exec/stream-command.ts';
+import type { Tell } from '../jobs.ts';
+import { asRootOf, type OwnedTree } from '../storage/as-root-of.ts';
+import { flushFiles } from '../storage/copy-files.ts';
+import { borrowedFolder, showWithoutLinks, withBorrowed } from '../storage/disk-program.ts';
+import { readOwned, sharedIds, workerOf, type OwnerTools } from '../storage/tree-owners.ts';
+import { machineDiskFile } from '../storage/unpack-disk.ts';
+import { counted } from './receive-tree.ts';
+import { describeReceivingBlocks, describeSendingBlocks } from './sync-blocks.ts';
+import { describeIndexing, describeSending, indexFile, markChanged, pullFiles } from './sync-files.ts';
+import type { TransferCall, VolumeSource } from './volume-transfer.ts';
+
+export interface FillDeps extends OwnerTools {
+  readonly clock: Clock;
+  readonly sessions: SessionRunner;
+}
+
+export interface Filling extends FillOrder {
+  /** Of a volume that nothing uses. */
+  readonly rootfs: string;
+  /** Only the disk of a machine is taken, which LXD keeps under the same name as we do. */
+  readonly isDisk: boolean;
+}
+
+const borrowedRootfs = join(borrowedFolder, 'rootfs');
+
+// Whatever cp leaves undone, rsync does afterwards. It takes the files that are marked as changed for older ones.
+const shareFilesScript = `
+cd -- "$1"
+probe=$(mktemp -p .)
+find ${borrowedRootfs} -type f -size +8k -exec cp --reflink=always -- {} "$probe" ';' -print -quit -o -type f -size +8k -quit 2>&- | grep -q . && shared=1
+rm -- "$probe"
+[ -z "$shared" ] || { cp -a -u --reflink=always --remove-destination -T ${borrowedRootfs} . 2>&-; echo shared; }
+`;
+const shareDiskScript = `
+cd -- "$1"
+cp --reflink=always ${borrowedRootfs}/${machineDiskFile} next.img 2>&- && mv next.img ${machineDiskFile} && echo shared
+rm -f next.img
+`;
+
+/**
+ * Makes a volume hold what a folder of this host holds, and answers whether the two share their data, as they can on one btrfs or XFS.
+ * The folder may be that of a hostile container that runs: it is only read, without following links, and by nobody who is root of the host.
+ */
+export async function fillFromFolder(
+  deps: FillDeps,
+  filling: Filling,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const draft = await readOwned(deps, dirname(filling.rootfs), signal);
+  const source = counted(deps, (call, until, input) => {
+    const command = withBorrowed(filling, describeCall(deps, filling, call));
+    return readCommand(deps.sessions, { ...command, doing: `reading ${filling.folder}` }, until, input);
+  }, tell);
+  const isShared = await (filling.isDisk ? fillDisk : fillFiles)(deps, { filling, draft, source }, signal);
+  // After the last pass the original is not used again.
+  if (filling.pass !== 'changing') await flushFiles(deps.files, draft.folder, signal);
+  return isShared;
+}
+
+interface Work {
+  readonly filling: Filling;
+  readonly draft: OwnedTree;
+  readonly source: VolumeSource;
+}
+
+async function fillDisk(deps: FillDeps, work: Work, signal: AbortSignal): Promise<boolean> {
+  if (await share(deps, work, shareDiskScript, signal)) return true;
+  await feedCommand(
+    deps.sessions,
+    describeReceivingBlocks(work.draft),
+    (output, until) => work.source({ kind: 'blocks', snapshot: undefined }, until, output),
+    signal,
+  );
+  return false;
+}
+
+async function fillFiles(deps: FillDeps, work: Work, signal: AbortSignal): Promise<boolean> {
+  const { files, sessions } = deps;
+  const { filling, draft, source } = work;
+  const isChanging = filling.pass === 'changing';
+  const forgetIndex = (): Promise<string> => files.run('rm', ['-f', '--', join(draft.folder, indexFile)], signal);
+  await requireUsualIds(deps, filling, signal);
+  // Snapshots are compared by sizes and times alone, so that ours share what theirs have in common.
+  if (filling.pass === 'snapshot') await forgetIndex();
+  else await markChanged(sessions, { draft, source, isChanging }, signal);
+  const isShared = await share(deps, work, shareFilesScript, signal);
+  const call = { kind: 'files', snapshot: undefined, isChanging, isInPlace: false } as const;
+  await pullFiles(sessions, { draft, source }, call, signal);
+  if (filling.pass === 'last') await forgetIndex();
+  return isShared;
+}
+
+async function share(
+  deps: FillDeps,
+  { filling, draft }: Work,
+  script: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const copy = asRootOf(draft, ['sh', '-c', script, 'share', filling.rootfs]);
+  const shown = withBorrowed(filling, showWithoutLinks(copy, borrowedRootfs, filling, draft.ids));
+  // A file system that cannot map ids says so here, and shares nothing.
+  return (await read(deps, shown, filling, signal, [1])).includes('shared');
+}
+
+/** Whoever reads the files would take them for those of "nobody", and say nothing. */
+async function requireUsualIds(deps: FillDeps, filling: Filling, signal: AbortSignal): Promise<void> {
+  const last = `+${filling.base + sharedIds.count - 1}`;
+  const args = [borrowedRootfs, '(', '-uid', last, '-o', '-gid', last, ')', '-printf', '/%P', '-quit'];
+  const found = await read(deps, withBorrowed(filling, { program: 'find', args }), filling, signal, [1]);
+  if (found === '') return;
+  throw new HostError(
+    'NotSupported',
+    `${found} belongs to a user or group above ${sharedIds.count - 1}, which an instance cannot have here; change that first`,
+  );
+}
+
+function read(
+  { sessions }: FillDeps,
+  command: Command,
+  { folder }: Filling,
+  signal: AbortSignal,
+  tolerated: readonly number[],
+): Promise<string> {
+  return text(readCommand(sessions, { ...command, doing: `reading ${folder}`, tolerated }, signal));
+}
+
+function describeCall({ idMap }: FillDeps, { base }: Filling, call: TransferCall) {
+  const ids = workerOf({ ...sharedIds, base }, idMap);
+  const tree = { folder: borrowedFolder, owner: -1, ids, storedAs: base };
+  if (call.kind === 'index') return describeIndexing(tree, call.isChanging);
+  return call.kind === 'files' ? describeSending(tree, call) : describeSendingBlocks(borrowedFolder);
+}

@@ -1,0 +1,109 @@
+import { adoptionHold, type FillNews, type FillOrder } from '../api/adoption.ts';
+import { apiError } from '../api/api-error.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import { instances, storageVolumes } from '../api/generated/resources.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { musterGroup } from '../api/meta.ts';
+import { mastersGroup } from '../api/names.ts';
+import type {
+  StreamedSubresource,
+  SubresourceRequest,
+} from '../apiserver/subresources/streamed-subresource.ts';
+import type { Clock } from '../base/clock.ts';
+import { describeError } from '../base/describe-error.ts';
+import { uidOf } from '../hostagent/agent-tools.ts';
+import type { Host } from '../hostagent/host.ts';
+import { instanceHostName, volumeName } from '../hostagent/instance/names.ts';
+import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
+import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
+import { forwardRequest, type Surroundings } from './forward-request.ts';
+
+export interface FillServerDeps {
+  readonly memberName: string;
+  readonly clock: Clock;
+  /** Absent as long as the host agent has not begun. */
+  readonly findHost: () => Host | undefined;
+  readonly findSurroundings: () => Surroundings | undefined;
+}
+
+interface Filled {
+  readonly volume: string;
+  readonly isDisk: boolean;
+}
+
+/** How `muster adopt` has a member take a disk from a folder of its host. That can be any folder, so no role gives the right. */
+export function createFillSubresources(deps: FillServerDeps): readonly StreamedSubresource[] {
+  const beingFilled = new Set<string>();
+  return [instances, storageVolumes].map(({ plural }) => ({
+    ...{ group: musterGroup, plural, name: 'fill', verbs: ['update'] },
+    handle: (asked) => serve(deps, asked, beingFilled),
+  }));
+}
+
+async function serve(deps: FillServerDeps, asked: SubresourceRequest, beingFilled: Set<string>): Promise<void> {
+  const { memberName, clock } = deps;
+  const object = asked.object as unknown as Instance | StorageVolume; // the API server has validated it
+  const { metadata, spec, status } = object;
+  if (!asked.user.groups.includes(mastersGroup))
+    throw apiError('Forbidden', `only the group ${mastersGroup} may fill a disk from a folder of a host`);
+  const order = readOrder(asked.query);
+  if (spec.hold !== adoptionHold || status?.member === undefined || status.move !== undefined)
+    throw apiError('Conflict', `${metadata.name} is not held for an adoption, or is not at rest on a member`);
+  const [host, surroundings] = [deps.findHost(), deps.findSurroundings()];
+  if (host === undefined || surroundings === undefined)
+    throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });
+  if (status.member !== memberName)
+    return forwardRequest(asked, status.member, { ...surroundings, memberName, clock, what: 'disk' });
+  const filled = await findFilled(host, object, asked.signal);
+  if (beingFilled.has(filled.volume))
+    throw apiError('Conflict', `another "muster adopt" is filling the disk of ${metadata.name}`);
+  beingFilled.add(filled.volume);
+  const tell = (news: FillNews): boolean => asked.response.write(`${JSON.stringify(news)}\n`);
+  asked.response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
+  try {
+    tell({ isShared: await fill(host, { ...order, ...filled }, (progress) => tell({ progress }), asked.signal) });
+  } catch (error) {
+    tell({ error: describeError(error) });
+  } finally {
+    beingFilled.delete(filled.volume);
+    asked.response.end();
+  }
+}
+
+async function findFilled(host: Host, object: Instance | StorageVolume, signal: AbortSignal): Promise<Filled> {
+  if (object.kind === storageVolumes.kind) {
+    const volume = object as StorageVolume; // by its kind
+    return { volume: volumeIdOf(volume), isDisk: (volume.spec.contentType ?? 'filesystem') !== 'filesystem' };
+  }
+  const instance = object as Instance; // by its kind
+  const { name, namespace = 'default' } = instance.metadata;
+  const hostName = instanceHostName(namespace, name);
+  const { state = 'Stopped' } = (await host.instances.observe(hostName, signal)) ?? {};
+  if (state !== 'Stopped') throw apiError('Conflict', `instance ${name} has not stopped yet`);
+  return { volume: volumeName(hostName, uidOf(instance)), isDisk: instance.spec.type === 'virtual-machine' };
+}
+
+async function fill(
+  host: Host,
+  order: Filled & FillOrder,
+  tell: (progress: string) => void,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { driver, pool } = await findVolumePool(host, order.volume);
+  await driver.apply(pool, { action: 'attachVolume', name: order.volume }, signal);
+  const { volumes } = await driver.observe(pool, signal);
+  const rootfs = volumes.find(({ name }) => name === order.volume)?.rootfs;
+  if (rootfs === undefined || host.fill === undefined) throw new Error(`pool ${pool.name} has no files of it`);
+  return host.fill({ ...order, rootfs }, tell, signal);
+}
+
+function readOrder(query: URLSearchParams): FillOrder {
+  const [pid = '', base = '', folder = ''] = ['pid', 'base', 'folder'].map((key) => query.get(key) ?? '');
+  const pass = (['changing', 'last', 'snapshot'] as const).find((word) => word === query.get('pass'));
+  if (pass !== undefined && /^\/[^\0]*$/.test(folder) && [pid, base].every((text) => /^\d{1,10}$/.test(text)))
+    return { pid: Number(pid), base: Number(base), folder, pass };
+  throw apiError(
+    'BadRequest',
+    'pid and base have to be numbers, folder an absolute path, and pass one of snapshot, changing and last',
+  );
+}
