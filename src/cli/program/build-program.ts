@@ -1,5 +1,6 @@
 import { Command, type OutputConfiguration, Option } from 'commander';
 import { readVersion } from '../../base/release-root.ts';
+import { addAdoptCommands } from './adopt-commands.ts';
 import { addAuditCommand } from './audit-commands.ts';
 import { addAuthCommands } from './auth-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
@@ -54,6 +55,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addImageCommands(program);
   addConfigCommands(program);
   addProfileCommands(program);
+  addAdoptCommands(program);
   addGitCommands(program);
   addAuthCommands(program);
   addAuditCommand(program);

@@ -35,7 +35,7 @@ const borrowedRootfs = join(borrowedFolder, 'rootfs');
 const shareFilesScript = `
 cd -- "$1"
 probe=$(mktemp -p .)
-find ${borrowedRootfs} -type f -size +8k -exec cp --reflink=always -- {} "$probe" ';' -print -quit -o -type f -size +8k -quit 2>&- | grep -q . && shared=1
+cp --reflink=always -- "$(find ${borrowedRootfs} -type f -size +8k -print -quit)" "$probe" 2>&- && shared=1
 rm -- "$probe"
 [ -z "$shared" ] || { cp -a -u --reflink=always --remove-destination -T ${borrowedRootfs} . 2>&-; echo shared; }
 `;

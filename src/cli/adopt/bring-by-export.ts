@@ -1,0 +1,73 @@
+import { randomBytes } from 'node:crypto';
+import { snapshots } from '../../api/generated/resources.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { systemClock } from '../../base/clock.ts';
+import { bringSnapshot } from '../commands/instance-import.ts';
+import type { FittedSnapshot } from '../import/fit-snapshots.ts';
+import { openBackup } from '../import/open-backup.ts';
+import { readBackup } from '../import/read-backup.ts';
+import { openSpool } from '../import/scratch-file.ts';
+import { waitUntil } from '../wait-until-ready.ts';
+import { sayDisk } from './choose-groups.ts';
+import { download } from './download.ts';
+import { findAdopted, resourceOf } from './new-side.ts';
+import { pathOf } from './old-side.ts';
+import type { Adoption } from './open-adoption.ts';
+import { isInstance, type Disk } from './plan.ts';
+import { nameSnapshotOf, snapshotOf } from './snapshots.ts';
+
+// The daemon deletes what a killed run has left by then.
+const keptMs = 24 * 3_600_000;
+/** The present disk of an export. */
+const present = '';
+
+/** From one export of the original. */
+export function bringSnapshotsByExport(adoption: Adoption, disk: Disk, missing: readonly FittedSnapshot[]): Promise<void> {
+  return missing.length === 0 ? Promise.resolve() : bring(adoption, disk, missing);
+}
+
+/** It arrives as a snapshot, to which the disk goes back: so the disk is as it was until all has arrived. */
+export async function bringDiskByExport(adoption: Adoption, disk: Disk): Promise<void> {
+  const { clusterApi, signal } = adoption;
+  const name = `adoption-${randomBytes(3).toString('hex')}`;
+  const named = nameSnapshotOf(disk, name);
+  const expiresAt = formatTimestamp(systemClock.now() + keptMs);
+  await bring(adoption, disk, [{ was: present, name, description: 'On its way in.', expiresAt }]);
+  const patch = (restore: object | null) => clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, { spec: { restore } }, {}, signal);
+  await waitUntil(adoption, resourceOf(disk), await patch({ snapshot: named.name }), ({ status }) => status?.restored?.snapshot === named.name);
+  await patch(null);
+  await clusterApi.delete(snapshots, named, {}, signal);
+}
+
+async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnapshot[]): Promise<void> {
+  const { signal } = adoption;
+  const connection = { ...adoption, namespace: disk.object.metadata.namespace ?? '' };
+  await using exported = await fetchExport(adoption, disk, wanted.every(({ was }) => was === present));
+  const backup = await openBackup({ file: `/proc/self/fd/${exported.fd}`, signal }, isInstance(disk) ? 'instance' : 'volume');
+  if (backup === undefined) throw new Error(`the export of ${sayDisk(disk)} is none`);
+  await using spool = await openSpool();
+  const read = await readBackup(connection, backup, `the export of ${sayDisk(disk)}`, spool);
+  const member = (await findAdopted(adoption, disk))?.status?.member;
+  for (const { was, ...snapshot } of wanted) {
+    const { archive, disk: sent } = await read.treeOf(was, snapshot.name);
+    const place = { of: snapshotOf(disk), name: nameSnapshotOf(disk, snapshot.name).name, member };
+    await bringSnapshot(connection, archive, place, { ...snapshot, ...sent });
+  }
+}
+
+async function fetchExport(adoption: Adoption, disk: Disk, isAlone: boolean) {
+  const { api, lasting, signal } = adoption;
+  const name = `muster-${randomBytes(3).toString('hex')}`;
+  const isSparse = isInstance(disk) ? disk.object.spec.type === 'virtual-machine' : disk.object.spec.contentType === 'block';
+  const order = {
+    ...{ name, expires_at: formatTimestamp(systemClock.now() + keptMs), compression_algorithm: isSparse ? 'gzip' : 'none' },
+    [isInstance(disk) ? 'instance_only' : 'volume_only']: isAlone,
+  };
+  console.error(`${sayDisk(disk)}: exporting ${isAlone ? 'its disk' : 'its snapshots'}`);
+  await api.change('POST', pathOf(disk, '/backups'), order, signal);
+  try {
+    return await download(await api.open(pathOf(disk, `/backups/${name}/export`), signal));
+  } finally {
+    await api.change('DELETE', pathOf(disk, `/backups/${name}`), {}, lasting).catch(() => undefined); // it expires
+  }
+}

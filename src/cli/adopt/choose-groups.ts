@@ -1,0 +1,64 @@
+import { UsageError } from '../usage-error.ts';
+import type { Disk, Plan, PlannedInstance, PlannedVolume } from './plan.ts';
+import { defaultProject, type OldServer } from './read-inventory.ts';
+
+/** What changes sides together: a volume cannot be written on both. */
+export interface Group {
+  readonly instances: readonly PlannedInstance[];
+  readonly volumes: readonly PlannedVolume[];
+}
+
+/** As the old side calls it: `web`, or `shop/web` in a project. */
+export function sayDisk({ project, original }: Disk): string {
+  return project === defaultProject ? original.name : `${project}/${original.name}`;
+}
+
+export function sayGroup({ instances, volumes }: Group): string {
+  return instances.length > 0 ? instances.map(sayDisk).join(', ') : `volume ${volumes.map(sayDisk).join(', ')}`;
+}
+
+export function listDisks({ instances, volumes }: Group): readonly Disk[] {
+  return [...volumes, ...instances];
+}
+
+/** `host`: only what is on this member of the old side can be chosen. Without names, all of that. */
+export function chooseGroups(plan: Plan, names: readonly string[], host: OldServer | undefined): readonly Group[] {
+  const isHere = ({ original: { location = '' } }: Disk): boolean => host?.isClustered !== true || ['', 'none', host.name].includes(location);
+  const groups = formGroups(plan);
+  if (names.length === 0) return groups.filter((group) => listDisks(group).some(isHere)).map((group) => requireHere(group, isHere));
+  const named = new Set(names.map((name) => name.replace(new RegExp(`^${defaultProject}/`), '')));
+  const known = plan.instances.map(sayDisk);
+  const unknown = [...named].find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new UsageError(`there is no instance "${unknown}" there, but: ${known.join(', ') || 'none'}`);
+  const chosen = groups.filter(({ instances }) => instances.some((one) => named.has(sayDisk(one))));
+  const partial = chosen.find(({ instances }) => !instances.every((one) => named.has(sayDisk(one))));
+  if (partial !== undefined)
+    throw new UsageError(`${sayGroup(partial)} share volume ${partial.volumes.map(sayDisk).join(', ')}, and go together; name them all`);
+  return chosen.map((group) => requireHere(group, isHere));
+}
+
+function requireHere(group: Group, isHere: (disk: Disk) => boolean): Group {
+  const elsewhere = listDisks(group).find((disk) => !isHere(disk));
+  if (elsewhere === undefined) return group;
+  throw new UsageError(`${sayDisk(elsewhere)} is on ${elsewhere.original.location ?? ''}; run this there, or move it here first`);
+}
+
+function formGroups({ instances, volumes }: Plan): readonly Group[] {
+  const usersOf = new Map(volumes.map((volume) => [volume, [] as PlannedInstance[]]));
+  for (const instance of instances) for (const volume of instance.volumes) usersOf.get(volume)?.push(instance);
+  const left = new Set(instances);
+  const groups: Group[] = [];
+  for (const first of left) {
+    const [together, used] = [new Set([first]), new Set<PlannedVolume>()];
+    for (const one of together) {
+      left.delete(one);
+      for (const volume of one.volumes.filter((each) => !used.has(each))) {
+        used.add(volume);
+        for (const user of usersOf.get(volume) ?? []) together.add(user);
+      }
+    }
+    groups.push({ instances: [...together], volumes: [...used] });
+  }
+  const unused = volumes.filter((volume) => usersOf.get(volume)?.length === 0);
+  return [...groups, ...unused.map((volume) => ({ instances: [], volumes: [volume] }))];
+}

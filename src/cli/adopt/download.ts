@@ -1,0 +1,21 @@
+import type { FileHandle } from 'node:fs/promises';
+import { openScratchFile, requireRoom } from '../import/scratch-file.ts';
+
+const checkEveryBytes = 64 * 1024 ** 2;
+
+/** Into a file without a name, which goes when it is closed. */
+export async function download(chunks: AsyncIterable<Buffer>): Promise<FileHandle> {
+  const file = await openScratchFile();
+  try {
+    let uncheckedBytes = checkEveryBytes;
+    for await (const chunk of chunks) {
+      if (uncheckedBytes >= checkEveryBytes) await requireRoom();
+      uncheckedBytes = (uncheckedBytes % checkEveryBytes) + chunk.length;
+      await file.appendFile(chunk);
+    }
+    return file;
+  } catch (error) {
+    await file.close();
+    throw error;
+  }
+}

@@ -1,0 +1,60 @@
+import { createInterface } from 'node:readline';
+import type { FillNews, FillOrder } from '../../api/adoption.ts';
+import { resourcePath } from '../../api/resource.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import { sendContent } from '../../runtime/send-content.ts';
+import type { Described } from '../lxd/lxd-objects.ts';
+import { openProgressLine } from '../progress-line.ts';
+import { chooseWay, locateOriginal, readIdBase } from './locate-original.ts';
+import { resourceOf } from './new-side.ts';
+import { pathOf, readOriginal } from './old-side.ts';
+import type { Adoption } from './open-adoption.ts';
+import type { Disk } from './plan.ts';
+import { keepSnapshot, type MissingSnapshot } from './snapshots.ts';
+
+/** One pass over the original as it is now. Answers whether no data had to be copied. */
+export async function fillDisk(adoption: Adoption, disk: Disk, pass: 'changing' | 'last'): Promise<boolean> {
+  const { api, signal } = adoption;
+  using _mounted = chooseWay(adoption, disk) === 'mounted' ? await api.holdMounted(pathOf(disk, '/sftp'), signal) : undefined;
+  return fill(adoption, disk, { pass, of: await readOriginal(adoption, disk) });
+}
+
+/** Each into the disk, and kept from there: so they share what the pool lets them. */
+export async function fillSnapshots(adoption: Adoption, disk: Disk, missing: readonly MissingSnapshot[]): Promise<void> {
+  for (const one of missing) {
+    await fill(adoption, disk, { pass: 'snapshot', of: one.original, snapshot: one.was });
+    await keepSnapshot(adoption, disk, one);
+  }
+}
+
+interface Pass extends Pick<FillOrder, 'pass'> {
+  /** Says how its files are stored. */
+  readonly of: Described;
+  readonly snapshot?: string;
+}
+
+async function fill({ endpoint, here, signal }: Adoption, disk: Disk, { pass, of, snapshot }: Pass): Promise<boolean> {
+  const what = [disk.original.name, snapshot].filter(Boolean).join('/');
+  const base = readIdBase(of);
+  if (here === undefined || base === undefined)
+    throw new Error(`${what} is stored with the ids of a raw.idmap; delete it there, or bring it with "muster import"`);
+  const { pid, directory } = here.daemon;
+  const query = new URLSearchParams({ pid: `${pid}`, base: `${base}`, pass, folder: `${directory}/${locateOriginal(disk, snapshot)}` });
+  const path = `${resourcePath(resourceOf(disk), disk.object.metadata)}/fill?${query.toString()}`;
+  const response = await sendContent(endpoint, { method: 'PUT', path }, signal);
+  using line = openProgressLine();
+  try {
+    for await (const text of createInterface({ input: response, signal })) {
+      const news = JSON.parse(text) as FillNews; // as the member writes it
+      if ('isShared' in news) return news.isShared;
+      if ('error' in news) throw new Error(briefLine(news.error, 1_000));
+      line.show(`${what}: ${news.progress}`);
+    }
+    throw new Error('its member has broken off');
+  } catch (cause) {
+    signal.throwIfAborted();
+    throw new Error(`copying ${what}`, { cause });
+  } finally {
+    response.destroy();
+  }
+}

@@ -1,0 +1,68 @@
+import { existsSync } from 'node:fs';
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { UsageError } from '../usage-error.ts';
+import type { LxdAddress } from './lxd-api.ts';
+
+export interface SourceFlags {
+  readonly from?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly serverCert?: string;
+}
+
+/** Where the daemon on this host keeps its pools. */
+export interface LocalDaemon {
+  readonly pid: number;
+  /** As that process sees it. */
+  readonly directory: string;
+}
+
+const usualDirectories = ['/var/snap/lxd/common/lxd', '/var/lib/lxd', '/var/lib/incus'];
+const socketName = 'unix.socket';
+
+export async function findAddress({ from, cert, key, serverCert }: SourceFlags): Promise<LxdAddress> {
+  if (from?.includes('://') !== true) return { socket: from ?? findSocket() };
+  const url = URL.parse(from);
+  if (url?.protocol !== 'https:') throw new UsageError(`--from takes a socket, or an address such as https://host:8443`);
+  if (cert === undefined || key === undefined || serverCert === undefined) {
+    throw new UsageError(
+      'an address needs --cert, --key and --server-cert; lxc and incus keep them as client.crt, client.key and servercerts/NAME.crt',
+    );
+  }
+  return { url, cert: await readPem(cert), key: await readPem(key), serverCert: await readPem(serverCert) };
+}
+
+function findSocket(): string {
+  const found = usualDirectories.map((directory) => join(directory, socketName)).filter((path) => existsSync(path));
+  const [only, other] = found;
+  if (only !== undefined && other === undefined) return only;
+  throw new UsageError(
+    only === undefined
+      ? `there is no socket of LXD or Incus in ${usualDirectories.join(', ')}; name one, or an address, with --from`
+      : `say with --from which one is meant: ${found.join(' or ')}`,
+  );
+}
+
+function readPem(file: string): Promise<string> {
+  return readFile(file, 'utf8').catch((cause: unknown) => {
+    throw new UsageError(`cannot read ${file}`, { cause });
+  });
+}
+
+/** `ownPid` is what it calls itself. The socket does not tell who serves it: systemd may have made it. */
+export async function findLocalDaemon(socket: string, ownPid: number): Promise<LocalDaemon> {
+  const { dev, ino } = await stat(socket);
+  for (const pid of [`${ownPid}`, ...(await readdir('/proc')).filter((name) => /^\d+$/.test(name))]) {
+    const read = (file: string): Promise<string> => readFile(`/proc/${pid}/${file}`, 'utf8').catch(() => '');
+    const status = await read('status');
+    // Whoever can make a process can give it any name, but not the user root.
+    if (!/^Uid:\t0\t/m.test(status) || !new RegExp(`^NSpid:.*\\t${ownPid}$`, 'm').test(status)) continue;
+    const [, named] = /(?:^|\0)(?:LXD|INCUS)_DIR=([^\0]+)/.exec(await read('environ')) ?? [];
+    for (const directory of named === undefined ? usualDirectories : [named]) {
+      const seen = await stat(`/proc/${pid}/root${directory}/${socketName}`).catch(() => undefined);
+      if (seen?.dev === dev && seen.ino === ino) return { pid: Number(pid), directory };
+    }
+  }
+  throw new UsageError(`cannot find the process that serves ${socket}; run this as root, on its host`);
+}

@@ -1,0 +1,18 @@
+import { adoptionHold } from '../../api/adoption.ts';
+import { listDisks, type Group } from './choose-groups.ts';
+import { isOurs, stageOf } from './marks.ts';
+import { findAdopted, setStage, waitUntilRunning } from './new-side.ts';
+import { unpark } from './old-side.ts';
+import type { Adoption } from './open-adoption.ts';
+import { isInstance } from './plan.ts';
+
+/** Ours stay, held, with all that they have written. No original starts before each of them is seen to have stopped. */
+export async function giveBack(adoption: Adoption, group: Group): Promise<void> {
+  for (const disk of listDisks(group).toReversed()) {
+    const found = await findAdopted(adoption, disk);
+    if (found === undefined || stageOf(found) === 'copying') continue;
+    const held = isOurs(stageOf(found)) ? await setStage(adoption, disk, 'undone', { hold: adoptionHold }) : found;
+    if (isInstance(disk)) await waitUntilRunning(adoption, held, false);
+  }
+  for (const instance of group.instances) await unpark(adoption, instance);
+}

@@ -1,0 +1,144 @@
+import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { instances, networks, profiles } from '../../api/generated/resources.ts';
+import type { LxdNetwork, Values } from '../lxd/lxd-objects.ts';
+import { UsageError } from '../usage-error.ts';
+import { waitUntil, waitUntilReady } from '../wait-until-ready.ts';
+import { sayDisk } from './choose-groups.ts';
+import { configAsItWas, keepAndChange, readKept } from './kept-config.ts';
+import { sourceLabel } from './marks.ts';
+import { waitUntilRunning } from './new-side.ts';
+import { isStopped } from './old-side.ts';
+import type { Adoption } from './open-adoption.ts';
+import { withNeeds } from './plan-adoption.ts';
+import type { PlannedBridge } from './plan.ts';
+import { putShared } from './put-shared.ts';
+
+type Devices = Readonly<Record<string, InstanceDevice>>;
+
+/** On an instance that is stopped only for as long as its bridge changes sides. */
+const pausedAnnotation = 'muster.dev/paused-for-network';
+
+/** Gives the subnet of an old bridge to a Network of ours, with the cards on it. They keep their addresses, and restart. */
+export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
+  const { clusterApi, signal } = adoption;
+  const [from, to] = [bridge.borrowed.object.metadata.name, bridge.own.object.metadata.name];
+  requireDeserted(adoption, bridge);
+  await putShared(adoption, withNeeds(bridge.own.needs));
+  await pauseUsers(adoption, from, true);
+  const old = await readBridge(adoption, bridge);
+  const emptied = Object.fromEntries(Object.keys(old.config ?? {}).filter((key) => /^ipv[46]\./.test(key)).map((key) => [key, '']));
+  await writeBridge(adoption, old, { ...old.config, ...keepAndChange(old, { ...emptied, 'ipv4.address': 'none', 'ipv6.address': 'none' }) });
+  await putShared(adoption, [bridge.own]);
+  const made = await clusterApi.get(networks, { name: to }, signal);
+  if (made !== undefined) await waitUntilReady(adoption, networks, made);
+  await replug(adoption, from, to);
+  await resumeUsers(adoption);
+  await deleteIfUnused(adoption, from);
+}
+
+export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
+  const [from, to] = [bridge.own.object.metadata.name, bridge.borrowed.object.metadata.name];
+  const strangers = (await listUsers(adoption, from, false)).filter(({ metadata }) => metadata.labels?.[sourceLabel] !== adoption.inventory.server.id);
+  if (strangers.length > 0)
+    throw new UsageError(`network ${from} is used by ${strangers.map(({ metadata }) => metadata.name).join(', ')} too; give them another one first`);
+  await putShared(adoption, [bridge.borrowed]);
+  await pauseUsers(adoption, from, false);
+  await replug(adoption, from, to);
+  await deleteIfUnused(adoption, from);
+  const left = await adoption.clusterApi.get(networks, { name: from }, adoption.signal);
+  // Two bridges with one subnet would share its routes.
+  if (left !== undefined) await waitUntilGone(adoption, left);
+  const old = await readBridge(adoption, bridge);
+  if (readKept(old) !== undefined) await writeBridge(adoption, old, configAsItWas(old));
+  await resumeUsers(adoption);
+}
+
+function requireDeserted({ plan }: Adoption, { name }: PlannedBridge): void {
+  const running = plan.instances.filter(
+    ({ original }) =>
+      !isStopped(original) && Object.values(original.expanded_devices ?? {}).some(({ network, parent }) => (network ?? parent) === name),
+  );
+  if (running.length > 0)
+    throw new UsageError(`${running.map(sayDisk).join(', ')} would lose the network: take them over, or stop them`);
+}
+
+function readBridge({ api, signal }: Adoption, { name }: PlannedBridge): Promise<LxdNetwork> {
+  return api.get(`/networks/${encodeURIComponent(name)}`, signal);
+}
+
+function writeBridge({ api, inventory, signal }: Adoption, { name, description }: LxdNetwork, all: Values): Promise<void> {
+  const config = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== ''));
+  console.error(`changing the addresses of ${name} in ${inventory.server.product}`);
+  return api.change('PUT', `/networks/${encodeURIComponent(name)}`, { description, config }, signal);
+}
+
+/** Each adopted instance has its cards in its own spec, for their MAC addresses. */
+async function listUsers({ clusterApi, inventory, signal }: Adoption, network: string, isAdoptedOnly = true): Promise<readonly Instance[]> {
+  const options = isAdoptedOnly ? { labelSelector: `${sourceLabel}=${inventory.server.id}` } : {};
+  const { items } = await clusterApi.list(instances, options, signal);
+  return items.filter(({ spec }) => listCards(spec.devices, network).length > 0);
+}
+
+function listCards(devices: Devices | undefined, network: string) {
+  return Object.entries(devices ?? {}).filter(([, { nic }]) => nic?.network === network);
+}
+
+/** With `reserves`, each keeps the IPv4 address that DHCP has lent it, unless another has the same on another member. */
+async function pauseUsers(adoption: Adoption, network: string, reserves: boolean): Promise<void> {
+  const { clusterApi, signal } = adoption;
+  const users = await listUsers(adoption, network);
+  const reserved = new Set(users.flatMap(({ spec }) => listCards(spec.devices, network).map(([, { nic }]) => nic?.ipv4Address)));
+  const paused = [];
+  for (const { metadata, spec, status } of users) {
+    const devices: Record<string, object> = {};
+    for (const [name, { nic }] of reserves ? listCards(spec.devices, network) : []) {
+      const own = status?.addresses?.filter((one) => one.family === 'inet' && one.network === network) ?? [];
+      const { address } = own.find((one) => one.interface === (nic?.name ?? name)) ?? (own.length === 1 ? own[0] : undefined) ?? {};
+      if (address === undefined || nic?.ipv4Address !== undefined) continue;
+      if (reserved.has(address)) console.error(`${metadata.name} may get another address: ${address} is also another one's`);
+      else devices[name] = { nic: { ipv4Address: address } };
+      reserved.add(address);
+    }
+    const annotations = spec.running === false ? {} : { [pausedAnnotation]: 'true' };
+    paused.push(await clusterApi.mergePatch(instances, metadata, { metadata: { annotations }, spec: { running: false, devices } }, {}, signal));
+  }
+  for (const one of paused) await waitUntilRunning(adoption, one, false);
+}
+
+async function replug(adoption: Adoption, from: string, to: string): Promise<void> {
+  const { clusterApi, inventory, signal } = adoption;
+  const patchOf = (devices: Devices | undefined): object => ({
+    spec: { devices: Object.fromEntries(listCards(devices, from).map(([name]) => [name, { nic: { network: to } }])) },
+  });
+  const { items } = await clusterApi.list(profiles, { labelSelector: `${sourceLabel}=${inventory.server.id}` }, signal);
+  for (const { metadata, spec } of items.filter((one) => listCards(one.spec?.devices, from).length > 0))
+    await clusterApi.mergePatch(profiles, metadata, patchOf(spec?.devices), {}, signal);
+  for (const { metadata, spec } of await listUsers(adoption, from))
+    await clusterApi.mergePatch(instances, metadata, patchOf(spec.devices), {}, signal);
+}
+
+async function resumeUsers(adoption: Adoption): Promise<void> {
+  const { clusterApi, inventory, signal } = adoption;
+  const { items } = await clusterApi.list(instances, { labelSelector: `${sourceLabel}=${inventory.server.id}` }, signal);
+  const patch = { metadata: { annotations: { [pausedAnnotation]: null } }, spec: { running: true } };
+  const started = [];
+  for (const { metadata } of items.filter((one) => one.metadata.annotations?.[pausedAnnotation] !== undefined))
+    started.push(await clusterApi.mergePatch(instances, metadata, patch, {}, signal));
+  for (const one of started) await waitUntilRunning(adoption, one, true);
+}
+
+async function deleteIfUnused(adoption: Adoption, name: string): Promise<void> {
+  const { clusterApi, signal } = adoption;
+  const { items } = await clusterApi.list(profiles, {}, signal);
+  const isUsed = items.some(({ spec }) => listCards(spec?.devices, name).length > 0) || (await listUsers(adoption, name, false)).length > 0;
+  if (!isUsed) await clusterApi.delete(networks, { name }, {}, signal);
+}
+
+async function waitUntilGone(adoption: Adoption, network: Network): Promise<void> {
+  const { name, deletionTimestamp } = network.metadata;
+  if (deletionTimestamp === undefined) throw new UsageError(`a profile still names network ${name}; change that, and say this again`);
+  await waitUntil(adoption, networks, network, () => false, () => false).catch(async (error: unknown) => {
+    if ((await adoption.clusterApi.get(networks, { name }, adoption.signal)) !== undefined) throw error;
+  });
+}

@@ -1,0 +1,34 @@
+import { isRecord } from '../../base/is-record.ts';
+import type { Described, Values } from '../lxd/lxd-objects.ts';
+import { keptKey } from '../lxd/translate-config.ts';
+
+/** What an object of the old side was like before `muster adopt` changed it. It is kept in that object, in the same write. */
+export interface Kept {
+  /** An empty value: the key was not set. */
+  readonly config: Values;
+  readonly wasRunning?: boolean;
+}
+
+export function readKept({ config }: Pick<Described, 'config'>): Kept | undefined {
+  try {
+    const kept: unknown = JSON.parse(config?.[keptKey] ?? '');
+    if (!isRecord(kept) || !isRecord(kept['config'])) return undefined;
+    const values = Object.entries(kept['config']).filter((entry): entry is [string, string] => typeof entry[1] === 'string');
+    return { config: Object.fromEntries(values), wasRunning: kept['wasRunning'] === true };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The keys to write for a change that can be taken back, also after earlier ones. */
+export function keepAndChange(object: Pick<Described, 'config'>, changes: Values, wasRunning?: boolean): Values {
+  const before = Object.fromEntries(Object.keys(changes).map((key) => [key, object.config?.[key] ?? '']));
+  const earlier = readKept(object);
+  const kept = { config: { ...before, ...earlier?.config }, wasRunning: earlier?.wasRunning ?? wasRunning };
+  return { ...changes, [keptKey]: JSON.stringify(kept) };
+}
+
+export function configAsItWas(object: Pick<Described, 'config'>): Values {
+  const config = { ...object.config, ...readKept(object)?.config };
+  return Object.fromEntries(Object.entries(config).filter(([key, value]) => key !== keptKey && value !== ''));
+}

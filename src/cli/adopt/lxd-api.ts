@@ -1,0 +1,129 @@
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { request, type IncomingMessage } from 'node:http';
+import { connect, type Socket } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { connect as connectTls } from 'node:tls';
+import { briefLine } from '../../base/plain-line.ts';
+import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
+
+export type LxdAddress =
+  | { readonly socket: string }
+  /** Each as PEM. */
+  | { readonly url: URL; readonly cert: string; readonly key: string; readonly serverCert: string };
+
+export class LxdError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+interface Answer {
+  readonly type?: string;
+  readonly error?: string;
+  readonly operation?: string;
+  readonly metadata?: unknown;
+}
+
+const silenceMs = 120_000;
+const operationWaitSeconds = 30;
+const [succeeded, firstFailure] = [200, 400];
+
+/** The API that LXD and Incus have in common. Paths begin behind `/1.0`. */
+export class LxdApi {
+  readonly #address: LxdAddress;
+
+  constructor(address: LxdAddress) {
+    this.#address = address;
+  }
+
+  async get<T>(path: string, signal: AbortSignal): Promise<T> {
+    return (await this.#ask('GET', `/1.0${path}`, undefined, signal)).metadata as T; // as its API is documented
+  }
+
+  /** Resolves when the change is made, however long the operation for it takes. */
+  async change(method: 'DELETE' | 'PATCH' | 'POST' | 'PUT', path: string, body: object, signal: AbortSignal): Promise<void> {
+    const { type, operation = '' } = await this.#ask(method, `/1.0${path}`, body, signal);
+    const waiting = `${operation.replace(/\?.*/, '')}/wait?timeout=${operationWaitSeconds}`;
+    while (type === 'async') {
+      const answer = await this.#ask('GET', waiting, undefined, signal).catch((error: unknown) => {
+        // Some releases answer so when the operation outlasts the wait.
+        if (error instanceof LxdError && error.message.endsWith('context deadline exceeded') && error.status !== 400) return {};
+        throw error;
+      });
+      const { status_code: code = 0, err = '' } = ((answer as Answer).metadata ?? {}) as { status_code?: number; err?: string };
+      if (code === succeeded) return;
+      if (code >= firstFailure) throw new LxdError(code, `${method} ${path}: ${briefLine(err, 500)}`);
+    }
+  }
+
+  /** For an answer of any size. */
+  async open(path: string, signal: AbortSignal): Promise<IncomingMessage> {
+    const response = await this.#send('GET', `/1.0${path}`, undefined, signal);
+    if (response.statusCode !== 200) await readAnswer(response, `GET ${path}`);
+    return response;
+  }
+
+  /** The disk of a container stays mounted for as long as a session for its files is open. */
+  async holdMounted(path: string, signal: AbortSignal): Promise<Disposable> {
+    const socket = await this.#connect(signal);
+    const headers = { connection: 'Upgrade', upgrade: 'sftp' };
+    const asked = request({ path: `/1.0${path}`, headers, signal, createConnection: () => socket }).end();
+    const refused = once(asked, 'response').then(([response]) => readAnswer(response as IncomingMessage, `GET ${path}`));
+    await Promise.race([once(asked, 'upgrade'), refused]);
+    socket.setTimeout(0);
+    return { [Symbol.dispose]: () => socket.destroy() };
+  }
+
+  async #ask(method: string, path: string, body: object | undefined, signal: AbortSignal): Promise<Answer> {
+    return readAnswer(await this.#send(method, path, body, signal), `${method} ${path}`);
+  }
+
+  async #send(method: string, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+    const socket = await this.#connect(signal);
+    const asked = request({ method, path, signal, createConnection: () => socket });
+    asked.end(body && JSON.stringify(body));
+    const [response] = (await once(asked, 'response')) as [IncomingMessage]; // what the event carries
+    asked.on('error', () => undefined); // whoever reads the answer hears of it there
+    return response;
+  }
+
+  async #connect(signal: AbortSignal): Promise<Socket> {
+    const address = this.#address;
+    const where = 'socket' in address ? address.socket : address.url.origin;
+    const socket = 'socket' in address ? connect(address.socket) : beginTls(address);
+    socket.setTimeout(silenceMs, () => socket.destroy(new Error(`${where} has not answered for ${silenceMs / 1_000} s`)));
+    try {
+      await once(socket, 'socket' in address ? 'connect' : 'secureConnect', { signal });
+      if ('url' in address) requireServer(socket as ReturnType<typeof beginTls>, address.serverCert); // made so above
+      return socket;
+    } catch (cause) {
+      socket.destroy();
+      signal.throwIfAborted();
+      throw new Error(`cannot reach ${where}`, { cause });
+    }
+  }
+}
+
+/** Its certificate is signed by nobody, so it is compared instead, before anything is sent. */
+function beginTls({ url, cert, key }: Extract<LxdAddress, { url: URL }>) {
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  return connectTls({ host, port: Number(url.port || 443), cert, key, rejectUnauthorized: false });
+}
+
+function requireServer(socket: ReturnType<typeof beginTls>, expected: string): void {
+  if (readPeerCertificate(socket)?.fingerprint256 !== new X509Certificate(expected).fingerprint256)
+    throw new Error('it shows another certificate than --server-cert');
+}
+
+async function readAnswer(response: IncomingMessage, doing: string): Promise<Answer> {
+  const { statusCode = 0 } = response;
+  const answer = (await json(response).catch((cause: unknown) => {
+    throw new Error(`${doing}: the answer is not that of an LXD or Incus`, { cause });
+  })) as Answer; // as its API is documented
+  if (statusCode >= firstFailure) throw new LxdError(statusCode, `${doing}: ${briefLine(answer.error ?? '', 500)}`);
+  return answer;
+}

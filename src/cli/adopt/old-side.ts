@@ -1,0 +1,88 @@
+import { cloudInitIdAnnotation } from '../../api/adoption.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { LxdInstance, Values } from '../lxd/lxd-objects.ts';
+import { keptKey } from '../lxd/translate-config.ts';
+import { keepAndChange, readKept } from './kept-config.ts';
+import { LxdError } from './lxd-api.ts';
+import type { Adoption } from './open-adoption.ts';
+import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
+
+type OldSide = Pick<Adoption, 'api' | 'signal'>;
+
+const shutdownSeconds = 120;
+const mostIdBytes = 256;
+
+/** The API's path of an original, or of something below it. */
+export function pathOf(disk: Disk, below = '', query = ''): string {
+  const { project, pool, original } = disk;
+  const name = encodeURIComponent(original.name);
+  const isOnMember = !isInstance(disk) && !['', 'none'].includes(original.location ?? '');
+  const words = [
+    `project=${encodeURIComponent(project)}`,
+    ...(isOnMember ? [`target=${encodeURIComponent(original.location ?? '')}`] : []),
+    ...(query === '' ? [] : [query]),
+  ];
+  const path = isInstance(disk) ? `/instances/${name}` : `/storage-pools/${encodeURIComponent(pool)}/volumes/custom/${name}`;
+  return `${path}${below}?${words.join('&')}`;
+}
+
+export function readOriginal({ api, signal }: OldSide, disk: Disk): Promise<LxdInstance> {
+  return api.get(pathOf(disk), signal);
+}
+
+export function isStopped({ status }: LxdInstance): boolean {
+  return status === 'Stopped';
+}
+
+/** Stops the original, and sees to it that neither a reboot nor a person starts it. Answers whether it ran. */
+export async function park(side: OldSide, instance: PlannedInstance, isForced: boolean): Promise<boolean> {
+  const { api, signal } = side;
+  const found = await readOriginal(side, instance);
+  await setConfig(side, instance, keepAndChange(found, { 'boot.autostart': 'false' }, !isStopped(found)));
+  if (!isStopped(found)) {
+    const stop = { action: 'stop', timeout: shutdownSeconds, force: isForced };
+    await api.change('PUT', pathOf(instance, '/state'), stop, signal).catch((cause: unknown) => {
+      signal.throwIfAborted();
+      throw new Error(`${found.name} did not shut down; --force kills it`, { cause });
+    });
+  }
+  const stopped = await readOriginal(side, instance);
+  // Most releases have no key for this. These make a start fail before anything runs, with words that say why.
+  const bolt = found.type === 'virtual-machine' ? { 'raw.qemu': '-adopted-by-muster' } : { 'linux.kernel_modules': 'adopted-by-muster' };
+  await setConfig(side, instance, keepAndChange(stopped, bolt)).catch((error: unknown) => {
+    if (!(error instanceof LxdError)) throw error;
+    console.error(`nothing keeps a person from starting the original of ${found.name}: ${describeError(error)}`);
+  });
+  return readKept(stopped)?.wasRunning === true;
+}
+
+/** Makes the original what it was before `park`. */
+export async function unpark(side: OldSide, instance: PlannedInstance): Promise<void> {
+  const found = await readOriginal(side, instance);
+  const kept = readKept(found);
+  if (kept === undefined) return;
+  await setConfig(side, instance, kept.config);
+  if (kept.wasRunning === true && isStopped(await readOriginal(side, instance)))
+    await side.api.change('PUT', pathOf(instance, '/state'), { action: 'start' }, side.signal);
+  // Last, so that a run that is cut off before this can be repeated.
+  await setConfig(side, instance, { [keptKey]: '' });
+}
+
+function setConfig({ api, signal }: OldSide, instance: PlannedInstance, config: Values): Promise<void> {
+  return api.change('PATCH', pathOf(instance), { config }, signal);
+}
+
+/** As an annotation; none where cloud-init has never run. It may know the id from a seed on the disk, or from the daemon. */
+export async function readCloudInitId({ api, signal }: OldSide, instance: PlannedInstance): Promise<Values> {
+  const { type, config } = instance.original;
+  const file = await api.open(pathOf(instance, '/files', 'path=/var/lib/cloud/data/instance-id'), signal).catch((error: unknown) => {
+    if (error instanceof LxdError) return undefined;
+    throw error;
+  });
+  const isSmall = Number(file?.headers['content-length']) <= mostIdBytes;
+  const told = file !== undefined && isSmall ? (await file.toArray()).join('').trim() : undefined;
+  file?.destroy();
+  // The files of a machine are read by its agent, which may not run.
+  const id = told ?? (type === 'virtual-machine' ? config?.['volatile.cloud-init.instance-id'] : undefined);
+  return id !== undefined && /^[\w.:-]+$/.test(id) ? { [cloudInitIdAnnotation]: id } : {};
+}

@@ -1,0 +1,113 @@
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { namespaces } from '../../api/builtin.ts';
+import {
+  clusterGroups,
+  images,
+  instances,
+  members,
+  networkACLs,
+  networks,
+  profiles,
+  storagePools,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Resource } from '../../api/resource.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { UsageError } from '../usage-error.ts';
+import { findAddress, findLocalDaemon, type LocalDaemon, type SourceFlags } from './find-daemon.ts';
+import { LxdApi } from './lxd-api.ts';
+import { oldNameAnnotation, sourceLabel } from './marks.ts';
+import { createNames, formatOldName, parseMapFlags } from './names.ts';
+import { planAdoption } from './plan-adoption.ts';
+import type { Plan } from './plan.ts';
+import { readInventory, type Inventory } from './read-inventory.ts';
+
+export interface AdoptFlags extends SourceFlags {
+  readonly map: readonly string[];
+}
+
+/** Both sides, for one command. */
+export interface Adoption extends ClusterConnection {
+  readonly api: LxdApi;
+  readonly inventory: Inventory;
+  readonly plan: Plan;
+  /** Absent where the old side is reached by an address. */
+  readonly here?: { readonly daemon: LocalDaemon; readonly member: string } | undefined;
+  /** Unlike `signal`, it outlasts Ctrl-C: for putting things back. */
+  readonly lasting: AbortSignal;
+}
+
+const madeKinds = [
+  ...[clusterGroups, images, instances, namespaces, networkACLs, networks, profiles, storagePools, storageVolumes],
+] as readonly Resource<KubernetesObject>[]; // only their metadata is read
+
+export async function withAdoption(
+  connection: ClusterConnection,
+  flags: AdoptFlags,
+  work: (adoption: Adoption) => Promise<void>,
+): Promise<void> {
+  const address = await findAddress(flags);
+  const api = new LxdApi(address);
+  await using _alone = await requireAlone();
+  const inventory = await readInventory(api, connection.signal);
+  const { server } = inventory;
+  const here =
+    'socket' in address
+      ? { daemon: await findLocalDaemon(address.socket, server.pid), member: await findOwnMember(connection) }
+      : undefined;
+  const chosen = await chooseNames(connection, server.id, parseMapFlags(flags.map));
+  if (here !== undefined) chosen.set(formatOldName({ kind: 'member', name: server.name }), here.member);
+  const borrowsBridges = here !== undefined;
+  const plan = planAdoption({ inventory, nameOf: createNames(inventory, chosen, borrowsBridges), borrowsBridges });
+  const interrupted = new AbortController();
+  for (const name of ['SIGHUP', 'SIGINT', 'SIGTERM'])
+    process.once(name, () => interrupted.abort(new Error('interrupted; the same command goes on from here')));
+  const signal = AbortSignal.any([connection.signal, interrupted.signal]);
+  await work({ ...connection, signal, lasting: connection.signal, api, inventory, plan, here }).catch((error: unknown) => {
+    throw error instanceof Error && error.name === 'AbortError' ? (signal.reason ?? error) : error;
+  });
+}
+
+/** One run could start an original again while another starts what it has become. The kernel frees the name when this process ends. */
+async function requireAlone(): Promise<AsyncDisposable> {
+  const server = createServer((socket) => socket.destroy()).listen('\0muster-adopt');
+  await once(server, 'listening').catch(() => {
+    throw new UsageError('another "muster adopt" is at work on this host; wait for it');
+  });
+  return server;
+}
+
+/** What was adopted keeps the name that it got, so `--map` is said once. */
+async function chooseNames(
+  { clusterApi, signal }: ClusterConnection,
+  source: string,
+  asked: ReadonlyMap<string, string>,
+): Promise<Map<string, string>> {
+  const chosen = new Map(asked);
+  for (const resource of madeKinds) {
+    const { items } = await clusterApi.list(resource, { labelSelector: `${sourceLabel}=${source}` }, signal);
+    for (const { annotations, name } of items.map(({ metadata }) => metadata)) {
+      const old = annotations?.[oldNameAnnotation] ?? '';
+      if ((asked.get(old) ?? name) !== name)
+        throw new UsageError(`--map: ${old} has become ${resource.kind} ${name} already`);
+      chosen.set(old, name);
+    }
+  }
+  return chosen;
+}
+
+async function findOwnMember({ clusterApi, signal }: ClusterConnection): Promise<string> {
+  const own = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
+  for (const { metadata, spec } of (await clusterApi.list(members, {}, signal)).items) {
+    const host = spec.address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+    const found = await lookup(host, { all: true }).catch(() => []);
+    if (found.some(({ address }) => own.includes(address))) return metadata.name;
+  }
+  throw new UsageError(
+    'this host is no member of the cluster: make it one with "muster init", or copy to other hosts with --from https://HOST:8443',
+  );
+}

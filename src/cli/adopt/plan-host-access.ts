@@ -1,0 +1,36 @@
+import { expandPresent } from '../../api/expand-instance.ts';
+import type { ClusterSpec } from '../../api/generated/cluster.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { profiles } from '../../api/generated/resources.ts';
+import type { PlannedInstance } from './plan.ts';
+
+export type HostGrant = NonNullable<ClusterSpec['hostAccess']>[number];
+
+/** What the Cluster has to allow this one instance, so that it has of its host what it had. Undefined: nothing. */
+export function planHostAccess({ object, needs }: PlannedInstance): HostGrant | undefined {
+  const own = needs.filter(({ resource }) => resource.kind === profiles.kind).map((one) => one.object as Profile); // by its kind
+  const { devices, isMachine, resources, security } = expandPresent(object, (name) =>
+    own.find(({ metadata }) => metadata.name === name),
+  );
+  const all = [...devices.values()];
+  const lists = {
+    paths: all.flatMap(({ disk }) => (disk?.source?.startsWith('/') === true ? disk.source.replace(/(?<=.)\/+$/, '') : [])),
+    nodes: all.flatMap(({ unixDevice }) => unixDevice?.source ?? []),
+    addresses: all.flatMap(({ proxy }) => (proxy?.bind === 'instance' ? proxy.connect : (proxy?.listen ?? []))),
+    gpus: all.flatMap(({ type, gpu }) => (type === 'gpu' ? (gpu?.pci ?? '*') : [])),
+    pci: all.flatMap(({ pci }) => pci?.address ?? []),
+    usb: all.flatMap(({ type, usb }) => {
+      if (type !== 'usb') return [];
+      return usb?.vendorId === undefined ? '*' : `${usb.vendorId}:${usb.productId ?? '*'}`;
+    }),
+  };
+  const rights = isMachine
+    ? { hugePages: resources.hugePages }
+    : { nesting: security.nesting, privileged: security.privileged, tpm: all.some(({ type }) => type === 'tpm') };
+  const granted = [
+    ...Object.entries(lists).filter(([, list]) => list.length > 0).map(([key, list]) => [key, [...new Set(list)]] as const),
+    ...Object.entries(rights).filter(([, isNeeded]) => isNeeded === true),
+  ];
+  const { namespace = '', name } = object.metadata;
+  return granted.length === 0 ? undefined : { instances: [`${namespace}/${name}`], ...Object.fromEntries(granted) };
+}

@@ -1,0 +1,100 @@
+import { networkACLs, networks } from '../../api/generated/resources.ts';
+import { systemNamespace } from '../../api/names.ts';
+import { describeParentNetwork } from '../init/extract-networks.ts';
+import type { LxdNetwork, Values } from '../lxd/lxd-objects.ts';
+import { mapName } from '../lxd/map-name.ts';
+import { translateAcl } from '../lxd/translate-acl.ts';
+import { translateNetwork } from '../lxd/translate-network.ts';
+import { UsageError } from '../usage-error.ts';
+import { configAsItWas, readKept } from './kept-config.ts';
+import { planObject, type Planned, type PlannedBridge, type Planning } from './plan.ts';
+import { defaultProject, type OldProject } from './read-inventory.ts';
+
+export interface NetworkPlan {
+  readonly bridges: readonly PlannedBridge[];
+  readonly others: readonly string[];
+  /** A card that names an interface of the host gets a Network of its own. */
+  findFor(project: OldProject, card: Values): Planned | undefined;
+  /** With those that `findFor` has added. */
+  list(): readonly Planned[];
+}
+
+/** The project whose networks and ACLs the instances of this one use. */
+export function findNetworkHome({ inventory }: Planning, project: OldProject): OldProject {
+  const isOwn = project.config?.['features.networks'] === 'true';
+  return isOwn ? project : (inventory.projects.find(({ name }) => name === defaultProject) ?? project);
+}
+
+export function planNetworks(planning: Planning): NetworkPlan {
+  const used = new Map<string, Planned>();
+  const bridges = [];
+  const others = [];
+  const keyOf = (project: OldProject, name: string): string => `${project.name}/${name}`;
+  // An OVN network needs its uplink.
+  const all = planning.inventory.projects.flatMap((project) => project.networks.map((network) => ({ project, network })));
+  for (const { project, network } of all.toSorted((a, b) => Number(a.network.type === 'ovn') - Number(b.network.type === 'ovn'))) {
+    const uplink = used.get(`${defaultProject}/${network.config?.['network'] ?? ''}`);
+    const own = planManaged(planning, project, network, uplink);
+    if (own === undefined) others.push(`network ${network.name} of type ${network.type}`);
+    else if (network.type !== 'bridge' || !planning.borrowsBridges) used.set(keyOf(project, network.name), own);
+    else {
+      const spec = { type: 'host-bridge', parent: network.name, description: `Until "muster adopt network ${network.name}".` };
+      const borrowed = planObject(planning, networks, own.old, { spec, name: mapName('network', network.name) });
+      bridges.push({ name: network.name, borrowed, own });
+      used.set(keyOf(project, network.name), readKept(network) === undefined ? borrowed : own);
+    }
+  }
+  return {
+    ...{ bridges, others, list: () => [...used.values()] },
+    findFor(project, card) {
+      const { network = card['nictype'] === 'bridged' ? card['parent'] : undefined } = card;
+      const managed = used.get(keyOf(findNetworkHome(planning, project), network ?? ''));
+      if (managed !== undefined || card['nictype'] === undefined) return managed;
+      const made = planParent(planning, project, card);
+      if (made === undefined) return undefined;
+      if (!used.has(made.object.metadata.name)) used.set(made.object.metadata.name, made);
+      return used.get(made.object.metadata.name);
+    },
+  };
+}
+
+function planManaged(planning: Planning, project: OldProject, network: LxdNetwork, uplink: Planned | undefined): Planned | undefined {
+  const { inventory, nameOf } = planning;
+  const config = configAsItWas(network);
+  const old = { kind: 'network', name: network.name, project: project.name } as const;
+  // Each network says for itself what becomes of what no rule matches, so each gets its own.
+  const nameAcl = (name: string): string => `${nameOf(old)}.${nameOf({ kind: 'acl', name, project: project.name })}`;
+  const translated = translateNetwork(
+    { ...network, config },
+    { nameOf: (kind, name) => (kind === 'acl' ? nameAcl(name) : kind === 'network' ? (uplink?.object.metadata.name ?? name) : nameOf({ kind, name })) },
+    inventory.server.product,
+  );
+  if (translated === undefined) return undefined;
+  const named = config['security.acls']?.split(',').map((name) => name.trim()) ?? [];
+  const acls = project.acls
+    .filter(({ name }) => named.includes(name))
+    .map((acl) =>
+      planObject(planning, networkACLs, { kind: 'acl', name: acl.name, project: project.name }, {
+        ...translateAcl(acl, config),
+        ...{ name: nameAcl(acl.name), namespace: systemNamespace },
+      }),
+    );
+  const isPrivate = project.name !== defaultProject;
+  const spec = { ...translated.spec, ...(isPrivate && { namespaces: [nameOf({ kind: 'project', name: project.name })] }) };
+  return planObject(planning, networks, old, { spec, left: translated.left, needs: [...acls, ...(uplink ? [uplink] : [])] });
+}
+
+function planParent(planning: Planning, project: OldProject, card: Values): Planned | undefined {
+  const { nictype, parent, vlan } = card;
+  try {
+    const spec = describeParentNetwork(card, planning.nameOf({ kind: 'project', name: project.name }), '');
+    // What is granted differs from card to card.
+    const hasGrants = spec.grants !== undefined || spec.unfilteredInstances !== undefined;
+    const words = [nictype, parent, vlan, hasGrants && JSON.stringify(spec)].filter(Boolean).join('-');
+    const old = { kind: 'network', name: mapName('network', words) } as const;
+    return planObject(planning, networks, old, { spec });
+  } catch (error) {
+    if (error instanceof UsageError) return undefined;
+    throw error;
+  }
+}

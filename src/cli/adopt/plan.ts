@@ -1,0 +1,80 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Resource } from '../../api/resource.ts';
+import type { LxdImage, LxdInstance, LxdVolume } from '../lxd/lxd-objects.ts';
+import { oldNameAnnotation, sourceLabel } from './marks.ts';
+import { formatOldName, type NameOf, type OldName } from './names.ts';
+import type { Inventory } from './read-inventory.ts';
+
+/** What one thing of the old side becomes. */
+export interface Planned<T extends KubernetesObject = KubernetesObject> {
+  readonly old: OldName;
+  readonly resource: Resource<T>;
+  readonly object: T;
+  /** What it had and will not have. */
+  readonly left: readonly string[];
+  /** What else has to be there for it. */
+  readonly needs: readonly Planned[];
+}
+
+interface PlannedDisk<T extends KubernetesObject, Original> extends Planned<T> {
+  readonly original: Original;
+  readonly project: string;
+  /** Of the old side. */
+  readonly pool: string;
+}
+
+export type PlannedVolume = PlannedDisk<StorageVolume, LxdVolume>;
+export type PlannedInstance = PlannedDisk<Instance, LxdInstance> & { readonly volumes: readonly PlannedVolume[] };
+export type Disk = PlannedInstance | PlannedVolume;
+
+/** A bridge that the old side runs, and that instances of both share until it is handed over. */
+export interface PlannedBridge {
+  readonly name: string;
+  readonly borrowed: Planned;
+  readonly own: Planned;
+}
+
+export interface Plan {
+  /** Namespaces, groups, pools, ACLs, networks and profiles, each after what it needs. */
+  readonly shared: readonly Planned[];
+  readonly bridges: readonly PlannedBridge[];
+  readonly images: readonly (Planned & { readonly original: LxdImage })[];
+  readonly volumes: readonly PlannedVolume[];
+  readonly instances: readonly PlannedInstance[];
+  /** What is left as a whole. */
+  readonly others: readonly string[];
+}
+
+export interface Planning {
+  readonly inventory: Inventory;
+  readonly nameOf: NameOf;
+  /** The old side is on the hosts of members. */
+  readonly borrowsBridges: boolean;
+}
+
+export function isInstance(disk: Disk): disk is PlannedInstance {
+  return 'volumes' in disk;
+}
+
+export function planObject<T extends KubernetesObject>(
+  { inventory, nameOf }: Planning,
+  resource: Resource<T>,
+  old: OldName,
+  { spec, left = [], needs = [], ...place }: Partial<Pick<Planned, 'left' | 'needs'>> & {
+    readonly spec?: object;
+    readonly name?: string;
+    readonly namespace?: string;
+  },
+): Planned<T> {
+  const { apiVersion, kind } = resource;
+  const metadata = {
+    ...{ name: nameOf(old), ...place },
+    labels: { [sourceLabel]: inventory.server.id },
+    // What has a name of its own is not what the old thing is called here.
+    ...(place.name === undefined && { annotations: { [oldNameAnnotation]: formatOldName(old) } }),
+  };
+  const object: KubernetesObject = { apiVersion, kind, metadata, ...(spec && { spec }) };
+  return { old, resource, object: object as T, left, needs }; // the API checks it
+}

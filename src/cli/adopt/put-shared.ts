@@ -1,0 +1,67 @@
+import { isDeepStrictEqual } from 'node:util';
+import { namespaces } from '../../api/builtin.ts';
+import { clusters, members, storagePools } from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { clusterName, defaultClusterGroup } from '../../api/names.ts';
+import { UsageError } from '../usage-error.ts';
+import { sourceLabel } from './marks.ts';
+import { formatOldName } from './names.ts';
+import type { Adoption } from './open-adoption.ts';
+import { planHostAccess } from './plan-host-access.ts';
+import type { Planned, PlannedInstance } from './plan.ts';
+
+/** Nothing that an instance has depends on what these say. */
+const usedAsFound = [namespaces.kind, storagePools.kind, 'ClusterGroup'];
+
+/** Makes what is missing, and changes nothing that is there: a person may have mended it since. */
+export async function putShared(adoption: Adoption, planned: Iterable<Planned>): Promise<void> {
+  const { clusterApi, inventory, signal } = adoption;
+  for (const one of planned) {
+    const { resource, object } = one;
+    const what = `${resource.kind} ${object.metadata.name}`;
+    const stored = await clusterApi.get(resource, object.metadata, signal);
+    if (stored === undefined) {
+      await clusterApi.create(resource, object, signal).catch((cause: unknown) => {
+        throw new Error(`making ${what} of ${formatOldName(one.old)}`, { cause });
+      });
+      console.error(`made ${what}`);
+      continue;
+    }
+    const isEarlier = stored.metadata.labels?.[sourceLabel] === inventory.server.id;
+    if (!isEarlier && !usedAsFound.includes(resource.kind) && !isDeepStrictEqual(specOf(stored), specOf(object)))
+      throw nameTaken(one);
+  }
+}
+
+export function nameTaken({ old, object, resource }: Planned): UsageError {
+  return new UsageError(
+    `the cluster has another ${resource.kind} ${object.metadata.name}; choose a name with --map ${formatOldName(old)}=NAME`,
+  );
+}
+
+function specOf(object: KubernetesObject): unknown {
+  return JSON.parse(JSON.stringify('spec' in object ? object.spec : {}));
+}
+
+export async function grantHostAccess({ clusterApi, signal }: Adoption, instance: PlannedInstance): Promise<void> {
+  const grant = planHostAccess(instance);
+  if (grant === undefined) return;
+  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
+  const granted = cluster?.spec?.hostAccess ?? [];
+  if (granted.some((one) => isDeepStrictEqual(one, grant))) return;
+  const patch = { metadata: { resourceVersion: cluster?.metadata.resourceVersion }, spec: { hostAccess: [...granted, grant] } };
+  await clusterApi.mergePatch(clusters, { name: clusterName }, patch, {}, signal);
+  console.error(`added to spec.hostAccess of the Cluster: ${JSON.stringify(grant)}`);
+}
+
+/** This host's member joins the groups that the old one is in. */
+export async function joinGroups({ clusterApi, here, inventory, plan, signal }: Adoption): Promise<void> {
+  const own = inventory.groups.filter((group) => group.members?.includes(inventory.server.name) === true);
+  const names = plan.shared
+    .filter(({ old }) => old.kind === 'group' && own.some(({ name }) => name === old.name))
+    .map(({ object }) => object.metadata.name);
+  const member = here && (await clusterApi.get(members, { name: here.member }, signal));
+  const { groups = [defaultClusterGroup] } = member?.spec ?? {};
+  if (member === undefined || names.every((name) => groups.includes(name))) return;
+  await clusterApi.mergePatch(members, member.metadata, { spec: { groups: [...new Set([...groups, ...names])] } }, {}, signal);
+}

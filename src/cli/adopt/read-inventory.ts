@@ -1,0 +1,154 @@
+import type {
+  Described,
+  LxdAcl,
+  LxdImage,
+  LxdInstance,
+  LxdNetwork,
+  LxdPool,
+  LxdProfile,
+  LxdVolume,
+  PerMember,
+} from '../lxd/lxd-objects.ts';
+import { UsageError } from '../usage-error.ts';
+import { LxdError, type LxdApi } from './lxd-api.ts';
+
+export interface OldServer {
+  /** `lxd` or `incus`. */
+  readonly product: string;
+  /** The same on all members of a cluster. */
+  readonly id: string;
+  /** The member that answers. */
+  readonly name: string;
+  readonly pid: number;
+  readonly isClustered: boolean;
+}
+
+export interface OldProject extends Described {
+  readonly instances: readonly LxdInstance[];
+  /** Those that its instances use, also where they are the default project's. */
+  readonly profiles: readonly LxdProfile[];
+  readonly volumes: readonly (LxdVolume & { readonly pool: string })[];
+  readonly networks: readonly LxdNetwork[];
+  readonly acls: readonly LxdAcl[];
+  readonly images: readonly LxdImage[];
+}
+
+export interface Inventory {
+  readonly server: OldServer;
+  readonly pools: readonly LxdPool[];
+  readonly groups: readonly (Described & { readonly members?: readonly string[] | null })[];
+  readonly projects: readonly OldProject[];
+  /** What is there besides, by kind and name. */
+  readonly others: readonly string[];
+}
+
+interface ServerAnswer {
+  readonly auth?: string;
+  readonly config?: Readonly<Record<string, unknown>> | null;
+  readonly environment?: {
+    readonly server: string;
+    readonly server_name: string;
+    readonly server_pid: number;
+    readonly server_clustered: boolean;
+    readonly certificate_fingerprint: string;
+  };
+}
+
+export const defaultProject = 'default';
+
+/** Only reads. A member that is offline is not asked. */
+export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<Inventory> {
+  const { auth, config, environment } = await api.get<ServerAnswer>('', signal);
+  if (auth !== 'trusted' || environment === undefined)
+    throw new UsageError('it does not trust the certificate; "lxc config trust add FILE" on its host changes that');
+  const { server: product, server_name: name, server_pid: pid, server_clustered: isClustered } = environment;
+  const server = { product, name, pid, isClustered, id: environment.certificate_fingerprint.slice(0, 12) };
+  const reader = await createReader(api, server, signal);
+  const pools = await reader.withMembers(await reader.list<LxdPool>('/storage-pools'), '/storage-pools');
+  const projects = [];
+  for (const project of await reader.list<Described>('/projects')) projects.push(await readProject(reader, project, pools));
+  const settings = Object.keys(config ?? {}).filter((key) => !key.endsWith('.https_address'));
+  return {
+    ...{ server, pools, projects, groups: isClustered ? await reader.list('/cluster/groups') : [] },
+    others: [...settings.map((key) => `server setting ${key}`), ...(await readOthers(reader, projects, pools))],
+  };
+}
+
+type Reader = Awaited<ReturnType<typeof createReader>>;
+
+async function createReader(api: LxdApi, server: OldServer, signal: AbortSignal) {
+  const list = async <T>(path: string, project = defaultProject): Promise<readonly T[]> =>
+    (await api.get<T[] | null>(`${path}?recursion=1&project=${encodeURIComponent(project)}`, signal)) ?? [];
+  const members = server.isClustered ? await list<{ server_name: string; status: string }>('/cluster/members') : [];
+  const reachable = members.filter(({ status }) => status !== 'Offline').map((member) => member.server_name);
+  return {
+    list,
+    /** Of what not every release or driver has. */
+    listIfServed: <T>(path: string, project?: string): Promise<readonly T[]> =>
+      list<T>(path, project).catch((error: unknown) => {
+        if (error instanceof LxdError) return [];
+        throw error;
+      }),
+    async withMembers<T extends PerMember>(objects: readonly T[], path: string): Promise<readonly T[]> {
+      const read = async ({ name, config }: T) => {
+        if (!server.isClustered) return [[server.name, config ?? {}] as const];
+        const at = (member: string) => `${path}/${encodeURIComponent(name)}?target=${encodeURIComponent(member)}`;
+        return Promise.all(reachable.map(async (member) => [member, (await api.get<T>(at(member), signal)).config ?? {}] as const));
+      };
+      return Promise.all(objects.map(async (one) => ({ ...one, memberConfigs: Object.fromEntries(await read(one)) })));
+    },
+  };
+}
+
+async function readProject(reader: Reader, project: Described, pools: readonly LxdPool[]): Promise<OldProject> {
+  const { name, config } = project;
+  // Without the feature it is shown those of the default project.
+  const listOwn = async <T>(feature: string, path: string): Promise<readonly T[]> =>
+    name === defaultProject || config?.[`features.${feature}`] === 'true' ? reader.list<T>(path, name) : [];
+  const volumes = await Promise.all(
+    pools.map(async ({ name: pool }) =>
+      (await listOwn<LxdVolume>('storage.volumes', `/storage-pools/${encodeURIComponent(pool)}/volumes`))
+        .filter((volume) => volume.type === 'custom' && !volume.name.includes('/'))
+        .map((volume) => ({ ...volume, pool })),
+    ),
+  );
+  const networks = (await listOwn<LxdNetwork>('networks', '/networks')).filter(({ managed }) => managed === true);
+  return {
+    ...project,
+    instances: await reader.list('/instances', name),
+    profiles: await reader.list('/profiles', name),
+    volumes: volumes.flat(),
+    networks:
+      name === defaultProject
+        ? await reader.withMembers(networks, '/networks')
+        : networks.map((network) => ({ ...network, memberConfigs: {} })),
+    acls: await listOwn('networks', '/network-acls'),
+    images: await listOwn('images', '/images'),
+  };
+}
+
+async function readOthers(
+  reader: Reader,
+  projects: readonly OldProject[],
+  pools: readonly LxdPool[],
+): Promise<readonly string[]> {
+  const places = [
+    { what: 'trusted client', path: '/certificates', project: defaultProject },
+    ...projects.flatMap(({ name: project, networks }) => [
+      { what: 'network zone', path: '/network-zones', project },
+      ...pools.map(({ name }) => ({ what: `bucket in ${name}`, path: `/storage-pools/${encodeURIComponent(name)}/buckets`, project })),
+      ...networks.flatMap(({ name }) =>
+        ['forward', 'load-balancer', 'peer'].map((what) => ({
+          ...{ what: `${what} of network ${name}`, project },
+          path: `/networks/${encodeURIComponent(name)}/${what}s`,
+        })),
+      ),
+    ]),
+  ];
+  const found = new Set<string>();
+  for (const { what, path, project } of places) {
+    for (const one of await reader.listIfServed<Record<string, string | undefined>>(path, project))
+      if (one['type'] !== 'server') found.add(`${what}: ${one['listen_address'] ?? one['name'] ?? ''}`);
+  }
+  return [...found];
+}

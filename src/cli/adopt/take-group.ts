@@ -1,0 +1,102 @@
+import { systemClock } from '../../base/clock.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { bringDiskByExport, bringSnapshotsByExport } from './bring-by-export.ts';
+import { listDisks, sayDisk, sayGroup, type Group } from './choose-groups.ts';
+import { fillDisk, fillSnapshots } from './fill-disk.ts';
+import { giveBack } from './give-back.ts';
+import { readKept } from './kept-config.ts';
+import { chooseWay, readIdBase } from './locate-original.ts';
+import { isOurs, stageOf } from './marks.ts';
+import { buildHeld, findAdopted, resourceOf, setStage, waitUntilPrepared, waitUntilRunning, type PlaceFlags } from './new-side.ts';
+import { isStopped, park, readOriginal } from './old-side.ts';
+import type { Adoption } from './open-adoption.ts';
+import type { Disk, PlannedInstance } from './plan.ts';
+import { keepSnapshot, listMissingSnapshots } from './snapshots.ts';
+
+export interface TakeFlags extends PlaceFlags {
+  readonly force?: boolean;
+  /** Stop before anything is stopped. */
+  readonly prepare?: boolean;
+}
+
+/** Each step finds out from the two sides whether it is done, so a run that was killed is finished by the next. */
+export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFlags): Promise<void> {
+  const rest = await findUntaken(adoption, group);
+  const late = rest.instances.find(({ original, volumes }) => readKept(original) === undefined && volumes.some((one) => !rest.volumes.includes(one)));
+  if (late !== undefined)
+    throw new Error(`${sayDisk(late)} uses the original of a volume that was taken over without it; detach that there`);
+  for (const disk of listDisks(rest)) await copyAhead(adoption, disk, flags);
+  if (flags.prepare === true) {
+    console.error(`${sayGroup(group)}: prepared; nothing was stopped`);
+    return;
+  }
+  const startMs = performance.now();
+  try {
+    const isShared = await changeSides(adoption, rest, flags);
+    const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
+    console.error(`${sayGroup(group)}: taken over ${isShared ? 'without copying' : 'by a copy'}, after a stop of ${seconds} s`);
+  } catch (error) {
+    console.error(`${sayGroup(group)}: ${describeError(error)}; going back`);
+    await giveBack({ ...adoption, signal: adoption.lasting }, group);
+    throw new Error(`${sayGroup(group)}: not taken over; the old side is as it was`);
+  }
+}
+
+/** What has changed sides is never filled again. A run that was killed leaves a part of a group so. */
+export async function findUntaken(adoption: Adoption, group: Group): Promise<Group> {
+  const keep = async <T extends Disk>(disks: readonly T[]): Promise<readonly T[]> => {
+    const found = await Promise.all(disks.map((disk) => findAdopted(adoption, disk)));
+    return disks.filter((_, index) => !isOurs(stageOf(found[index])));
+  };
+  return { instances: await keep(group.instances), volumes: await keep(group.volumes) };
+}
+
+/** All that can be done while the original runs. */
+async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Promise<void> {
+  const found = await findAdopted(adoption, disk);
+  const made = found ?? (await adoption.clusterApi.create(resourceOf(disk), await buildHeld(adoption, disk, flags), adoption.signal));
+  await waitUntilPrepared(adoption, disk, made);
+  if (stageOf(found) === 'undone') {
+    const name = `undone-${Math.round(systemClock.now() / 1_000)}`;
+    await keepSnapshot(adoption, disk, { name, description: 'As it was after "muster adopt undo".' });
+    console.error(`${sayDisk(disk)}: what it had here before is in its snapshot ${name}`);
+    await setStage(adoption, disk, 'copying');
+  }
+  await bringSnapshots(adoption, disk);
+  if (chooseWay(adoption, disk) !== 'export') await fillDisk(adoption, disk, 'changing');
+}
+
+async function bringSnapshots(adoption: Adoption, disk: Disk): Promise<void> {
+  const missing = await listMissingSnapshots(adoption, disk);
+  const areReadable = chooseWay(adoption, disk) === 'folders' && missing.every(({ original }) => readIdBase(original) !== undefined);
+  await (areReadable ? fillSnapshots : bringSnapshotsByExport)(adoption, disk, missing);
+}
+
+async function changeSides(adoption: Adoption, group: Group, { force = false }: TakeFlags): Promise<boolean> {
+  const ran = new Set<PlannedInstance>();
+  for (const instance of group.instances) if (await park(adoption, instance, force)) ran.add(instance);
+  const before = await describeRest(adoption, group);
+  const shared = [];
+  for (const disk of listDisks(group)) {
+    const isExported = chooseWay(adoption, disk) === 'export';
+    if (isExported) await bringDiskByExport(adoption, disk);
+    shared.push(!isExported && (await fillDisk(adoption, disk, 'last')));
+  }
+  if ((await describeRest(adoption, group)) !== before) throw new Error('somebody has started the original meanwhile');
+  for (const volume of group.volumes) await setStage(adoption, volume, 'taken', { hold: null });
+  const started = [];
+  for (const instance of group.instances) {
+    const object = await setStage(adoption, instance, 'taken', { hold: null, running: ran.has(instance) });
+    if (ran.has(instance)) started.push(object);
+  }
+  for (const object of started) await waitUntilRunning(adoption, object, true);
+  return shared.every(Boolean);
+}
+
+/** Stays the same for as long as no original is started. */
+async function describeRest(adoption: Adoption, { instances }: Group): Promise<string> {
+  const originals = await Promise.all(instances.map((instance) => readOriginal(adoption, instance)));
+  const awake = originals.find((original) => !isStopped(original) || readKept(original) === undefined);
+  if (awake !== undefined) throw new Error(`somebody has started the original of ${awake.name} meanwhile`);
+  return originals.map((original) => original.last_used_at).join();
+}

@@ -1,0 +1,159 @@
+import { describeError } from '../../base/describe-error.ts';
+import { plainLine } from '../../base/plain-line.ts';
+import { bringImage } from '../adopt/bring-images.ts';
+import { chooseGroups, listDisks, sayDisk, sayGroup, type Group } from '../adopt/choose-groups.ts';
+import { findAddress } from '../adopt/find-daemon.ts';
+import { formatPlan, listLeft } from '../adopt/format-plan.ts';
+import { giveBack } from '../adopt/give-back.ts';
+import { giveBackBridge, handOverBridge } from '../adopt/hand-over-bridge.ts';
+import { readKept } from '../adopt/kept-config.ts';
+import { LxdApi } from '../adopt/lxd-api.ts';
+import { isOurs, stageOf, type Stage } from '../adopt/marks.ts';
+import { createNames, parseMapFlags } from '../adopt/names.ts';
+import { findAdopted, requireNameFree, setStage } from '../adopt/new-side.ts';
+import { withAdoption, type AdoptFlags, type Adoption } from '../adopt/open-adoption.ts';
+import { planAdoption, withNeeds } from '../adopt/plan-adoption.ts';
+import { isInstance, type Disk, type Planned } from '../adopt/plan.ts';
+import { grantHostAccess, joinGroups, putShared } from '../adopt/put-shared.ts';
+import { readInventory } from '../adopt/read-inventory.ts';
+import { findUntaken, takeGroup, type TakeFlags } from '../adopt/take-group.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { UsageError } from '../usage-error.ts';
+
+interface ChoiceFlags extends AdoptFlags {
+  readonly all?: boolean;
+}
+
+interface LossFlags {
+  readonly acceptLosses?: boolean;
+}
+
+const readMs = 600_000;
+
+/** It needs no cluster: people look at it before they make one. */
+export async function showPlan(flags: AdoptFlags): Promise<void> {
+  const address = await findAddress(flags);
+  const inventory = await readInventory(new LxdApi(address), AbortSignal.timeout(readMs));
+  const borrowsBridges = 'socket' in address;
+  const nameOf = createNames(inventory, parseMapFlags(flags.map), borrowsBridges);
+  process.stdout.write(formatPlan(planAdoption({ inventory, nameOf, borrowsBridges })));
+}
+
+export function take(connection: ClusterConnection, names: readonly string[], flags: ChoiceFlags & LossFlags & TakeFlags): Promise<void> {
+  return withAdoption(connection, flags, async (adoption) => {
+    const { here, plan } = adoption;
+    if (here !== undefined && (flags.target ?? here.member) !== here.member)
+      throw new UsageError(`through the socket, instances stay on this host, ${here.member}; "muster move" takes them on afterwards`);
+    const groups = await keepUntaken(adoption, choose(adoption, names, flags));
+    const disks = groups.flatMap(listDisks);
+    const needed = withNeeds([...(flags.all === true ? plan.shared : []), ...disks.flatMap(({ needs }) => needs)]);
+    requireAccepted([...needed, ...disks], flags);
+    const fleeting = disks.filter(isInstance).find(({ original }) => original.ephemeral === true);
+    if (fleeting !== undefined)
+      throw new UsageError(`${sayDisk(fleeting)} is ephemeral, and a stop would delete it; change that with "lxc config edit", or leave it out`);
+    for (const disk of disks) await requireNameFree(adoption, disk);
+    await putShared(adoption, needed);
+    if (flags.all === true) await joinGroups(adoption);
+    await doEach(adoption, [
+      ...groups.map((group) => async () => {
+        for (const instance of group.instances) await grantHostAccess(adoption, instance);
+        await takeGroup(adoption, group, flags);
+      }),
+      ...(flags.all === true ? plan.images : []).map((image) => () => bringImage(adoption, image)),
+    ]);
+    if (groups.length > 0 && flags.prepare !== true)
+      console.error('If all is well, say "muster adopt confirm"; if not, "muster adopt undo".');
+  });
+}
+
+export function undo(connection: ClusterConnection, names: readonly string[], flags: ChoiceFlags): Promise<void> {
+  return withAdoption(connection, flags, (adoption) =>
+    doEach(adoption, choose(adoption, names, flags).map((group) => async () => {
+      const stages = await readStages(adoption, listDisks(group));
+      if (stages.includes('confirmed')) throw new UsageError(`${sayGroup(group)}: it is confirmed, and stays`);
+      const isParked = group.instances.some(({ original }) => readKept(original) !== undefined);
+      if (!isParked && !stages.includes('taken')) {
+        if (flags.all !== true) console.error(`${sayGroup(group)}: not taken over; there is nothing to undo`);
+        return;
+      }
+      requireOldBridges(adoption, group);
+      await giveBack(adoption, group);
+      console.error(`${sayGroup(group)}: back as it was when it was taken; what it has written since stays in its stopped copy here`);
+    })),
+  );
+}
+
+export function confirm(connection: ClusterConnection, names: readonly string[], flags: ChoiceFlags): Promise<void> {
+  return withAdoption(connection, flags, (adoption) =>
+    doEach(adoption, choose(adoption, names, flags).map((group) => async () => {
+      if (!(await readStages(adoption, listDisks(group))).every(isOurs)) {
+        if (flags.all === true) return;
+        throw new UsageError(`${sayGroup(group)}: not taken over; "muster adopt take" does that`);
+      }
+      for (const volume of group.volumes) await setStage(adoption, volume, 'confirmed');
+      for (const instance of group.instances) await setStage(adoption, instance, 'confirmed', { placement: { member: null } });
+      console.error(`${sayGroup(group)}: confirmed; the original stays until you delete it`);
+    })),
+  );
+}
+
+export function takeNetwork(connection: ClusterConnection, name: string, flags: AdoptFlags & LossFlags & { readonly undo?: boolean }): Promise<void> {
+  return withAdoption(connection, flags, async (adoption) => {
+    const { bridges } = adoption.plan;
+    const bridge = bridges.find((one) => one.name === name);
+    if (bridge === undefined)
+      throw new UsageError(`"${name}" is no bridge that it runs on this host; there are: ${bridges.map((one) => one.name).join(', ') || 'none'}`);
+    if (flags.undo !== true) requireAccepted(withNeeds([bridge.own]), flags);
+    await (flags.undo === true ? giveBackBridge : handOverBridge)(adoption, bridge);
+    console.error(`the instances of ${name} are on network ${(flags.undo === true ? bridge.borrowed : bridge.own).object.metadata.name}`);
+  });
+}
+
+function choose({ here, inventory, plan }: Adoption, names: readonly string[], { all = false }: ChoiceFlags): readonly Group[] {
+  if (all === names.length > 0) throw new UsageError('name instances, or say --all');
+  return chooseGroups(plan, names, here && inventory.server);
+}
+
+async function readStages(adoption: Adoption, disks: readonly Disk[]): Promise<readonly (Stage | undefined)[]> {
+  return Promise.all(disks.map(async (disk) => stageOf(await findAdopted(adoption, disk))));
+}
+
+async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promise<readonly Group[]> {
+  const untaken = [];
+  for (const group of groups) {
+    if (listDisks(await findUntaken(adoption, group)).length > 0) untaken.push(group);
+    else console.error(`${sayGroup(group)}: taken over already`);
+  }
+  return untaken;
+}
+
+function requireAccepted(planned: Iterable<Planned>, { acceptLosses }: LossFlags): void {
+  const lines = listLeft(planned).map((line) => `  ${plainLine(line)}`);
+  if (lines.length === 0) return;
+  console.error(['Not taken over:', ...lines].join('\n'));
+  if (acceptLosses !== true) throw new UsageError('nothing was changed; --accept-losses goes on without these');
+}
+
+function requireOldBridges({ inventory }: Adoption, { instances }: Group): void {
+  const cards = instances.flatMap(({ original }) => Object.values(original.expanded_devices ?? {}));
+  const taken = inventory.projects
+    .flatMap(({ networks }) => networks)
+    .find((one) => readKept(one) !== undefined && cards.some(({ network, parent }) => (network ?? parent) === one.name));
+  if (taken !== undefined) throw new UsageError(`it would have no network; say "muster adopt network ${taken.name} --undo" first`);
+}
+
+/** One that fails keeps none of the others from it. */
+async function doEach({ signal }: Adoption, jobs: readonly (() => Promise<void>)[]): Promise<void> {
+  const failures = [];
+  for (const job of jobs) {
+    signal.throwIfAborted();
+    try {
+      await job();
+    } catch (error) {
+      if (jobs.length === 1 || signal.aborted) throw error;
+      console.error(describeError(error));
+      failures.push(error);
+    }
+  }
+  if (failures.length > 0) throw new Error(`${failures.length} of ${jobs.length} have failed; the same command tries them again`);
+}

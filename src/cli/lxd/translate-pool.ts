@@ -1,0 +1,64 @@
+import { dirname } from 'node:path';
+import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
+import { integer, text } from '../init/key-tables.ts';
+import type { LxdPool, Translation } from './lxd-objects.ts';
+import { describe, translateConfig, type ConfigRules } from './translate-config.ts';
+
+const drivers = ['btrfs', 'ceph', 'cephfs', 'dir', 'lvm', 'zfs'] as const;
+
+const clusterFile = (...path: string[]) => ({ ...text(...path), read: (name: string) => `/etc/ceph/${name}.conf` });
+const ownKeys: Readonly<Record<string, ConfigRules['keys']>> = {
+  ceph: {
+    'ceph.cluster_name': clusterFile('ceph', 'configFile'),
+    'ceph.osd.data_pool_name': text('ceph', 'dataPool'),
+    'ceph.osd.pg_num': integer('ceph', 'placementGroups'),
+    'ceph.user.name': text('ceph', 'user'),
+    'volume.size': text('volumeSize'),
+  },
+  cephfs: {
+    'cephfs.cluster_name': clusterFile('cephfs', 'configFile'),
+    'cephfs.path': { ...text('cephfs', 'fileSystem'), read: (path) => path.replace(/\/.*/s, '') },
+    'cephfs.user.name': text('cephfs', 'user'),
+  },
+  lvm: { 'volume.size': text('volumeSize') },
+};
+// Where the old pool lies, which stays its own.
+const needless = /^(source|size|zfs\.pool_name|lvm\.(vg|thinpool)_name|ceph\.osd\.pool_name)=/;
+
+/**
+ * A pool of the same kind beside the old one, never in it: deleting the old one wipes all that it lies on. Undefined: there is no
+ * such driver here.
+ */
+export function translatePool(
+  pool: LxdPool,
+  name: string,
+  nameMember: (name: string) => string,
+): Translation<StoragePoolSpec> | undefined {
+  const driver = drivers.find((known) => known === pool.driver);
+  if (driver === undefined) return undefined;
+  const rules = { keys: ownKeys[driver] ?? {}, free: /^user\./, needless };
+  const { spec, left } = translateConfig(pool.config ?? {}, rules) as Translation<Partial<StoragePoolSpec>>; // by the rules
+  const configs = Object.entries(pool.memberConfigs);
+  const size = configs.map(([, config]) => config['size']).find(Boolean);
+  const members = configs.flatMap(([member, { source = '' }]) => {
+    const folder = driver === 'btrfs' ? findFolderBeside(source) : undefined;
+    return folder === undefined ? [] : [{ name: nameMember(member), source: `${folder}/muster-${name}` }];
+  });
+  return {
+    spec: {
+      ...{ driver, ...describe(pool), ...spec },
+      ...(size !== undefined && ['btrfs', 'lvm', 'zfs'].includes(driver) && { size }),
+      ...(driver === 'ceph' && { ceph: { ...spec.ceph, osdPool: `muster-${name}` } }),
+      ...(driver === 'cephfs' && { cephfs: { ...spec.cephfs, path: `/muster-${name}` } }),
+      ...(members.length > 0 && { members }),
+    },
+    left,
+  };
+}
+
+/** Of a pool that is a folder on a btrfs: on the same one, disks can share their data. */
+function findFolderBeside(source: string): string | undefined {
+  if (!source.startsWith('/') || source.startsWith('/dev/') || source.endsWith('.img')) return undefined;
+  const folder = dirname(source.replace(/\/storage-pools\/[^/]+$/, ''));
+  return folder === '/' ? undefined : folder;
+}
