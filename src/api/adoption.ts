@@ -19,7 +19,8 @@ export interface FillOrder {
 }
 
 /** A line of the answer. The last one has an error, or says whether the data are shared with the folder instead of copied. */
-export type FillNews = { readonly error: string } | { readonly isShared: boolean } | { readonly progress: string };
+export type FillNews =
+  { readonly error: string } | { readonly isShared: boolean } | { readonly progress: string };
 
 /** Whether its disk is made empty, for somebody else to fill. */
 export function beginsEmpty({ from }: Pick<(Instance | StorageVolume)['spec'], 'from'>): boolean {

@@ -40,7 +40,11 @@ export function createFillSubresources(deps: FillServerDeps): readonly StreamedS
   }));
 }
 
-async function serve(deps: FillServerDeps, asked: SubresourceRequest, beingFilled: Set<string>): Promise<void> {
+async function serve(
+  deps: FillServerDeps,
+  asked: SubresourceRequest,
+  beingFilled: Set<string>,
+): Promise<void> {
   const { memberName, clock } = deps;
   const object = asked.object as unknown as Instance | StorageVolume; // the API server has validated it
   const { metadata, spec, status } = object;
@@ -61,7 +65,9 @@ async function serve(deps: FillServerDeps, asked: SubresourceRequest, beingFille
   const tell = (news: FillNews): boolean => asked.response.write(`${JSON.stringify(news)}\n`);
   asked.response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
   try {
-    tell({ isShared: await fill(host, { ...order, ...filled }, (progress) => tell({ progress }), asked.signal) });
+    tell({
+      isShared: await fill(host, { ...order, ...filled }, (progress) => tell({ progress }), asked.signal),
+    });
   } catch (error) {
     tell({ error: describeError(error) });
   } finally {
@@ -70,7 +76,11 @@ async function serve(deps: FillServerDeps, asked: SubresourceRequest, beingFille
   }
 }
 
-async function findFilled(host: Host, object: Instance | StorageVolume, signal: AbortSignal): Promise<Filled> {
+async function findFilled(
+  host: Host,
+  object: Instance | StorageVolume,
+  signal: AbortSignal,
+): Promise<Filled> {
   if (object.kind === storageVolumes.kind) {
     const volume = object as StorageVolume; // by its kind
     return { volume: volumeIdOf(volume), isDisk: (volume.spec.contentType ?? 'filesystem') !== 'filesystem' };
@@ -93,7 +103,8 @@ async function fill(
   await driver.apply(pool, { action: 'attachVolume', name: order.volume }, signal);
   const { volumes } = await driver.observe(pool, signal);
   const rootfs = volumes.find(({ name }) => name === order.volume)?.rootfs;
-  if (rootfs === undefined || host.fill === undefined) throw new Error(`pool ${pool.name} has no files of it`);
+  if (rootfs === undefined || host.fill === undefined)
+    throw new Error(`pool ${pool.name} has no files of it`);
   return host.fill({ ...order, rootfs }, tell, signal);
 }
 

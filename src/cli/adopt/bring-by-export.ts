@@ -22,7 +22,11 @@ const keptMs = 24 * 3_600_000;
 const present = '';
 
 /** From one export of the original. */
-export function bringSnapshotsByExport(adoption: Adoption, disk: Disk, missing: readonly FittedSnapshot[]): Promise<void> {
+export function bringSnapshotsByExport(
+  adoption: Adoption,
+  disk: Disk,
+  missing: readonly FittedSnapshot[],
+): Promise<void> {
   return missing.length === 0 ? Promise.resolve() : bring(adoption, disk, missing);
 }
 
@@ -33,8 +37,14 @@ export async function bringDiskByExport(adoption: Adoption, disk: Disk): Promise
   const named = nameSnapshotOf(disk, name);
   const expiresAt = formatTimestamp(systemClock.now() + keptMs);
   await bring(adoption, disk, [{ was: present, name, description: 'On its way in.', expiresAt }]);
-  const patch = (restore: object | null) => clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, { spec: { restore } }, {}, signal);
-  await waitUntil(adoption, resourceOf(disk), await patch({ snapshot: named.name }), ({ status }) => status?.restored?.snapshot === named.name);
+  const patch = (restore: object | null) =>
+    clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, { spec: { restore } }, {}, signal);
+  await waitUntil(
+    adoption,
+    resourceOf(disk),
+    await patch({ snapshot: named.name }),
+    ({ status }) => status?.restored?.snapshot === named.name,
+  );
   await patch(null);
   await clusterApi.delete(snapshots, named, {}, signal);
 }
@@ -42,8 +52,15 @@ export async function bringDiskByExport(adoption: Adoption, disk: Disk): Promise
 async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnapshot[]): Promise<void> {
   const { signal } = adoption;
   const connection = { ...adoption, namespace: disk.object.metadata.namespace ?? '' };
-  await using exported = await fetchExport(adoption, disk, wanted.every(({ was }) => was === present));
-  const backup = await openBackup({ file: `/proc/self/fd/${exported.fd}`, signal }, isInstance(disk) ? 'instance' : 'volume');
+  await using exported = await fetchExport(
+    adoption,
+    disk,
+    wanted.every(({ was }) => was === present),
+  );
+  const backup = await openBackup(
+    { file: `/proc/self/fd/${exported.fd}`, signal },
+    isInstance(disk) ? 'instance' : 'volume',
+  );
   if (backup === undefined) throw new Error(`the export of ${sayDisk(disk)} is none`);
   await using spool = await openSpool();
   const read = await readBackup(connection, backup, `the export of ${sayDisk(disk)}`, spool);
@@ -58,9 +75,15 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnap
 async function fetchExport(adoption: Adoption, disk: Disk, isAlone: boolean) {
   const { api, lasting, signal } = adoption;
   const name = `muster-${randomBytes(3).toString('hex')}`;
-  const isSparse = isInstance(disk) ? disk.object.spec.type === 'virtual-machine' : disk.object.spec.contentType === 'block';
+  const isSparse = isInstance(disk)
+    ? disk.object.spec.type === 'virtual-machine'
+    : disk.object.spec.contentType === 'block';
   const order = {
-    ...{ name, expires_at: formatTimestamp(systemClock.now() + keptMs), compression_algorithm: isSparse ? 'gzip' : 'none' },
+    ...{
+      name,
+      expires_at: formatTimestamp(systemClock.now() + keptMs),
+      compression_algorithm: isSparse ? 'gzip' : 'none',
+    },
     [isInstance(disk) ? 'instance_only' : 'volume_only']: isAlone,
   };
   console.error(`${sayDisk(disk)}: exporting ${isAlone ? 'its disk' : 'its snapshots'}`);

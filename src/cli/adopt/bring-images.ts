@@ -21,7 +21,10 @@ export async function bringImage(adoption: Adoption, planned: Plan['images'][num
   if (stored?.status?.digest !== undefined) return;
   // A run that was killed has left it waiting for its content.
   if (stored !== undefined) await clusterApi.delete(images, object.metadata, {}, signal);
-  const response = await api.open(`/images/${original.fingerprint}/export?project=${encodeURIComponent(old.project ?? '')}`, signal);
+  const response = await api.open(
+    `/images/${original.fingerprint}/export?project=${encodeURIComponent(old.project ?? '')}`,
+    signal,
+  );
   await using file = await download(response);
   const [, boundary] = /^multipart\/.*boundary=(\w+)/.exec(response.headers['content-type'] ?? '') ?? [];
   const parts = boundary === undefined ? [{ start: 0, end: Infinity }] : await findParts(file, boundary);

@@ -14,7 +14,9 @@ export function sayDisk({ project, original }: Disk): string {
 }
 
 export function sayGroup({ instances, volumes }: Group): string {
-  return instances.length > 0 ? instances.map(sayDisk).join(', ') : `volume ${volumes.map(sayDisk).join(', ')}`;
+  return instances.length > 0
+    ? instances.map(sayDisk).join(', ')
+    : `volume ${volumes.map(sayDisk).join(', ')}`;
 }
 
 export function listDisks({ instances, volumes }: Group): readonly Disk[] {
@@ -22,30 +24,42 @@ export function listDisks({ instances, volumes }: Group): readonly Disk[] {
 }
 
 /** `host`: only what is on this member of the old side can be chosen. Without names, all of that. */
-export function chooseGroups(plan: Plan, names: readonly string[], host: OldServer | undefined): readonly Group[] {
-  const isHere = ({ original: { location = '' } }: Disk): boolean => host?.isClustered !== true || ['', 'none', host.name].includes(location);
+export function chooseGroups(
+  plan: Plan,
+  names: readonly string[],
+  host: OldServer | undefined,
+): readonly Group[] {
+  const isHere = ({ original: { location = '' } }: Disk): boolean =>
+    host?.isClustered !== true || ['', 'none', host.name].includes(location);
   const groups = formGroups(plan);
-  if (names.length === 0) return groups.filter((group) => listDisks(group).some(isHere)).map((group) => requireHere(group, isHere));
+  if (names.length === 0)
+    return groups.filter((group) => listDisks(group).some(isHere)).map((group) => requireHere(group, isHere));
   const named = new Set(names.map((name) => name.replace(new RegExp(`^${defaultProject}/`), '')));
   const known = plan.instances.map(sayDisk);
   const unknown = [...named].find((name) => !known.includes(name));
-  if (unknown !== undefined) throw new UsageError(`there is no instance "${unknown}" there, but: ${known.join(', ') || 'none'}`);
+  if (unknown !== undefined)
+    throw new UsageError(`there is no instance "${unknown}" there, but: ${known.join(', ') || 'none'}`);
   const chosen = groups.filter(({ instances }) => instances.some((one) => named.has(sayDisk(one))));
   const partial = chosen.find(({ instances }) => !instances.every((one) => named.has(sayDisk(one))));
   if (partial !== undefined)
-    throw new UsageError(`${sayGroup(partial)} share volume ${partial.volumes.map(sayDisk).join(', ')}, and go together; name them all`);
+    throw new UsageError(
+      `${sayGroup(partial)} share volume ${partial.volumes.map(sayDisk).join(', ')}, and go together; name them all`,
+    );
   return chosen.map((group) => requireHere(group, isHere));
 }
 
 function requireHere(group: Group, isHere: (disk: Disk) => boolean): Group {
   const elsewhere = listDisks(group).find((disk) => !isHere(disk));
   if (elsewhere === undefined) return group;
-  throw new UsageError(`${sayDisk(elsewhere)} is on ${elsewhere.original.location ?? ''}; run this there, or move it here first`);
+  throw new UsageError(
+    `${sayDisk(elsewhere)} is on ${elsewhere.original.location ?? ''}; run this there, or move it here first`,
+  );
 }
 
 function formGroups({ instances, volumes }: Plan): readonly Group[] {
   const usersOf = new Map(volumes.map((volume) => [volume, [] as PlannedInstance[]]));
-  for (const instance of instances) for (const volume of instance.volumes) usersOf.get(volume)?.push(instance);
+  for (const instance of instances)
+    for (const volume of instance.volumes) usersOf.get(volume)?.push(instance);
   const left = new Set(instances);
   const groups: Group[] = [];
   for (const first of left) {

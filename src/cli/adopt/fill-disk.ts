@@ -15,12 +15,19 @@ import { keepSnapshot, type MissingSnapshot } from './snapshots.ts';
 /** One pass over the original as it is now. Answers whether no data had to be copied. */
 export async function fillDisk(adoption: Adoption, disk: Disk, pass: 'changing' | 'last'): Promise<boolean> {
   const { api, signal } = adoption;
-  using _mounted = chooseWay(adoption, disk) === 'mounted' ? await api.holdMounted(pathOf(disk, '/sftp'), signal) : undefined;
+  using _mounted =
+    chooseWay(adoption, disk) === 'mounted'
+      ? await api.holdMounted(pathOf(disk, '/sftp'), signal)
+      : undefined;
   return fill(adoption, disk, { pass, of: await readOriginal(adoption, disk) });
 }
 
 /** Each into the disk, and kept from there: so they share what the pool lets them. */
-export async function fillSnapshots(adoption: Adoption, disk: Disk, missing: readonly MissingSnapshot[]): Promise<void> {
+export async function fillSnapshots(
+  adoption: Adoption,
+  disk: Disk,
+  missing: readonly MissingSnapshot[],
+): Promise<void> {
   for (const one of missing) {
     await fill(adoption, disk, { pass: 'snapshot', of: one.original, snapshot: one.was });
     await keepSnapshot(adoption, disk, one);
@@ -33,13 +40,24 @@ interface Pass extends Pick<FillOrder, 'pass'> {
   readonly snapshot?: string;
 }
 
-async function fill({ endpoint, here, signal }: Adoption, disk: Disk, { pass, of, snapshot }: Pass): Promise<boolean> {
+async function fill(
+  { endpoint, here, signal }: Adoption,
+  disk: Disk,
+  { pass, of, snapshot }: Pass,
+): Promise<boolean> {
   const what = [disk.original.name, snapshot].filter(Boolean).join('/');
   const base = readIdBase(of);
   if (here === undefined || base === undefined)
-    throw new Error(`${what} is stored with the ids of a raw.idmap; delete it there, or bring it with "muster import"`);
+    throw new Error(
+      `${what} is stored with the ids of a raw.idmap; delete it there, or bring it with "muster import"`,
+    );
   const { pid, directory } = here.daemon;
-  const query = new URLSearchParams({ pid: `${pid}`, base: `${base}`, pass, folder: `${directory}/${locateOriginal(disk, snapshot)}` });
+  const query = new URLSearchParams({
+    pid: `${pid}`,
+    base: `${base}`,
+    pass,
+    folder: `${directory}/${locateOriginal(disk, snapshot)}`,
+  });
   const path = `${resourcePath(resourceOf(disk), disk.object.metadata)}/fill?${query.toString()}`;
   const response = await sendContent(endpoint, { method: 'PUT', path }, signal);
   using line = openProgressLine();

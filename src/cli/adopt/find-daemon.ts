@@ -24,7 +24,8 @@ const socketName = 'unix.socket';
 export async function findAddress({ from, cert, key, serverCert }: SourceFlags): Promise<LxdAddress> {
   if (from?.includes('://') !== true) return { socket: from ?? findSocket() };
   const url = URL.parse(from);
-  if (url?.protocol !== 'https:') throw new UsageError(`--from takes a socket, or an address such as https://host:8443`);
+  if (url?.protocol !== 'https:')
+    throw new UsageError(`--from takes a socket, or an address such as https://host:8443`);
   if (cert === undefined || key === undefined || serverCert === undefined) {
     throw new UsageError(
       'an address needs --cert, --key and --server-cert; lxc and incus keep them as client.crt, client.key and servercerts/NAME.crt',
@@ -34,7 +35,9 @@ export async function findAddress({ from, cert, key, serverCert }: SourceFlags):
 }
 
 function findSocket(): string {
-  const found = usualDirectories.map((directory) => join(directory, socketName)).filter((path) => existsSync(path));
+  const found = usualDirectories
+    .map((directory) => join(directory, socketName))
+    .filter((path) => existsSync(path));
   const [only, other] = found;
   if (only !== undefined && other === undefined) return only;
   throw new UsageError(

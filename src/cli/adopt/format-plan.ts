@@ -10,12 +10,20 @@ export function formatPlan(plan: Plan): string {
   const all = [...plan.shared, ...plan.images, ...plan.volumes, ...plan.instances];
   const later = [...withNeeds(plan.bridges.map(({ own }) => own))].filter((one) => !all.includes(one));
   const borrowed = new Set(plan.bridges.map((bridge) => bridge.borrowed));
-  const renamed = [...all, ...later].filter((one) => one.object.metadata.name !== one.old.name && !borrowed.has(one));
+  const renamed = [...all, ...later].filter(
+    (one) => one.object.metadata.name !== one.old.name && !borrowed.has(one),
+  );
   const grants = plan.instances.flatMap((one) => planHostAccess(one) ?? []);
   const head = [
-    ...section('Other names (--map KIND/OLD=NEW chooses one):', renamed.map(({ old, object }) => `${formatOldName(old)} -> ${object.metadata.name}`)),
+    ...section(
+      'Other names (--map KIND/OLD=NEW chooses one):',
+      renamed.map(({ old, object }) => `${formatOldName(old)} -> ${object.metadata.name}`),
+    ),
     ...section('Not taken over:', [...listLeft([...all, ...later]), ...plan.others]),
-    ...section('Added to spec.hostAccess of the Cluster:', grants.map((grant) => JSON.stringify(grant))),
+    ...section(
+      'Added to spec.hostAccess of the Cluster:',
+      grants.map((grant) => JSON.stringify(grant)),
+    ),
     ...section('This has changed nothing. Next:', ['muster adopt take INSTANCE... | --all']),
   ];
   const documents = [
@@ -26,7 +34,9 @@ export function formatPlan(plan: Plan): string {
 }
 
 export function listLeft(planned: Iterable<Planned>): readonly string[] {
-  return [...new Set([...planned].flatMap(({ old, left }) => left.map((what) => `${formatOldName(old)}: ${what}`)))];
+  return [
+    ...new Set([...planned].flatMap(({ old, left }) => left.map((what) => `${formatOldName(old)}: ${what}`))),
+  ];
 }
 
 function section(title: string, lines: readonly string[]): readonly string[] {

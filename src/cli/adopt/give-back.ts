@@ -11,7 +11,9 @@ export async function giveBack(adoption: Adoption, group: Group): Promise<void> 
   for (const disk of listDisks(group).toReversed()) {
     const found = await findAdopted(adoption, disk);
     if (found === undefined || stageOf(found) === 'copying') continue;
-    const held = isOurs(stageOf(found)) ? await setStage(adoption, disk, 'undone', { hold: adoptionHold }) : found;
+    const held = isOurs(stageOf(found))
+      ? await setStage(adoption, disk, 'undone', { hold: adoptionHold })
+      : found;
     if (isInstance(disk)) await waitUntilRunning(adoption, held, false);
   }
   for (const instance of group.instances) await unpark(adoption, instance);

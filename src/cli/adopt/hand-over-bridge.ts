@@ -27,8 +27,15 @@ export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge):
   await putShared(adoption, withNeeds(bridge.own.needs));
   await pauseUsers(adoption, from, true);
   const old = await readBridge(adoption, bridge);
-  const emptied = Object.fromEntries(Object.keys(old.config ?? {}).filter((key) => /^ipv[46]\./.test(key)).map((key) => [key, '']));
-  await writeBridge(adoption, old, { ...old.config, ...keepAndChange(old, { ...emptied, 'ipv4.address': 'none', 'ipv6.address': 'none' }) });
+  const emptied = Object.fromEntries(
+    Object.keys(old.config ?? {})
+      .filter((key) => /^ipv[46]\./.test(key))
+      .map((key) => [key, '']),
+  );
+  await writeBridge(adoption, old, {
+    ...old.config,
+    ...keepAndChange(old, { ...emptied, 'ipv4.address': 'none', 'ipv6.address': 'none' }),
+  });
   await putShared(adoption, [bridge.own]);
   const made = await clusterApi.get(networks, { name: to }, signal);
   if (made !== undefined) await waitUntilReady(adoption, networks, made);
@@ -39,9 +46,13 @@ export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge):
 
 export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
   const [from, to] = [bridge.own.object.metadata.name, bridge.borrowed.object.metadata.name];
-  const strangers = (await listUsers(adoption, from, false)).filter(({ metadata }) => metadata.labels?.[sourceLabel] !== adoption.inventory.server.id);
+  const strangers = (await listUsers(adoption, from, false)).filter(
+    ({ metadata }) => metadata.labels?.[sourceLabel] !== adoption.inventory.server.id,
+  );
   if (strangers.length > 0)
-    throw new UsageError(`network ${from} is used by ${strangers.map(({ metadata }) => metadata.name).join(', ')} too; give them another one first`);
+    throw new UsageError(
+      `network ${from} is used by ${strangers.map(({ metadata }) => metadata.name).join(', ')} too; give them another one first`,
+    );
   await putShared(adoption, [bridge.borrowed]);
   await pauseUsers(adoption, from, false);
   await replug(adoption, from, to);
@@ -57,24 +68,37 @@ export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge):
 function requireDeserted({ plan }: Adoption, { name }: PlannedBridge): void {
   const running = plan.instances.filter(
     ({ original }) =>
-      !isStopped(original) && Object.values(original.expanded_devices ?? {}).some(({ network, parent }) => (network ?? parent) === name),
+      !isStopped(original) &&
+      Object.values(original.expanded_devices ?? {}).some(
+        ({ network, parent }) => (network ?? parent) === name,
+      ),
   );
   if (running.length > 0)
-    throw new UsageError(`${running.map(sayDisk).join(', ')} would lose the network: take them over, or stop them`);
+    throw new UsageError(
+      `${running.map(sayDisk).join(', ')} would lose the network: take them over, or stop them`,
+    );
 }
 
 function readBridge({ api, signal }: Adoption, { name }: PlannedBridge): Promise<LxdNetwork> {
   return api.get(`/networks/${encodeURIComponent(name)}`, signal);
 }
 
-function writeBridge({ api, inventory, signal }: Adoption, { name, description }: LxdNetwork, all: Values): Promise<void> {
+function writeBridge(
+  { api, inventory, signal }: Adoption,
+  { name, description }: LxdNetwork,
+  all: Values,
+): Promise<void> {
   const config = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== ''));
   console.error(`changing the addresses of ${name} in ${inventory.server.product}`);
   return api.change('PUT', `/networks/${encodeURIComponent(name)}`, { description, config }, signal);
 }
 
 /** Each adopted instance has its cards in its own spec, for their MAC addresses. */
-async function listUsers({ clusterApi, inventory, signal }: Adoption, network: string, isAdoptedOnly = true): Promise<readonly Instance[]> {
+async function listUsers(
+  { clusterApi, inventory, signal }: Adoption,
+  network: string,
+  isAdoptedOnly = true,
+): Promise<readonly Instance[]> {
   const options = isAdoptedOnly ? { labelSelector: `${sourceLabel}=${inventory.server.id}` } : {};
   const { items } = await clusterApi.list(instances, options, signal);
   return items.filter(({ spec }) => listCards(spec.devices, network).length > 0);
@@ -88,20 +112,34 @@ function listCards(devices: Devices | undefined, network: string) {
 async function pauseUsers(adoption: Adoption, network: string, reserves: boolean): Promise<void> {
   const { clusterApi, signal } = adoption;
   const users = await listUsers(adoption, network);
-  const reserved = new Set(users.flatMap(({ spec }) => listCards(spec.devices, network).map(([, { nic }]) => nic?.ipv4Address)));
+  const reserved = new Set(
+    users.flatMap(({ spec }) => listCards(spec.devices, network).map(([, { nic }]) => nic?.ipv4Address)),
+  );
   const paused = [];
   for (const { metadata, spec, status } of users) {
     const devices: Record<string, object> = {};
     for (const [name, { nic }] of reserves ? listCards(spec.devices, network) : []) {
       const own = status?.addresses?.filter((one) => one.family === 'inet' && one.network === network) ?? [];
-      const { address } = own.find((one) => one.interface === (nic?.name ?? name)) ?? (own.length === 1 ? own[0] : undefined) ?? {};
+      const { address } =
+        own.find((one) => one.interface === (nic?.name ?? name)) ??
+        (own.length === 1 ? own[0] : undefined) ??
+        {};
       if (address === undefined || nic?.ipv4Address !== undefined) continue;
-      if (reserved.has(address)) console.error(`${metadata.name} may get another address: ${address} is also another one's`);
+      if (reserved.has(address))
+        console.error(`${metadata.name} may get another address: ${address} is also another one's`);
       else devices[name] = { nic: { ipv4Address: address } };
       reserved.add(address);
     }
     const annotations = spec.running === false ? {} : { [pausedAnnotation]: 'true' };
-    paused.push(await clusterApi.mergePatch(instances, metadata, { metadata: { annotations }, spec: { running: false, devices } }, {}, signal));
+    paused.push(
+      await clusterApi.mergePatch(
+        instances,
+        metadata,
+        { metadata: { annotations }, spec: { running: false, devices } },
+        {},
+        signal,
+      ),
+    );
   }
   for (const one of paused) await waitUntilRunning(adoption, one, false);
 }
@@ -109,9 +147,15 @@ async function pauseUsers(adoption: Adoption, network: string, reserves: boolean
 async function replug(adoption: Adoption, from: string, to: string): Promise<void> {
   const { clusterApi, inventory, signal } = adoption;
   const patchOf = (devices: Devices | undefined): object => ({
-    spec: { devices: Object.fromEntries(listCards(devices, from).map(([name]) => [name, { nic: { network: to } }])) },
+    spec: {
+      devices: Object.fromEntries(listCards(devices, from).map(([name]) => [name, { nic: { network: to } }])),
+    },
   });
-  const { items } = await clusterApi.list(profiles, { labelSelector: `${sourceLabel}=${inventory.server.id}` }, signal);
+  const { items } = await clusterApi.list(
+    profiles,
+    { labelSelector: `${sourceLabel}=${inventory.server.id}` },
+    signal,
+  );
   for (const { metadata, spec } of items.filter((one) => listCards(one.spec?.devices, from).length > 0))
     await clusterApi.mergePatch(profiles, metadata, patchOf(spec?.devices), {}, signal);
   for (const { metadata, spec } of await listUsers(adoption, from))
@@ -120,10 +164,16 @@ async function replug(adoption: Adoption, from: string, to: string): Promise<voi
 
 async function resumeUsers(adoption: Adoption): Promise<void> {
   const { clusterApi, inventory, signal } = adoption;
-  const { items } = await clusterApi.list(instances, { labelSelector: `${sourceLabel}=${inventory.server.id}` }, signal);
+  const { items } = await clusterApi.list(
+    instances,
+    { labelSelector: `${sourceLabel}=${inventory.server.id}` },
+    signal,
+  );
   const patch = { metadata: { annotations: { [pausedAnnotation]: null } }, spec: { running: true } };
   const started = [];
-  for (const { metadata } of items.filter((one) => one.metadata.annotations?.[pausedAnnotation] !== undefined))
+  for (const { metadata } of items.filter(
+    (one) => one.metadata.annotations?.[pausedAnnotation] !== undefined,
+  ))
     started.push(await clusterApi.mergePatch(instances, metadata, patch, {}, signal));
   for (const one of started) await waitUntilRunning(adoption, one, true);
 }
@@ -131,14 +181,23 @@ async function resumeUsers(adoption: Adoption): Promise<void> {
 async function deleteIfUnused(adoption: Adoption, name: string): Promise<void> {
   const { clusterApi, signal } = adoption;
   const { items } = await clusterApi.list(profiles, {}, signal);
-  const isUsed = items.some(({ spec }) => listCards(spec?.devices, name).length > 0) || (await listUsers(adoption, name, false)).length > 0;
+  const isUsed =
+    items.some(({ spec }) => listCards(spec?.devices, name).length > 0) ||
+    (await listUsers(adoption, name, false)).length > 0;
   if (!isUsed) await clusterApi.delete(networks, { name }, {}, signal);
 }
 
 async function waitUntilGone(adoption: Adoption, network: Network): Promise<void> {
   const { name, deletionTimestamp } = network.metadata;
-  if (deletionTimestamp === undefined) throw new UsageError(`a profile still names network ${name}; change that, and say this again`);
-  await waitUntil(adoption, networks, network, () => false, () => false).catch(async (error: unknown) => {
+  if (deletionTimestamp === undefined)
+    throw new UsageError(`a profile still names network ${name}; change that, and say this again`);
+  await waitUntil(
+    adoption,
+    networks,
+    network,
+    () => false,
+    () => false,
+  ).catch(async (error: unknown) => {
     if ((await adoption.clusterApi.get(networks, { name }, adoption.signal)) !== undefined) throw error;
   });
 }

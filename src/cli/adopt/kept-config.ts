@@ -13,7 +13,9 @@ export function readKept({ config }: Pick<Described, 'config'>): Kept | undefine
   try {
     const kept: unknown = JSON.parse(config?.[keptKey] ?? '');
     if (!isRecord(kept) || !isRecord(kept['config'])) return undefined;
-    const values = Object.entries(kept['config']).filter((entry): entry is [string, string] => typeof entry[1] === 'string');
+    const values = Object.entries(kept['config']).filter(
+      (entry): entry is [string, string] => typeof entry[1] === 'string',
+    );
     return { config: Object.fromEntries(values), wasRunning: kept['wasRunning'] === true };
   } catch {
     return undefined;
@@ -21,7 +23,11 @@ export function readKept({ config }: Pick<Described, 'config'>): Kept | undefine
 }
 
 /** The keys to write for a change that can be taken back, also after earlier ones. */
-export function keepAndChange(object: Pick<Described, 'config'>, changes: Values, wasRunning?: boolean): Values {
+export function keepAndChange(
+  object: Pick<Described, 'config'>,
+  changes: Values,
+  wasRunning?: boolean,
+): Values {
   const before = Object.fromEntries(Object.keys(changes).map((key) => [key, object.config?.[key] ?? '']));
   const earlier = readKept(object);
   const kept = { config: { ...before, ...earlier?.config }, wasRunning: earlier?.wasRunning ?? wasRunning };

@@ -23,16 +23,21 @@ export function chooseWay({ here, inventory }: Pick<Adoption, 'here' | 'inventor
 export function locateOriginal(disk: Disk, snapshot?: string): string {
   const { project, pool, original } = disk;
   const kind = isInstance(disk) ? (isMachine(disk) ? 'virtual-machines' : 'containers') : 'custom';
-  const name = project === defaultProject && kind !== 'custom' ? original.name : `${project}_${original.name}`;
+  const name =
+    project === defaultProject && kind !== 'custom' ? original.name : `${project}_${original.name}`;
   const folder = snapshot === undefined ? `${kind}/${name}` : `${kind}-snapshots/${name}/${snapshot}`;
   return `storage-pools/${pool}/${folder}${kind === 'containers' ? '/rootfs' : ''}`;
 }
 
 /** The id that files of root are stored with; undefined where `raw.idmap` has given some users ids out of line. */
 export function readIdBase({ config }: Pick<Described, 'config'>): number | undefined {
-  const ranges: unknown = JSON.parse(config?.['volatile.last_state.idmap'] ?? config?.['volatile.idmap.last'] ?? '[]');
+  const ranges: unknown = JSON.parse(
+    config?.['volatile.last_state.idmap'] ?? config?.['volatile.idmap.last'] ?? '[]',
+  );
   const offsets = new Set(
-    (Array.isArray(ranges) ? ranges : []).filter(isRecord).map((range) => Number(range['Hostid']) - Number(range['Nsid'])),
+    (Array.isArray(ranges) ? ranges : [])
+      .filter(isRecord)
+      .map((range) => Number(range['Hostid']) - Number(range['Nsid'])),
   );
   const [offset = 0] = offsets;
   return offsets.size <= 1 ? offset : undefined;

@@ -45,16 +45,29 @@ export class LxdApi {
   }
 
   /** Resolves when the change is made, however long the operation for it takes. */
-  async change(method: 'DELETE' | 'PATCH' | 'POST' | 'PUT', path: string, body: object, signal: AbortSignal): Promise<void> {
+  async change(
+    method: 'DELETE' | 'PATCH' | 'POST' | 'PUT',
+    path: string,
+    body: object,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { type, operation = '' } = await this.#ask(method, `/1.0${path}`, body, signal);
     const waiting = `${operation.replace(/\?.*/, '')}/wait?timeout=${operationWaitSeconds}`;
     while (type === 'async') {
       const answer = await this.#ask('GET', waiting, undefined, signal).catch((error: unknown) => {
         // Some releases answer so when the operation outlasts the wait.
-        if (error instanceof LxdError && error.message.endsWith('context deadline exceeded') && error.status !== 400) return {};
+        if (
+          error instanceof LxdError &&
+          error.message.endsWith('context deadline exceeded') &&
+          error.status !== 400
+        )
+          return {};
         throw error;
       });
-      const { status_code: code = 0, err = '' } = ((answer as Answer).metadata ?? {}) as { status_code?: number; err?: string };
+      const { status_code: code = 0, err = '' } = ((answer as Answer).metadata ?? {}) as {
+        status_code?: number;
+        err?: string;
+      };
       if (code === succeeded) return;
       if (code >= firstFailure) throw new LxdError(code, `${method} ${path}: ${briefLine(err, 500)}`);
     }
@@ -72,7 +85,9 @@ export class LxdApi {
     const socket = await this.#connect(signal);
     const headers = { connection: 'Upgrade', upgrade: 'sftp' };
     const asked = request({ path: `/1.0${path}`, headers, signal, createConnection: () => socket }).end();
-    const refused = once(asked, 'response').then(([response]) => readAnswer(response as IncomingMessage, `GET ${path}`));
+    const refused = once(asked, 'response').then(([response]) =>
+      readAnswer(response as IncomingMessage, `GET ${path}`),
+    );
     await Promise.race([once(asked, 'upgrade'), refused]);
     socket.setTimeout(0);
     return { [Symbol.dispose]: () => socket.destroy() };
@@ -82,7 +97,12 @@ export class LxdApi {
     return readAnswer(await this.#send(method, path, body, signal), `${method} ${path}`);
   }
 
-  async #send(method: string, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+  async #send(
+    method: string,
+    path: string,
+    body: object | undefined,
+    signal: AbortSignal,
+  ): Promise<IncomingMessage> {
     const socket = await this.#connect(signal);
     const asked = request({ method, path, signal, createConnection: () => socket });
     asked.end(body && JSON.stringify(body));
@@ -95,7 +115,9 @@ export class LxdApi {
     const address = this.#address;
     const where = 'socket' in address ? address.socket : address.url.origin;
     const socket = 'socket' in address ? connect(address.socket) : beginTls(address);
-    socket.setTimeout(silenceMs, () => socket.destroy(new Error(`${where} has not answered for ${silenceMs / 1_000} s`)));
+    socket.setTimeout(silenceMs, () =>
+      socket.destroy(new Error(`${where} has not answered for ${silenceMs / 1_000} s`)),
+    );
     try {
       await once(socket, 'socket' in address ? 'connect' : 'secureConnect', { signal });
       if ('url' in address) requireServer(socket as ReturnType<typeof beginTls>, address.serverCert); // made so above
@@ -124,6 +146,7 @@ async function readAnswer(response: IncomingMessage, doing: string): Promise<Ans
   const answer = (await json(response).catch((cause: unknown) => {
     throw new Error(`${doing}: the answer is not that of an LXD or Incus`, { cause });
   })) as Answer; // as its API is documented
-  if (statusCode >= firstFailure) throw new LxdError(statusCode, `${doing}: ${briefLine(answer.error ?? '', 500)}`);
+  if (statusCode >= firstFailure)
+    throw new LxdError(statusCode, `${doing}: ${briefLine(answer.error ?? '', 500)}`);
   return answer;
 }

@@ -24,16 +24,23 @@ export function parseMapFlags(words: readonly string[]): ReadonlyMap<string, str
       const [, old = '', given = '', name = ''] = /^(([a-z]+)\/.+)=([^=]+)$/.exec(word) ?? [];
       const kind = namedKinds.find((known) => known === given && known !== 'snapshot');
       if (kind === undefined)
-        throw new UsageError(`--map ${word}: write KIND/OLD=NEW or KIND/PROJECT/OLD=NEW, such as pool/default=local`);
+        throw new UsageError(
+          `--map ${word}: write KIND/OLD=NEW or KIND/PROJECT/OLD=NEW, such as pool/default=local`,
+        );
       if (mapName(kind, name) !== name)
-        throw new UsageError(`--map ${word}: "${name}" is not allowed as a name; "${mapName(kind, name)}" is`);
+        throw new UsageError(
+          `--map ${word}: "${name}" is not allowed as a name; "${mapName(kind, name)}" is`,
+        );
       return [old.replace(`${kind}/${defaultProject}/`, `${kind}/`), name];
     }),
   );
 }
 
 /** Volumes of one project may have the same name in different pools and on different members. */
-export function nameOldVolume({ volumes }: OldProject, { name, pool, location }: LxdVolume & { readonly pool: string }): string {
+export function nameOldVolume(
+  { volumes }: OldProject,
+  { name, pool, location }: LxdVolume & { readonly pool: string },
+): string {
   const namesakes = volumes.filter((other) => other.name === name);
   const isInOnePool = namesakes.every((other) => other.pool === pool);
   const isOnOneMember = namesakes.every((other) => other.location === location);
@@ -41,14 +48,29 @@ export function nameOldVolume({ volumes }: OldProject, { name, pool, location }:
 }
 
 /** `chosen` has the names that were asked for, and those of earlier runs. */
-export function createNames(inventory: Inventory, chosen: ReadonlyMap<string, string>, borrowsBridges: boolean): NameOf {
+export function createNames(
+  inventory: Inventory,
+  chosen: ReadonlyMap<string, string>,
+  borrowsBridges: boolean,
+): NameOf {
   const usual = new Map<string, string>();
   const add = (kind: NamedKind, olds: readonly (readonly [old: OldName, wished: string])[]): void => {
-    const mapped = mapNames(kind, olds.map(([, wished]) => wished));
+    const mapped = mapNames(
+      kind,
+      olds.map(([, wished]) => wished),
+    );
     for (const [old, wished] of olds) usual.set(formatOldName(old), mapped.get(wished) ?? wished);
   };
-  const addAll = (kind: NamedKind, names: readonly string[], project?: string, wish = (name: string) => name): void =>
-    add(kind, names.map((name) => [{ kind, name, project }, wish(name)]));
+  const addAll = (
+    kind: NamedKind,
+    names: readonly string[],
+    project?: string,
+    wish = (name: string) => name,
+  ): void =>
+    add(
+      kind,
+      names.map((name) => [{ kind, name, project }, wish(name)]),
+    );
   const { server, pools, groups, projects } = inventory;
   addAll('pool', namesOf(pools));
   addAll('group', namesOf(groups));
@@ -56,19 +78,36 @@ export function createNames(inventory: Inventory, chosen: ReadonlyMap<string, st
   for (const one of projects) {
     addAll('instance', namesOf(one.instances), one.name);
     // Every namespace has one of that name, for its own pool and network.
-    addAll('profile', namesOf(one.profiles), one.name, (name) => (name === 'default' ? `${server.product}-default` : name));
-    addAll('volume', one.volumes.map((volume) => nameOldVolume(one, volume)), one.name);
+    addAll('profile', namesOf(one.profiles), one.name, (name) =>
+      name === 'default' ? `${server.product}-default` : name,
+    );
+    addAll(
+      'volume',
+      one.volumes.map((volume) => nameOldVolume(one, volume)),
+      one.name,
+    );
     addAll('acl', namesOf(one.acls), one.name);
-    addAll('image', one.images.flatMap(({ aliases }) => namesOf(aliases ?? [])), one.name);
+    addAll(
+      'image',
+      one.images.flatMap(({ aliases }) => namesOf(aliases ?? [])),
+      one.name,
+    );
   }
   // A bridge is an interface of that name, and the old one keeps its own.
-  add('network', projects.flatMap(({ name: project, networks }) =>
-    networks.map(({ name, type }) => {
-      const prefix = borrowsBridges && type === 'bridge' ? 'muster' : project;
-      return [{ kind: 'network', name, project }, prefix === defaultProject ? name : `${prefix}-${name}`] as const;
-    }),
-  ));
-  return (old) => chosen.get(formatOldName(old)) ?? usual.get(formatOldName(old)) ?? mapName(old.kind, old.name);
+  add(
+    'network',
+    projects.flatMap(({ name: project, networks }) =>
+      networks.map(({ name, type }) => {
+        const prefix = borrowsBridges && type === 'bridge' ? 'muster' : project;
+        return [
+          { kind: 'network', name, project },
+          prefix === defaultProject ? name : `${prefix}-${name}`,
+        ] as const;
+      }),
+    ),
+  );
+  return (old) =>
+    chosen.get(formatOldName(old)) ?? usual.get(formatOldName(old)) ?? mapName(old.kind, old.name);
 }
 
 function namesOf(objects: readonly { readonly name: string }[]): readonly string[] {

@@ -23,7 +23,10 @@ export function resourceOf(disk: Disk): Resource<Adopted> {
 }
 
 /** Undefined also where something else has its name. */
-export async function findAdopted({ clusterApi, signal }: Adoption, disk: Disk): Promise<Adopted | undefined> {
+export async function findAdopted(
+  { clusterApi, signal }: Adoption,
+  disk: Disk,
+): Promise<Adopted | undefined> {
   const stored = await clusterApi.get(resourceOf(disk), disk.object.metadata, signal);
   const marksOf = ({ metadata: { labels, annotations } }: Adopted): string =>
     JSON.stringify([labels?.[sourceLabel], annotations?.[oldNameAnnotation]]);
@@ -40,10 +43,19 @@ export async function requireNameFree(adoption: Adoption, disk: Disk): Promise<v
 }
 
 /** The object as it is made: held, on the member that is to have it. */
-export async function buildHeld(adoption: Adoption, disk: Disk, { target, size }: PlaceFlags): Promise<Adopted> {
+export async function buildHeld(
+  adoption: Adoption,
+  disk: Disk,
+  { target, size }: PlaceFlags,
+): Promise<Adopted> {
   const member = adoption.here?.member ?? target;
   const cloudInit = isInstance(disk) ? await readCloudInitId(adoption, disk) : {};
-  const annotations = { ...disk.object.metadata.annotations, ...cloudInit, [oldIdAnnotation]: idOf(disk), [stageAnnotation]: 'copying' };
+  const annotations = {
+    ...disk.object.metadata.annotations,
+    ...cloudInit,
+    [oldIdAnnotation]: idOf(disk),
+    [stageAnnotation]: 'copying',
+  };
   const metadata = { ...disk.object.metadata, annotations };
   if (!isInstance(disk)) {
     const { spec } = disk.object;
@@ -52,15 +64,28 @@ export async function buildHeld(adoption: Adoption, disk: Disk, { target, size }
   }
   const spec = structuredClone(disk.object.spec);
   if (size === false && spec.type !== 'virtual-machine') {
-    const inherited = Object.entries(disk.original.expanded_devices ?? {}).find(([, { path }]) => path === '/')?.[0] ?? '';
-    const pool = disk.needs.find(({ old }) => old.kind === 'pool')?.object.metadata.name ?? findProfilePool(disk);
-    spec.devices = { ...spec.devices, [inherited]: { type: 'disk', disk: { ...spec.devices?.[inherited]?.disk, path: '/', pool, size: undefined } } };
+    const inherited =
+      Object.entries(disk.original.expanded_devices ?? {}).find(([, { path }]) => path === '/')?.[0] ?? '';
+    const pool =
+      disk.needs.find(({ old }) => old.kind === 'pool')?.object.metadata.name ?? findProfilePool(disk);
+    spec.devices = {
+      ...spec.devices,
+      [inherited]: {
+        type: 'disk',
+        disk: { ...spec.devices?.[inherited]?.disk, path: '/', pool, size: undefined },
+      },
+    };
   }
-  return { ...disk.object, metadata, spec: { ...spec, ...(member !== undefined && { placement: { member } }) } };
+  return {
+    ...disk.object,
+    metadata,
+    spec: { ...spec, ...(member !== undefined && { placement: { member } }) },
+  };
 }
 
 function findProfilePool({ needs, pool }: Disk): string | undefined {
-  return needs.flatMap((one) => one.needs).find(({ old }) => old.kind === 'pool' && old.name === pool)?.object.metadata.name;
+  return needs.flatMap((one) => one.needs).find(({ old }) => old.kind === 'pool' && old.name === pool)?.object
+    .metadata.name;
 }
 
 function idOf(disk: Disk): string {
@@ -69,11 +94,17 @@ function idOf(disk: Disk): string {
 
 /** Until its disk is made and nothing stands in the way of a start. */
 export async function waitUntilPrepared(adoption: Adoption, disk: Disk, object: Adopted): Promise<void> {
-  if (isInstance(disk)) await waitForInstance(adoption, object as Instance, { judge: judgeProgress, done: 'is made' }); // as planned
+  if (isInstance(disk))
+    await waitForInstance(adoption, object as Instance, { judge: judgeProgress, done: 'is made' }); // as planned
   else await waitForVolume(adoption, object as StorageVolume); // as planned
 }
 
-export function setStage({ clusterApi, signal }: Adoption, disk: Disk, stage: Stage, spec: object = {}): Promise<Adopted> {
+export function setStage(
+  { clusterApi, signal }: Adoption,
+  disk: Disk,
+  stage: Stage,
+  spec: object = {},
+): Promise<Adopted> {
   const patch = { metadata: { annotations: { [stageAnnotation]: stage } }, spec };
   return clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, patch, {}, signal);
 }

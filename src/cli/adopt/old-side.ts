@@ -22,7 +22,9 @@ export function pathOf(disk: Disk, below = '', query = ''): string {
     ...(isOnMember ? [`target=${encodeURIComponent(original.location ?? '')}`] : []),
     ...(query === '' ? [] : [query]),
   ];
-  const path = isInstance(disk) ? `/instances/${name}` : `/storage-pools/${encodeURIComponent(pool)}/volumes/custom/${name}`;
+  const path = isInstance(disk)
+    ? `/instances/${name}`
+    : `/storage-pools/${encodeURIComponent(pool)}/volumes/custom/${name}`;
   return `${path}${below}?${words.join('&')}`;
 }
 
@@ -48,10 +50,15 @@ export async function park(side: OldSide, instance: PlannedInstance, isForced: b
   }
   const stopped = await readOriginal(side, instance);
   // Most releases have no key for this. These make a start fail before anything runs, with words that say why.
-  const bolt = found.type === 'virtual-machine' ? { 'raw.qemu': '-adopted-by-muster' } : { 'linux.kernel_modules': 'adopted-by-muster' };
+  const bolt =
+    found.type === 'virtual-machine'
+      ? { 'raw.qemu': '-adopted-by-muster' }
+      : { 'linux.kernel_modules': 'adopted-by-muster' };
   await setConfig(side, instance, keepAndChange(stopped, bolt)).catch((error: unknown) => {
     if (!(error instanceof LxdError)) throw error;
-    console.error(`nothing keeps a person from starting the original of ${found.name}: ${describeError(error)}`);
+    console.error(
+      `nothing keeps a person from starting the original of ${found.name}: ${describeError(error)}`,
+    );
   });
   return readKept(stopped)?.wasRunning === true;
 }
@@ -75,10 +82,12 @@ function setConfig({ api, signal }: OldSide, instance: PlannedInstance, config: 
 /** As an annotation; none where cloud-init has never run. It may know the id from a seed on the disk, or from the daemon. */
 export async function readCloudInitId({ api, signal }: OldSide, instance: PlannedInstance): Promise<Values> {
   const { type, config } = instance.original;
-  const file = await api.open(pathOf(instance, '/files', 'path=/var/lib/cloud/data/instance-id'), signal).catch((error: unknown) => {
-    if (error instanceof LxdError) return undefined;
-    throw error;
-  });
+  const file = await api
+    .open(pathOf(instance, '/files', 'path=/var/lib/cloud/data/instance-id'), signal)
+    .catch((error: unknown) => {
+      if (error instanceof LxdError) return undefined;
+      throw error;
+    });
   const isSmall = Number(file?.headers['content-length']) <= mostIdBytes;
   const told = file !== undefined && isSmall ? (await file.toArray()).join('').trim() : undefined;
   file?.destroy();

@@ -35,6 +35,8 @@ export interface Adoption extends ClusterConnection {
   readonly api: LxdApi;
   readonly inventory: Inventory;
   readonly plan: Plan;
+  /** The names of `--map`. */
+  readonly asked: ReadonlyMap<string, string>;
   /** Absent where the old side is reached by an address. */
   readonly here?: { readonly daemon: LocalDaemon; readonly member: string } | undefined;
   /** Unlike `signal`, it outlasts Ctrl-C: for putting things back. */
@@ -42,7 +44,17 @@ export interface Adoption extends ClusterConnection {
 }
 
 const madeKinds = [
-  ...[clusterGroups, images, instances, namespaces, networkACLs, networks, profiles, storagePools, storageVolumes],
+  ...[
+    clusterGroups,
+    images,
+    instances,
+    namespaces,
+    networkACLs,
+    networks,
+    profiles,
+    storagePools,
+    storageVolumes,
+  ],
 ] as readonly Resource<KubernetesObject>[]; // only their metadata is read
 
 export async function withAdoption(
@@ -51,6 +63,7 @@ export async function withAdoption(
   work: (adoption: Adoption) => Promise<void>,
 ): Promise<void> {
   const address = await findAddress(flags);
+  const asked = parseMapFlags(flags.map);
   const api = new LxdApi(address);
   await using _alone = await requireAlone();
   const inventory = await readInventory(api, connection.signal);
@@ -59,17 +72,23 @@ export async function withAdoption(
     'socket' in address
       ? { daemon: await findLocalDaemon(address.socket, server.pid), member: await findOwnMember(connection) }
       : undefined;
-  const chosen = await chooseNames(connection, server.id, parseMapFlags(flags.map));
+  const chosen = await chooseNames(connection, server.id, asked);
   if (here !== undefined) chosen.set(formatOldName({ kind: 'member', name: server.name }), here.member);
   const borrowsBridges = here !== undefined;
-  const plan = planAdoption({ inventory, nameOf: createNames(inventory, chosen, borrowsBridges), borrowsBridges });
+  const plan = planAdoption({
+    inventory,
+    nameOf: createNames(inventory, chosen, borrowsBridges),
+    borrowsBridges,
+  });
   const interrupted = new AbortController();
   for (const name of ['SIGHUP', 'SIGINT', 'SIGTERM'])
     process.once(name, () => interrupted.abort(new Error('interrupted; the same command goes on from here')));
   const signal = AbortSignal.any([connection.signal, interrupted.signal]);
-  await work({ ...connection, signal, lasting: connection.signal, api, inventory, plan, here }).catch((error: unknown) => {
-    throw error instanceof Error && error.name === 'AbortError' ? (signal.reason ?? error) : error;
-  });
+  await work({ ...connection, signal, lasting: connection.signal, api, asked, inventory, plan, here }).catch(
+    (error: unknown) => {
+      throw error instanceof Error && error.name === 'AbortError' ? (signal.reason ?? error) : error;
+    },
+  );
 }
 
 /** One run could start an original again while another starts what it has become. The kernel frees the name when this process ends. */

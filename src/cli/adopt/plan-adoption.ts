@@ -19,7 +19,14 @@ import { translatePool } from '../lxd/translate-pool.ts';
 import { configAsItWas } from './kept-config.ts';
 import { nameOldVolume } from './names.ts';
 import { findNetworkHome, planNetworks, type NetworkPlan } from './plan-networks.ts';
-import { planObject, type Plan, type Planned, type PlannedInstance, type PlannedVolume, type Planning } from './plan.ts';
+import {
+  planObject,
+  type Plan,
+  type Planned,
+  type PlannedInstance,
+  type PlannedVolume,
+  type Planning,
+} from './plan.ts';
 import type { OldProject } from './read-inventory.ts';
 
 interface Ground extends Planning {
@@ -45,18 +52,31 @@ export function planAdoption(planning: Planning): Plan {
     if (translated !== undefined) pools.set(pool.name, planObject(planning, storagePools, old, translated));
   }
   const networks = planNetworks(planning);
-  const projects = inventory.projects.map((project) => planProject({ ...planning, pools, networks }, project));
+  const projects = inventory.projects.map((project) =>
+    planProject({ ...planning, pools, networks }, project),
+  );
   const groups = inventory.groups
     .filter(({ name }) => name !== defaultClusterGroup)
-    .map((group) => planObject(planning, clusterGroups, { kind: 'group', name: group.name }, { spec: describe(group) }));
+    .map((group) =>
+      planObject(planning, clusterGroups, { kind: 'group', name: group.name }, { spec: describe(group) }),
+    );
   return {
-    shared: [...withNeeds([...groups, ...pools.values(), ...networks.list(), ...projects.flatMap(({ shared }) => shared)])],
+    shared: [
+      ...withNeeds([
+        ...groups,
+        ...pools.values(),
+        ...networks.list(),
+        ...projects.flatMap(({ shared }) => shared),
+      ]),
+    ],
     bridges: networks.bridges,
     images: projects.flatMap((one) => one.images),
     volumes: projects.flatMap((one) => one.volumes),
     instances: projects.flatMap((one) => one.instances),
     others: [
-      ...inventory.pools.filter(({ name }) => !pools.has(name)).map(({ name, driver }) => `pool ${name} with the driver ${driver}`),
+      ...inventory.pools
+        .filter(({ name }) => !pools.has(name))
+        .map(({ name, driver }) => `pool ${name} with the driver ${driver}`),
       ...networks.others,
       ...inventory.others,
     ],
@@ -90,13 +110,20 @@ function planProject(ground: Ground, project: OldProject) {
     project.profiles.map((profile) => {
       const { naming, needs } = refer(home);
       const translated = translateProfile(profile, naming);
-      return [profile.name, planObject(ground, profiles, oldOf('profile', profile.name), { ...translated, ...within, needs })];
+      return [
+        profile.name,
+        planObject(ground, profiles, oldOf('profile', profile.name), { ...translated, ...within, needs }),
+      ];
     }),
   );
   // A launch has fetched the others, and would do so again.
   const kept = project.images.filter(({ cached, aliases }) => cached !== true || (aliases ?? []).length > 0);
   return {
-    shared: [namespace, ...(findNetworkHome(ground, project) === project ? acls.values() : []), ...planned.values()],
+    shared: [
+      namespace,
+      ...(findNetworkHome(ground, project) === project ? acls.values() : []),
+      ...planned.values(),
+    ],
     volumes,
     instances: project.instances.map((instance) => planInstance(home, instance, planned)),
     images: kept.flatMap((original) => {
@@ -115,25 +142,50 @@ function planProject(ground: Ground, project: OldProject) {
   };
 }
 
-function planVolume(ground: Ground, project: OldProject, original: OldProject['volumes'][number], namespace: Planned): PlannedVolume {
+function planVolume(
+  ground: Ground,
+  project: OldProject,
+  original: OldProject['volumes'][number],
+  namespace: Planned,
+): PlannedVolume {
   const { pool } = original;
   const { spec, left } = translateVolume(original, ground.nameOf({ kind: 'pool', name: pool }));
-  const planned = planObject(ground, storageVolumes, { kind: 'volume', name: nameOldVolume(project, original), project: project.name }, {
-    ...{ spec: { ...spec, ...beginHeld(ground) }, left, namespace: namespace.object.metadata.name },
-    needs: [namespace, ...listPresent(ground.pools, [pool])],
-  });
+  const planned = planObject(
+    ground,
+    storageVolumes,
+    { kind: 'volume', name: nameOldVolume(project, original), project: project.name },
+    {
+      ...{ spec: { ...spec, ...beginHeld(ground) }, left, namespace: namespace.object.metadata.name },
+      needs: [namespace, ...listPresent(ground.pools, [pool])],
+    },
+  );
   return { ...planned, original, pool, project: project.name };
 }
 
-function planInstance(home: Home, original: LxdInstance, allProfiles: ReadonlyMap<string, Planned>): PlannedInstance {
+function planInstance(
+  home: Home,
+  original: LxdInstance,
+  allProfiles: ReadonlyMap<string, Planned>,
+): PlannedInstance {
   const { project, namespace } = home;
   const { naming, needs, volumes } = refer(home, original.location);
   const { spec, left } = translateInstance({ ...original, config: configAsItWas(original) }, naming);
-  const planned = planObject(home, instances, { kind: 'instance', name: original.name, project: project.name }, {
-    ...{ spec: { ...spec, ...beginHeld(home) }, left, namespace: namespace.object.metadata.name },
-    needs: [...needs, ...listPresent(allProfiles, original.profiles ?? [])],
-  });
-  return { ...planned, original, project: project.name, pool: findRootPool(original.expanded_devices ?? {}), volumes: [...volumes] };
+  const planned = planObject(
+    home,
+    instances,
+    { kind: 'instance', name: original.name, project: project.name },
+    {
+      ...{ spec: { ...spec, ...beginHeld(home) }, left, namespace: namespace.object.metadata.name },
+      needs: [...needs, ...listPresent(allProfiles, original.profiles ?? [])],
+    },
+  );
+  return {
+    ...planned,
+    original,
+    project: project.name,
+    pool: findRootPool(original.expanded_devices ?? {}),
+    volumes: [...volumes],
+  };
 }
 
 /** Notes what is asked for by name. */

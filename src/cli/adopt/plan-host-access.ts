@@ -8,15 +8,21 @@ export type HostGrant = NonNullable<ClusterSpec['hostAccess']>[number];
 
 /** What the Cluster has to allow this one instance, so that it has of its host what it had. Undefined: nothing. */
 export function planHostAccess({ object, needs }: PlannedInstance): HostGrant | undefined {
-  const own = needs.filter(({ resource }) => resource.kind === profiles.kind).map((one) => one.object as Profile); // by its kind
+  const own = needs
+    .filter(({ resource }) => resource.kind === profiles.kind)
+    .map((one) => one.object as Profile); // by its kind
   const { devices, isMachine, resources, security } = expandPresent(object, (name) =>
     own.find(({ metadata }) => metadata.name === name),
   );
   const all = [...devices.values()];
   const lists = {
-    paths: all.flatMap(({ disk }) => (disk?.source?.startsWith('/') === true ? disk.source.replace(/(?<=.)\/+$/, '') : [])),
+    paths: all.flatMap(({ disk }) =>
+      disk?.source?.startsWith('/') === true ? disk.source.replace(/(?<=.)\/+$/, '') : [],
+    ),
     nodes: all.flatMap(({ unixDevice }) => unixDevice?.source ?? []),
-    addresses: all.flatMap(({ proxy }) => (proxy?.bind === 'instance' ? proxy.connect : (proxy?.listen ?? []))),
+    addresses: all.flatMap(({ proxy }) =>
+      proxy?.bind === 'instance' ? proxy.connect : (proxy?.listen ?? []),
+    ),
     gpus: all.flatMap(({ type, gpu }) => (type === 'gpu' ? (gpu?.pci ?? '*') : [])),
     pci: all.flatMap(({ pci }) => pci?.address ?? []),
     usb: all.flatMap(({ type, usb }) => {
@@ -26,11 +32,19 @@ export function planHostAccess({ object, needs }: PlannedInstance): HostGrant | 
   };
   const rights = isMachine
     ? { hugePages: resources.hugePages }
-    : { nesting: security.nesting, privileged: security.privileged, tpm: all.some(({ type }) => type === 'tpm') };
+    : {
+        nesting: security.nesting,
+        privileged: security.privileged,
+        tpm: all.some(({ type }) => type === 'tpm'),
+      };
   const granted = [
-    ...Object.entries(lists).filter(([, list]) => list.length > 0).map(([key, list]) => [key, [...new Set(list)]] as const),
+    ...Object.entries(lists)
+      .filter(([, list]) => list.length > 0)
+      .map(([key, list]) => [key, [...new Set(list)]] as const),
     ...Object.entries(rights).filter(([, isNeeded]) => isNeeded === true),
   ];
   const { namespace = '', name } = object.metadata;
-  return granted.length === 0 ? undefined : { instances: [`${namespace}/${name}`], ...Object.fromEntries(granted) };
+  return granted.length === 0
+    ? undefined
+    : { instances: [`${namespace}/${name}`], ...Object.fromEntries(granted) };
 }

@@ -31,15 +31,27 @@ export function planNetworks(planning: Planning): NetworkPlan {
   const others = [];
   const keyOf = (project: OldProject, name: string): string => `${project.name}/${name}`;
   // An OVN network needs its uplink.
-  const all = planning.inventory.projects.flatMap((project) => project.networks.map((network) => ({ project, network })));
-  for (const { project, network } of all.toSorted((a, b) => Number(a.network.type === 'ovn') - Number(b.network.type === 'ovn'))) {
+  const all = planning.inventory.projects.flatMap((project) =>
+    project.networks.map((network) => ({ project, network })),
+  );
+  for (const { project, network } of all.toSorted(
+    (a, b) => Number(a.network.type === 'ovn') - Number(b.network.type === 'ovn'),
+  )) {
     const uplink = used.get(`${defaultProject}/${network.config?.['network'] ?? ''}`);
     const own = planManaged(planning, project, network, uplink);
     if (own === undefined) others.push(`network ${network.name} of type ${network.type}`);
-    else if (network.type !== 'bridge' || !planning.borrowsBridges) used.set(keyOf(project, network.name), own);
+    else if (network.type !== 'bridge' || !planning.borrowsBridges)
+      used.set(keyOf(project, network.name), own);
     else {
-      const spec = { type: 'host-bridge', parent: network.name, description: `Until "muster adopt network ${network.name}".` };
-      const borrowed = planObject(planning, networks, own.old, { spec, name: mapName('network', network.name) });
+      const spec = {
+        type: 'host-bridge',
+        parent: network.name,
+        description: `Until "muster adopt network ${network.name}".`,
+      };
+      const borrowed = planObject(planning, networks, own.old, {
+        spec,
+        name: mapName('network', network.name),
+      });
       bridges.push({ name: network.name, borrowed, own });
       used.set(keyOf(project, network.name), readKept(network) === undefined ? borrowed : own);
     }
@@ -58,15 +70,28 @@ export function planNetworks(planning: Planning): NetworkPlan {
   };
 }
 
-function planManaged(planning: Planning, project: OldProject, network: LxdNetwork, uplink: Planned | undefined): Planned | undefined {
+function planManaged(
+  planning: Planning,
+  project: OldProject,
+  network: LxdNetwork,
+  uplink: Planned | undefined,
+): Planned | undefined {
   const { inventory, nameOf } = planning;
   const config = configAsItWas(network);
   const old = { kind: 'network', name: network.name, project: project.name } as const;
   // Each network says for itself what becomes of what no rule matches, so each gets its own.
-  const nameAcl = (name: string): string => `${nameOf(old)}.${nameOf({ kind: 'acl', name, project: project.name })}`;
+  const nameAcl = (name: string): string =>
+    `${nameOf(old)}.${nameOf({ kind: 'acl', name, project: project.name })}`;
   const translated = translateNetwork(
     { ...network, config },
-    { nameOf: (kind, name) => (kind === 'acl' ? nameAcl(name) : kind === 'network' ? (uplink?.object.metadata.name ?? name) : nameOf({ kind, name })) },
+    {
+      nameOf: (kind, name) =>
+        kind === 'acl'
+          ? nameAcl(name)
+          : kind === 'network'
+            ? (uplink?.object.metadata.name ?? name)
+            : nameOf({ kind, name }),
+    },
     inventory.server.product,
   );
   if (translated === undefined) return undefined;
@@ -74,14 +99,26 @@ function planManaged(planning: Planning, project: OldProject, network: LxdNetwor
   const acls = project.acls
     .filter(({ name }) => named.includes(name))
     .map((acl) =>
-      planObject(planning, networkACLs, { kind: 'acl', name: acl.name, project: project.name }, {
-        ...translateAcl(acl, config),
-        ...{ name: nameAcl(acl.name), namespace: systemNamespace },
-      }),
+      planObject(
+        planning,
+        networkACLs,
+        { kind: 'acl', name: acl.name, project: project.name },
+        {
+          ...translateAcl(acl, config),
+          ...{ name: nameAcl(acl.name), namespace: systemNamespace },
+        },
+      ),
     );
   const isPrivate = project.name !== defaultProject;
-  const spec = { ...translated.spec, ...(isPrivate && { namespaces: [nameOf({ kind: 'project', name: project.name })] }) };
-  return planObject(planning, networks, old, { spec, left: translated.left, needs: [...acls, ...(uplink ? [uplink] : [])] });
+  const spec = {
+    ...translated.spec,
+    ...(isPrivate && { namespaces: [nameOf({ kind: 'project', name: project.name })] }),
+  };
+  return planObject(planning, networks, old, {
+    spec,
+    left: translated.left,
+    needs: [...acls, ...(uplink ? [uplink] : [])],
+  });
 }
 
 function planParent(planning: Planning, project: OldProject, card: Values): Planned | undefined {

@@ -26,7 +26,9 @@ interface PlannedDisk<T extends KubernetesObject, Original> extends Planned<T> {
 }
 
 export type PlannedVolume = PlannedDisk<StorageVolume, LxdVolume>;
-export type PlannedInstance = PlannedDisk<Instance, LxdInstance> & { readonly volumes: readonly PlannedVolume[] };
+export type PlannedInstance = PlannedDisk<Instance, LxdInstance> & {
+  readonly volumes: readonly PlannedVolume[];
+};
 export type Disk = PlannedInstance | PlannedVolume;
 
 /** A bridge that the old side runs, and that instances of both share until it is handed over. */
@@ -62,7 +64,12 @@ export function planObject<T extends KubernetesObject>(
   { inventory, nameOf }: Planning,
   resource: Resource<T>,
   old: OldName,
-  { spec, left = [], needs = [], ...place }: Partial<Pick<Planned, 'left' | 'needs'>> & {
+  {
+    spec,
+    left = [],
+    needs = [],
+    ...place
+  }: Partial<Pick<Planned, 'left' | 'needs'>> & {
     readonly spec?: object;
     readonly name?: string;
     readonly namespace?: string;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
-import { clusters, members, storagePools } from '../../api/generated/resources.ts';
+import { clusterGroups, clusters, members, storagePools } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName, defaultClusterGroup } from '../../api/names.ts';
 import { UsageError } from '../usage-error.ts';
@@ -11,11 +11,11 @@ import { planHostAccess } from './plan-host-access.ts';
 import type { Planned, PlannedInstance } from './plan.ts';
 
 /** Nothing that an instance has depends on what these say. */
-const usedAsFound = [namespaces.kind, storagePools.kind, 'ClusterGroup'];
+const usedAsFound = [namespaces.kind, storagePools.kind, clusterGroups.kind];
 
 /** Makes what is missing, and changes nothing that is there: a person may have mended it since. */
 export async function putShared(adoption: Adoption, planned: Iterable<Planned>): Promise<void> {
-  const { clusterApi, inventory, signal } = adoption;
+  const { asked, clusterApi, inventory, signal } = adoption;
   for (const one of planned) {
     const { resource, object } = one;
     const what = `${resource.kind} ${object.metadata.name}`;
@@ -28,8 +28,8 @@ export async function putShared(adoption: Adoption, planned: Iterable<Planned>):
       continue;
     }
     const isEarlier = stored.metadata.labels?.[sourceLabel] === inventory.server.id;
-    if (!isEarlier && !usedAsFound.includes(resource.kind) && !isDeepStrictEqual(specOf(stored), specOf(object)))
-      throw nameTaken(one);
+    const isMeant = isEarlier || usedAsFound.includes(resource.kind) || asked.has(formatOldName(one.old));
+    if (!isMeant && !isDeepStrictEqual(specOf(stored), specOf(object))) throw nameTaken(one);
   }
 }
 
@@ -43,13 +43,19 @@ function specOf(object: KubernetesObject): unknown {
   return JSON.parse(JSON.stringify('spec' in object ? object.spec : {}));
 }
 
-export async function grantHostAccess({ clusterApi, signal }: Adoption, instance: PlannedInstance): Promise<void> {
+export async function grantHostAccess(
+  { clusterApi, signal }: Adoption,
+  instance: PlannedInstance,
+): Promise<void> {
   const grant = planHostAccess(instance);
   if (grant === undefined) return;
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   const granted = cluster?.spec?.hostAccess ?? [];
   if (granted.some((one) => isDeepStrictEqual(one, grant))) return;
-  const patch = { metadata: { resourceVersion: cluster?.metadata.resourceVersion }, spec: { hostAccess: [...granted, grant] } };
+  const patch = {
+    metadata: { resourceVersion: cluster?.metadata.resourceVersion },
+    spec: { hostAccess: [...granted, grant] },
+  };
   await clusterApi.mergePatch(clusters, { name: clusterName }, patch, {}, signal);
   console.error(`added to spec.hostAccess of the Cluster: ${JSON.stringify(grant)}`);
 }
@@ -63,5 +69,11 @@ export async function joinGroups({ clusterApi, here, inventory, plan, signal }: 
   const member = here && (await clusterApi.get(members, { name: here.member }, signal));
   const { groups = [defaultClusterGroup] } = member?.spec ?? {};
   if (member === undefined || names.every((name) => groups.includes(name))) return;
-  await clusterApi.mergePatch(members, member.metadata, { spec: { groups: [...new Set([...groups, ...names])] } }, {}, signal);
+  await clusterApi.mergePatch(
+    members,
+    member.metadata,
+    { spec: { groups: [...new Set([...groups, ...names])] } },
+    {},
+    signal,
+  );
 }

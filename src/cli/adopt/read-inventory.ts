@@ -60,17 +60,23 @@ export const defaultProject = 'default';
 export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<Inventory> {
   const { auth, config, environment } = await api.get<ServerAnswer>('', signal);
   if (auth !== 'trusted' || environment === undefined)
-    throw new UsageError('it does not trust the certificate; "lxc config trust add FILE" on its host changes that');
+    throw new UsageError(
+      'it does not trust the certificate; "lxc config trust add FILE" on its host changes that',
+    );
   const { server: product, server_name: name, server_pid: pid, server_clustered: isClustered } = environment;
   const server = { product, name, pid, isClustered, id: environment.certificate_fingerprint.slice(0, 12) };
   const reader = await createReader(api, server, signal);
   const pools = await reader.withMembers(await reader.list<LxdPool>('/storage-pools'), '/storage-pools');
   const projects = [];
-  for (const project of await reader.list<Described>('/projects')) projects.push(await readProject(reader, project, pools));
+  for (const project of await reader.list<Described>('/projects'))
+    projects.push(await readProject(reader, project, pools));
   const settings = Object.keys(config ?? {}).filter((key) => !key.endsWith('.https_address'));
   return {
     ...{ server, pools, projects, groups: isClustered ? await reader.list('/cluster/groups') : [] },
-    others: [...settings.map((key) => `server setting ${key}`), ...(await readOthers(reader, projects, pools))],
+    others: [
+      ...settings.map((key) => `server setting ${key}`),
+      ...(await readOthers(reader, projects, pools)),
+    ],
   };
 }
 
@@ -79,7 +85,9 @@ type Reader = Awaited<ReturnType<typeof createReader>>;
 async function createReader(api: LxdApi, server: OldServer, signal: AbortSignal) {
   const list = async <T>(path: string, project = defaultProject): Promise<readonly T[]> =>
     (await api.get<T[] | null>(`${path}?recursion=1&project=${encodeURIComponent(project)}`, signal)) ?? [];
-  const members = server.isClustered ? await list<{ server_name: string; status: string }>('/cluster/members') : [];
+  const members = server.isClustered
+    ? await list<{ server_name: string; status: string }>('/cluster/members')
+    : [];
   const reachable = members.filter(({ status }) => status !== 'Offline').map((member) => member.server_name);
   return {
     list,
@@ -92,15 +100,26 @@ async function createReader(api: LxdApi, server: OldServer, signal: AbortSignal)
     async withMembers<T extends PerMember>(objects: readonly T[], path: string): Promise<readonly T[]> {
       const read = async ({ name, config }: T) => {
         if (!server.isClustered) return [[server.name, config ?? {}] as const];
-        const at = (member: string) => `${path}/${encodeURIComponent(name)}?target=${encodeURIComponent(member)}`;
-        return Promise.all(reachable.map(async (member) => [member, (await api.get<T>(at(member), signal)).config ?? {}] as const));
+        const at = (member: string) =>
+          `${path}/${encodeURIComponent(name)}?target=${encodeURIComponent(member)}`;
+        return Promise.all(
+          reachable.map(
+            async (member) => [member, (await api.get<T>(at(member), signal)).config ?? {}] as const,
+          ),
+        );
       };
-      return Promise.all(objects.map(async (one) => ({ ...one, memberConfigs: Object.fromEntries(await read(one)) })));
+      return Promise.all(
+        objects.map(async (one) => ({ ...one, memberConfigs: Object.fromEntries(await read(one)) })),
+      );
     },
   };
 }
 
-async function readProject(reader: Reader, project: Described, pools: readonly LxdPool[]): Promise<OldProject> {
+async function readProject(
+  reader: Reader,
+  project: Described,
+  pools: readonly LxdPool[],
+): Promise<OldProject> {
   const { name, config } = project;
   // Without the feature it is shown those of the default project.
   const listOwn = async <T>(feature: string, path: string): Promise<readonly T[]> =>
@@ -112,7 +131,9 @@ async function readProject(reader: Reader, project: Described, pools: readonly L
         .map((volume) => ({ ...volume, pool })),
     ),
   );
-  const networks = (await listOwn<LxdNetwork>('networks', '/networks')).filter(({ managed }) => managed === true);
+  const networks = (await listOwn<LxdNetwork>('networks', '/networks')).filter(
+    ({ managed }) => managed === true,
+  );
   return {
     ...project,
     instances: await reader.list('/instances', name),
@@ -136,7 +157,11 @@ async function readOthers(
     { what: 'trusted client', path: '/certificates', project: defaultProject },
     ...projects.flatMap(({ name: project, networks }) => [
       { what: 'network zone', path: '/network-zones', project },
-      ...pools.map(({ name }) => ({ what: `bucket in ${name}`, path: `/storage-pools/${encodeURIComponent(name)}/buckets`, project })),
+      ...pools.map(({ name }) => ({
+        what: `bucket in ${name}`,
+        path: `/storage-pools/${encodeURIComponent(name)}/buckets`,
+        project,
+      })),
       ...networks.flatMap(({ name }) =>
         ['forward', 'load-balancer', 'peer'].map((what) => ({
           ...{ what: `${what} of network ${name}`, project },

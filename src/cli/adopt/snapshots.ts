@@ -14,22 +14,31 @@ import { isInstance, type Disk } from './plan.ts';
 export type MissingSnapshot = FittedSnapshot & { readonly original: LxdSnapshot };
 
 /** Those of the original that are not here yet, oldest first. */
-export async function listMissingSnapshots(adoption: Adoption, disk: Disk): Promise<readonly MissingSnapshot[]> {
+export async function listMissingSnapshots(
+  adoption: Adoption,
+  disk: Disk,
+): Promise<readonly MissingSnapshot[]> {
   const { api, clusterApi, signal } = adoption;
-  const listed = (await api.get<LxdSnapshot[] | null>(pathOf(disk, '/snapshots', 'recursion=1'), signal)) ?? [];
+  const listed =
+    (await api.get<LxdSnapshot[] | null>(pathOf(disk, '/snapshots', 'recursion=1'), signal)) ?? [];
   const originals = listed.map((one) => ({ ...one, name: one.name.replace(/^.*\//s, '') }));
   const missing = [];
   for (const [index, fitted] of fitSnapshots(originals, systemClock.now()).snapshots.entries()) {
     const named = nameSnapshotOf(disk, fitted.name);
-    const [known, original = { name: '' }] = [await clusterApi.get(snapshots, named, signal), originals[index]];
+    const [known, original = { name: '' }] = [
+      await clusterApi.get(snapshots, named, signal),
+      originals[index],
+    ];
     // The disk must not change under one that a killed run has asked for, and one that waits for an export would wait for ever.
-    if (known?.spec.image !== undefined && known.status?.takenAt === undefined) await clusterApi.delete(snapshots, named, {}, signal);
+    if (known?.spec.image !== undefined && known.status?.takenAt === undefined)
+      await clusterApi.delete(snapshots, named, {}, signal);
     else if (known !== undefined) {
       await waitForSnapshot(adoption, known);
       continue;
     }
     if (fitted.name !== fitted.was) console.error(plainLine(`snapshot ${fitted.was} becomes ${named.name}`));
-    if ('stateful' in original && original.stateful === true) console.error(`${named.name} comes without its memory`);
+    if ('stateful' in original && original.stateful === true)
+      console.error(`${named.name} comes without its memory`);
     missing.push({ ...fitted, original });
   }
   return missing;
@@ -41,16 +50,28 @@ export function snapshotOf(disk: Disk): SnapshotOf {
 
 export function nameSnapshotOf(disk: Disk, snapshot: string): { name: string; namespace: string } {
   const { name, namespace = '' } = disk.object.metadata;
-  return { namespace, name: isInstance(disk) ? nameSnapshot({ instance: name, snapshot }) : nameVolumeSnapshot(name, snapshot) };
+  return {
+    namespace,
+    name: isInstance(disk) ? nameSnapshot({ instance: name, snapshot }) : nameVolumeSnapshot(name, snapshot),
+  };
 }
 
 /** Of the disk here, as it is now. */
 export async function keepSnapshot(
   adoption: Adoption,
   disk: Disk,
-  { name, description, expiresAt }: Pick<SnapshotSpec, 'description' | 'expiresAt'> & { readonly name: string },
+  {
+    name,
+    description,
+    expiresAt,
+  }: Pick<SnapshotSpec, 'description' | 'expiresAt'> & { readonly name: string },
 ): Promise<void> {
   const { apiVersion, kind } = snapshots;
-  const wanted = { apiVersion, kind, metadata: nameSnapshotOf(disk, name), spec: { of: snapshotOf(disk), description, expiresAt } };
+  const wanted = {
+    apiVersion,
+    kind,
+    metadata: nameSnapshotOf(disk, name),
+    spec: { of: snapshotOf(disk), description, expiresAt },
+  };
   await waitForSnapshot(adoption, await adoption.clusterApi.create(snapshots, wanted, adoption.signal));
 }

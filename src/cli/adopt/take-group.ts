@@ -7,7 +7,15 @@ import { giveBack } from './give-back.ts';
 import { readKept } from './kept-config.ts';
 import { chooseWay, readIdBase } from './locate-original.ts';
 import { isOurs, stageOf } from './marks.ts';
-import { buildHeld, findAdopted, resourceOf, setStage, waitUntilPrepared, waitUntilRunning, type PlaceFlags } from './new-side.ts';
+import {
+  buildHeld,
+  findAdopted,
+  resourceOf,
+  setStage,
+  waitUntilPrepared,
+  waitUntilRunning,
+  type PlaceFlags,
+} from './new-side.ts';
 import { isStopped, park, readOriginal } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import type { Disk, PlannedInstance } from './plan.ts';
@@ -22,9 +30,14 @@ export interface TakeFlags extends PlaceFlags {
 /** Each step finds out from the two sides whether it is done, so a run that was killed is finished by the next. */
 export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFlags): Promise<void> {
   const rest = await findUntaken(adoption, group);
-  const late = rest.instances.find(({ original, volumes }) => readKept(original) === undefined && volumes.some((one) => !rest.volumes.includes(one)));
+  const late = rest.instances.find(
+    ({ original, volumes }) =>
+      readKept(original) === undefined && volumes.some((one) => !rest.volumes.includes(one)),
+  );
   if (late !== undefined)
-    throw new Error(`${sayDisk(late)} uses the original of a volume that was taken over without it; detach that there`);
+    throw new Error(
+      `${sayDisk(late)} uses the original of a volume that was taken over without it; detach that there`,
+    );
   for (const disk of listDisks(rest)) await copyAhead(adoption, disk, flags);
   if (flags.prepare === true) {
     console.error(`${sayGroup(group)}: prepared; nothing was stopped`);
@@ -34,7 +47,9 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
   try {
     const isShared = await changeSides(adoption, rest, flags);
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
-    console.error(`${sayGroup(group)}: taken over ${isShared ? 'without copying' : 'by a copy'}, after a stop of ${seconds} s`);
+    console.error(
+      `${sayGroup(group)}: taken over ${isShared ? 'without copying' : 'by a copy'}, after a stop of ${seconds} s`,
+    );
   } catch (error) {
     console.error(`${sayGroup(group)}: ${describeError(error)}; going back`);
     await giveBack({ ...adoption, signal: adoption.lasting }, group);
@@ -54,7 +69,13 @@ export async function findUntaken(adoption: Adoption, group: Group): Promise<Gro
 /** All that can be done while the original runs. */
 async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Promise<void> {
   const found = await findAdopted(adoption, disk);
-  const made = found ?? (await adoption.clusterApi.create(resourceOf(disk), await buildHeld(adoption, disk, flags), adoption.signal));
+  const made =
+    found ??
+    (await adoption.clusterApi.create(
+      resourceOf(disk),
+      await buildHeld(adoption, disk, flags),
+      adoption.signal,
+    ));
   await waitUntilPrepared(adoption, disk, made);
   if (stageOf(found) === 'undone') {
     const name = `undone-${Math.round(systemClock.now() / 1_000)}`;
@@ -68,7 +89,9 @@ async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Prom
 
 async function bringSnapshots(adoption: Adoption, disk: Disk): Promise<void> {
   const missing = await listMissingSnapshots(adoption, disk);
-  const areReadable = chooseWay(adoption, disk) === 'folders' && missing.every(({ original }) => readIdBase(original) !== undefined);
+  const areReadable =
+    chooseWay(adoption, disk) === 'folders' &&
+    missing.every(({ original }) => readIdBase(original) !== undefined);
   await (areReadable ? fillSnapshots : bringSnapshotsByExport)(adoption, disk, missing);
 }
 
@@ -82,7 +105,8 @@ async function changeSides(adoption: Adoption, group: Group, { force = false }: 
     if (isExported) await bringDiskByExport(adoption, disk);
     shared.push(!isExported && (await fillDisk(adoption, disk, 'last')));
   }
-  if ((await describeRest(adoption, group)) !== before) throw new Error('somebody has started the original meanwhile');
+  if ((await describeRest(adoption, group)) !== before)
+    throw new Error('somebody has started the original meanwhile');
   for (const volume of group.volumes) await setStage(adoption, volume, 'taken', { hold: null });
   const started = [];
   for (const instance of group.instances) {

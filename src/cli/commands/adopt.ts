@@ -39,18 +39,29 @@ export async function showPlan(flags: AdoptFlags): Promise<void> {
   process.stdout.write(formatPlan(planAdoption({ inventory, nameOf, borrowsBridges })));
 }
 
-export function take(connection: ClusterConnection, names: readonly string[], flags: ChoiceFlags & LossFlags & TakeFlags): Promise<void> {
+export function take(
+  connection: ClusterConnection,
+  names: readonly string[],
+  flags: ChoiceFlags & LossFlags & TakeFlags,
+): Promise<void> {
   return withAdoption(connection, flags, async (adoption) => {
     const { here, plan } = adoption;
     if (here !== undefined && (flags.target ?? here.member) !== here.member)
-      throw new UsageError(`through the socket, instances stay on this host, ${here.member}; "muster move" takes them on afterwards`);
+      throw new UsageError(
+        `through the socket, instances stay on this host, ${here.member}; "muster move" takes them on afterwards`,
+      );
     const groups = await keepUntaken(adoption, choose(adoption, names, flags));
     const disks = groups.flatMap(listDisks);
-    const needed = withNeeds([...(flags.all === true ? plan.shared : []), ...disks.flatMap(({ needs }) => needs)]);
+    const needed = withNeeds([
+      ...(flags.all === true ? plan.shared : []),
+      ...disks.flatMap(({ needs }) => needs),
+    ]);
     requireAccepted([...needed, ...disks], flags);
     const fleeting = disks.filter(isInstance).find(({ original }) => original.ephemeral === true);
     if (fleeting !== undefined)
-      throw new UsageError(`${sayDisk(fleeting)} is ephemeral, and a stop would delete it; change that with "lxc config edit", or leave it out`);
+      throw new UsageError(
+        `${sayDisk(fleeting)} is ephemeral, and a stop would delete it; change that with "lxc config edit", or leave it out`,
+      );
     for (const disk of disks) await requireNameFree(adoption, disk);
     await putShared(adoption, needed);
     if (flags.all === true) await joinGroups(adoption);
@@ -66,55 +77,89 @@ export function take(connection: ClusterConnection, names: readonly string[], fl
   });
 }
 
-export function undo(connection: ClusterConnection, names: readonly string[], flags: ChoiceFlags): Promise<void> {
+export function undo(
+  connection: ClusterConnection,
+  names: readonly string[],
+  flags: ChoiceFlags,
+): Promise<void> {
   return withAdoption(connection, flags, (adoption) =>
-    doEach(adoption, choose(adoption, names, flags).map((group) => async () => {
-      const stages = await readStages(adoption, listDisks(group));
-      if (stages.includes('confirmed')) throw new UsageError(`${sayGroup(group)}: it is confirmed, and stays`);
-      const isParked = group.instances.some(({ original }) => readKept(original) !== undefined);
-      if (!isParked && !stages.includes('taken')) {
-        if (flags.all !== true) console.error(`${sayGroup(group)}: not taken over; there is nothing to undo`);
-        return;
-      }
-      requireOldBridges(adoption, group);
-      await giveBack(adoption, group);
-      console.error(`${sayGroup(group)}: back as it was when it was taken; what it has written since stays in its stopped copy here`);
-    })),
+    doEach(
+      adoption,
+      choose(adoption, names, flags).map((group) => async () => {
+        const stages = await readStages(adoption, listDisks(group));
+        if (stages.includes('confirmed'))
+          throw new UsageError(`${sayGroup(group)}: it is confirmed, and stays`);
+        const isParked = group.instances.some(({ original }) => readKept(original) !== undefined);
+        if (!isParked && !stages.includes('taken')) {
+          if (flags.all !== true)
+            console.error(`${sayGroup(group)}: not taken over; there is nothing to undo`);
+          return;
+        }
+        requireOldBridges(adoption, group);
+        await giveBack(adoption, group);
+        console.error(
+          `${sayGroup(group)}: back as it was when it was taken; what it has written since stays in its stopped copy here`,
+        );
+      }),
+    ),
   );
 }
 
-export function confirm(connection: ClusterConnection, names: readonly string[], flags: ChoiceFlags): Promise<void> {
+export function confirm(
+  connection: ClusterConnection,
+  names: readonly string[],
+  flags: ChoiceFlags,
+): Promise<void> {
   return withAdoption(connection, flags, (adoption) =>
-    doEach(adoption, choose(adoption, names, flags).map((group) => async () => {
-      if (!(await readStages(adoption, listDisks(group))).every(isOurs)) {
-        if (flags.all === true) return;
-        throw new UsageError(`${sayGroup(group)}: not taken over; "muster adopt take" does that`);
-      }
-      for (const volume of group.volumes) await setStage(adoption, volume, 'confirmed');
-      for (const instance of group.instances) await setStage(adoption, instance, 'confirmed', { placement: { member: null } });
-      console.error(`${sayGroup(group)}: confirmed; the original stays until you delete it`);
-    })),
+    doEach(
+      adoption,
+      choose(adoption, names, flags).map((group) => async () => {
+        if (!(await readStages(adoption, listDisks(group))).every(isOurs)) {
+          if (flags.all === true) return;
+          throw new UsageError(`${sayGroup(group)}: not taken over; "muster adopt take" does that`);
+        }
+        for (const volume of group.volumes) await setStage(adoption, volume, 'confirmed');
+        for (const instance of group.instances)
+          await setStage(adoption, instance, 'confirmed', { placement: { member: null } });
+        console.error(`${sayGroup(group)}: confirmed; the original stays until you delete it`);
+      }),
+    ),
   );
 }
 
-export function takeNetwork(connection: ClusterConnection, name: string, flags: AdoptFlags & LossFlags & { readonly undo?: boolean }): Promise<void> {
+export function takeNetwork(
+  connection: ClusterConnection,
+  name: string,
+  flags: AdoptFlags & LossFlags & { readonly undo?: boolean },
+): Promise<void> {
   return withAdoption(connection, flags, async (adoption) => {
     const { bridges } = adoption.plan;
     const bridge = bridges.find((one) => one.name === name);
     if (bridge === undefined)
-      throw new UsageError(`"${name}" is no bridge that it runs on this host; there are: ${bridges.map((one) => one.name).join(', ') || 'none'}`);
+      throw new UsageError(
+        `"${name}" is no bridge that it runs on this host; there are: ${bridges.map((one) => one.name).join(', ') || 'none'}`,
+      );
     if (flags.undo !== true) requireAccepted(withNeeds([bridge.own]), flags);
     await (flags.undo === true ? giveBackBridge : handOverBridge)(adoption, bridge);
-    console.error(`the instances of ${name} are on network ${(flags.undo === true ? bridge.borrowed : bridge.own).object.metadata.name}`);
+    console.error(
+      `the instances of ${name} are on network ${(flags.undo === true ? bridge.borrowed : bridge.own).object.metadata.name}`,
+    );
   });
 }
 
-function choose({ here, inventory, plan }: Adoption, names: readonly string[], { all = false }: ChoiceFlags): readonly Group[] {
+function choose(
+  { here, inventory, plan }: Adoption,
+  names: readonly string[],
+  { all = false }: ChoiceFlags,
+): readonly Group[] {
   if (all === names.length > 0) throw new UsageError('name instances, or say --all');
   return chooseGroups(plan, names, here && inventory.server);
 }
 
-async function readStages(adoption: Adoption, disks: readonly Disk[]): Promise<readonly (Stage | undefined)[]> {
+async function readStages(
+  adoption: Adoption,
+  disks: readonly Disk[],
+): Promise<readonly (Stage | undefined)[]> {
   return Promise.all(disks.map(async (disk) => stageOf(await findAdopted(adoption, disk))));
 }
 
@@ -131,15 +176,20 @@ function requireAccepted(planned: Iterable<Planned>, { acceptLosses }: LossFlags
   const lines = listLeft(planned).map((line) => `  ${plainLine(line)}`);
   if (lines.length === 0) return;
   console.error(['Not taken over:', ...lines].join('\n'));
-  if (acceptLosses !== true) throw new UsageError('nothing was changed; --accept-losses goes on without these');
+  if (acceptLosses !== true)
+    throw new UsageError('nothing was changed; --accept-losses goes on without these');
 }
 
 function requireOldBridges({ inventory }: Adoption, { instances }: Group): void {
   const cards = instances.flatMap(({ original }) => Object.values(original.expanded_devices ?? {}));
   const taken = inventory.projects
     .flatMap(({ networks }) => networks)
-    .find((one) => readKept(one) !== undefined && cards.some(({ network, parent }) => (network ?? parent) === one.name));
-  if (taken !== undefined) throw new UsageError(`it would have no network; say "muster adopt network ${taken.name} --undo" first`);
+    .find(
+      (one) =>
+        readKept(one) !== undefined && cards.some(({ network, parent }) => (network ?? parent) === one.name),
+    );
+  if (taken !== undefined)
+    throw new UsageError(`it would have no network; say "muster adopt network ${taken.name} --undo" first`);
 }
 
 /** One that fails keeps none of the others from it. */
@@ -155,5 +205,6 @@ async function doEach({ signal }: Adoption, jobs: readonly (() => Promise<void>)
       failures.push(error);
     }
   }
-  if (failures.length > 0) throw new Error(`${failures.length} of ${jobs.length} have failed; the same command tries them again`);
+  if (failures.length > 0)
+    throw new Error(`${failures.length} of ${jobs.length} have failed; the same command tries them again`);
 }

@@ -50,21 +50,25 @@ function translateRules(acl: LxdAcl, direction: Direction, user: Values) {
     },
     left: all.flatMap(({ index, left, spec }) =>
       left.map(
-        (what) => `${direction} rule ${index + 1}: ${what} (the rule is ${spec.action === 'Allow' ? 'left out' : 'without it'})`,
+        (what) =>
+          `${direction} rule ${index + 1}: ${what} (the rule is ${spec.action === 'Allow' ? 'left out' : 'without it'})`,
       ),
     ),
   };
 }
 
 function translateRule(rule: Values, direction: Direction): Translation<NetworkACLIngressRule> {
-  const [other, own, field] = direction === 'ingress' ? ['source', 'destination', 'from'] : ['destination', 'source', 'to'];
+  const [other, own, field] =
+    direction === 'ingress' ? ['source', 'destination', 'from'] : ['destination', 'source', 'to'];
   const subjects = split(rule[other]);
   const areAddresses = subjects.every((one) => /^([\d.]+|[\da-f]*:[\da-f:.]*)(\/\d+)?$/i.test(one));
   const blocks = subjects.map((one) => ({
     ipBlock: { cidr: one.includes('/') ? one : `${one}/${one.includes(':') ? 128 : 32}` },
   }));
   const ports = readPorts(rule);
-  const unsaid = [...(areAddresses ? [] : [other]), own, 'source_port'].filter((key) => (rule[key] ?? '') !== '');
+  const unsaid = [...(areAddresses ? [] : [other]), own, 'source_port'].filter(
+    (key) => (rule[key] ?? '') !== '',
+  );
   return {
     spec: {
       action: actions.get((rule['action'] ?? '').replace('-stateless', '')) ?? 'Reject',
@@ -82,8 +86,15 @@ function readPorts(rule: Values): NetworkACLIngressRulePort[] {
   if (protocol === undefined) return [];
   const { icmp_type: type = '', icmp_code: code = '' } = rule;
   const ranges = split(rule['destination_port']).map((range) => range.split('-').map(Number));
-  if (ranges.length > 0) return ranges.map(([port, endPort]) => ({ protocol, port, ...(endPort !== undefined && { endPort }) }));
-  return [{ protocol, ...(type !== '' && { icmpType: Number(type) }), ...(code !== '' && { icmpCode: Number(code) }) }];
+  if (ranges.length > 0)
+    return ranges.map(([port, endPort]) => ({ protocol, port, ...(endPort !== undefined && { endPort }) }));
+  return [
+    {
+      protocol,
+      ...(type !== '' && { icmpType: Number(type) }),
+      ...(code !== '' && { icmpCode: Number(code) }),
+    },
+  ];
 }
 
 function split(text = ''): readonly string[] {

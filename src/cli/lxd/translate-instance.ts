@@ -60,7 +60,9 @@ export function translateInstance(instance: LxdInstance, naming = plainNaming): 
 function translateLayer(layer: LxdProfile, own: ConfigRules, naming: Naming): Translation<object> {
   // The newer of two keys for one thing comes last, and wins.
   const entries = Object.entries(layer.config ?? {});
-  const ordered = entries.toSorted(([a], [b]) => Number(b in olderKeys) - Number(a in olderKeys));
+  const ordered = entries.toSorted(
+    ([a], [b]) => Number(Object.hasOwn(olderKeys, b)) - Number(Object.hasOwn(olderKeys, a)),
+  );
   const config = translateConfig(Object.fromEntries(ordered), own);
   const devices = translateDevices(layer.devices ?? {}, naming);
   const hasDevices = Object.keys(devices.spec).length > 0;

@@ -10,7 +10,8 @@ export interface NetworkNaming {
 }
 
 const types = ['bridge', 'macvlan', 'ovn', 'physical'] as const;
-const needless = /^(ipv[46]\.firewall=true|security\.acls\.default\..*|bridge\.driver=native|dns\.mode=managed)$/;
+const needless =
+  /^(ipv[46]\.firewall=true|security\.acls\.default\..*|bridge\.driver=native|dns\.mode=managed)$/;
 // Ours would take them from the old bridge.
 const { 'bridge.external_interfaces': _taken, ...keys } = networkKeys.keys;
 
@@ -34,7 +35,10 @@ export function translateNetwork(
     free: /^user\./,
     needless,
   };
-  const config = { ...(['bridge', 'ovn'].includes(type) && listUsual(network, usualDomain)), ...network.config };
+  const config = {
+    ...(['bridge', 'ovn'].includes(type) && listUsual(network, usualDomain)),
+    ...network.config,
+  };
   const { spec, left } = translateConfig(config, rules);
   const { member: _own, ...shared } = spec as Partial<Spec> & { member?: object }; // by the rules
   const members = Object.entries(network.memberConfigs).flatMap(([name, own]) => {
@@ -47,6 +51,8 @@ export function translateNetwork(
 /** What LXD does where nothing is said, and Muster does otherwise. */
 function listUsual({ config }: LxdNetwork, domain: string): Record<string, string> {
   const ofFamily = (family: string): readonly (readonly [string, string])[] =>
-    (config?.[`${family}.address`] ?? 'none') === 'none' ? [[`${family}.address`, 'none']] : [[`${family}.nat`, 'false']];
+    (config?.[`${family}.address`] ?? 'none') === 'none'
+      ? [[`${family}.address`, 'none']]
+      : [[`${family}.nat`, 'false']];
   return Object.fromEntries([['dns.domain', domain], ...ofFamily('ipv4'), ...ofFamily('ipv6')]);
 }

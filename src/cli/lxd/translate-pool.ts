@@ -6,7 +6,10 @@ import { describe, translateConfig, type ConfigRules } from './translate-config.
 
 const drivers = ['btrfs', 'ceph', 'cephfs', 'dir', 'lvm', 'zfs'] as const;
 
-const clusterFile = (...path: string[]) => ({ ...text(...path), read: (name: string) => `/etc/ceph/${name}.conf` });
+const clusterFile = (...path: string[]) => ({
+  ...text(...path),
+  read: (name: string) => `/etc/ceph/${name}.conf`,
+});
 const ownKeys: Readonly<Record<string, ConfigRules['keys']>> = {
   ceph: {
     'ceph.cluster_name': clusterFile('ceph', 'configFile'),

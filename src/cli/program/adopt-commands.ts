@@ -6,7 +6,9 @@ const lossesText = 'go on without the settings that have no counterpart here';
 
 /** `muster adopt …`: from a running LXD or Incus. */
 export function addAdoptCommands(program: Command): void {
-  const adopt = program.command('adopt').description('take over what runs in LXD or Incus; by itself it only shows the plan');
+  const adopt = program
+    .command('adopt')
+    .description('take over what runs in LXD or Incus; by itself it only shows the plan');
   const add = (usage: string, description: string, isDefault = false): Command =>
     adopt
       .command(usage, { isDefault })
@@ -15,9 +17,19 @@ export function addAdoptCommands(program: Command): void {
       .option('--cert <file>', 'with an address: a client certificate that it trusts')
       .option('--key <file>', 'the key of that certificate')
       .option('--server-cert <file>', 'with an address: its own certificate')
-      .addOption(listOption('--map <kind/old=new>', 'another name, such as pool/default=local; may be given more than once'));
-  add('plan', 'print what it would become, as YAML, and what would be left', true).action(does(async () => (await load()).showPlan));
-  add('take [instances...]', 'take instances over, each NAME or PROJECT/NAME, with their snapshots and volumes')
+      .addOption(
+        listOption(
+          '--map <kind/old=new>',
+          'another name, such as pool/default=local; may be given more than once',
+        ),
+      );
+  add('plan', 'print what it would become, as YAML, and what would be left', true).action(
+    does(async () => (await load()).showPlan),
+  );
+  add(
+    'take [instances...]',
+    'take instances over, each NAME or PROJECT/NAME, with their snapshots and volumes',
+  )
     .option('--all', 'all of this host, and the images, profiles and volumes that none uses')
     .option('--prepare', 'only copy, and stop nothing: a later run is short')
     .option('--accept-losses', lossesText)
@@ -31,7 +43,10 @@ export function addAdoptCommands(program: Command): void {
   add('confirm [instances...]', 'keep them for good: there is no undo after this')
     .option('--all', 'all of this host that are taken over')
     .action(doesInCluster(async () => (await load()).confirm, longestMs));
-  add('network <bridge>', 'take the subnet of a bridge over, when nothing old runs on it; its instances restart')
+  add(
+    'network <bridge>',
+    'take the subnet of a bridge over, when nothing old runs on it; its instances restart',
+  )
     .option('--undo', 'give it back')
     .option('--accept-losses', lossesText)
     .action(doesInCluster(async () => (await load()).takeNetwork, longestMs));

@@ -119,7 +119,8 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   const { devices, missing } = resolveDevices(instance, expanded, world);
   const imageDigest = world.getImage(instance.spec.image ?? '')?.status?.digest;
   const cloudInit =
-    Object.keys(expanded.cloudInit).length === 0 && instance.metadata.annotations?.[cloudInitIdAnnotation] === undefined
+    Object.keys(expanded.cloudInit).length === 0 &&
+    instance.metadata.annotations?.[cloudInitIdAnnotation] === undefined
       ? undefined
       : buildCloudSeed(instance.metadata, expanded.cloudInit);
   const followed = new Map([...expanded.devices].filter(([, device]) => followsHost(device)));

@@ -19,7 +19,11 @@ export function withBorrowed<T extends Pick<Command, 'args' | 'program'>>(
   { pid, folder }: { readonly pid: number; readonly folder: string },
   command: T,
 ): T {
-  return { ...command, program: diskProgram, args: ['borrow', `${pid}`, folder, command.program, ...command.args] };
+  return {
+    ...command,
+    program: diskProgram,
+    args: ['borrow', `${pid}`, folder, command.program, ...command.args],
+  };
 }
 
 type Showing = readonly [command: Command, directory: string, stored: Pick<IdMap, 'base'>, shown: IdMap];

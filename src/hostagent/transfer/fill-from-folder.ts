@@ -56,10 +56,14 @@ export async function fillFromFolder(
   signal: AbortSignal,
 ): Promise<boolean> {
   const draft = await readOwned(deps, dirname(filling.rootfs), signal);
-  const source = counted(deps, (call, until, input) => {
-    const command = withBorrowed(filling, describeCall(deps, filling, call));
-    return readCommand(deps.sessions, { ...command, doing: `reading ${filling.folder}` }, until, input);
-  }, tell);
+  const source = counted(
+    deps,
+    (call, until, input) => {
+      const command = withBorrowed(filling, describeCall(deps, filling, call));
+      return readCommand(deps.sessions, { ...command, doing: `reading ${filling.folder}` }, until, input);
+    },
+    tell,
+  );
   const isShared = await (filling.isDisk ? fillDisk : fillFiles)(deps, { filling, draft, source }, signal);
   // After the last pass the original is not used again.
   if (filling.pass !== 'changing') await flushFiles(deps.files, draft.folder, signal);
@@ -87,7 +91,8 @@ async function fillFiles(deps: FillDeps, work: Work, signal: AbortSignal): Promi
   const { files, sessions } = deps;
   const { filling, draft, source } = work;
   const isChanging = filling.pass === 'changing';
-  const forgetIndex = (): Promise<string> => files.run('rm', ['-f', '--', join(draft.folder, indexFile)], signal);
+  const forgetIndex = (): Promise<string> =>
+    files.run('rm', ['-f', '--', join(draft.folder, indexFile)], signal);
   await requireUsualIds(deps, filling, signal);
   // Snapshots are compared by sizes and times alone, so that ours share what theirs have in common.
   if (filling.pass === 'snapshot') await forgetIndex();

@@ -124,7 +124,8 @@ export async function receiveFiles(
 ): Promise<void> {
   const { draft, source, snapshot, isFirst, isChanging, isUnrelated = false } = pass;
   const { hasDisk = false } = pass.offer;
-  if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst)) await markChanged(sessions, pass, signal);
+  if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst))
+    await markChanged(sessions, pass, signal);
   // rsync would read its holes. It finds the size and the time right, and sees to the rest.
   if (hasDisk) {
     await feedCommand(
@@ -142,7 +143,13 @@ export async function receiveFiles(
     isInPlace: isFirst || snapshot !== undefined,
     ...(isUnrelated && !hasDisk ? { isCompared: true } : {}),
   };
-  await pullFiles(sessions, pass, call, signal, hasDisk && isChanging ? [`--exclude=/${machineDiskFile}`] : []);
+  await pullFiles(
+    sessions,
+    pass,
+    call,
+    signal,
+    hasDisk && isChanging ? [`--exclude=/${machineDiskFile}`] : [],
+  );
 }
 
 /** Gives the files of the draft that have changed at the source since the last pass a time that rsync cannot miss. */

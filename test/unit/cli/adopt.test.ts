@@ -1,0 +1,166 @@
+import assert from 'node:assert/strict';
+import { chooseGroups, sayGroup } from '../../../src/cli/adopt/choose-groups.ts';
+import { configAsItWas, keepAndChange } from '../../../src/cli/adopt/kept-config.ts';
+import { locateOriginal, readIdBase } from '../../../src/cli/adopt/locate-original.ts';
+import { createNames, parseMapFlags } from '../../../src/cli/adopt/names.ts';
+import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
+import { planHostAccess } from '../../../src/cli/adopt/plan-host-access.ts';
+import type { Inventory, OldProject } from '../../../src/cli/adopt/read-inventory.ts';
+import type { LxdDevices, LxdInstance } from '../../../src/cli/lxd/lxd-objects.ts';
+
+const server = { product: 'lxd', id: 'abc', name: 'n1', pid: 1, isClustered: true };
+const bridge = {
+  name: 'lxdbr0',
+  type: 'bridge',
+  config: { 'ipv4.address': '10.5.0.1/24' },
+  memberConfigs: {},
+};
+
+function plan(project: Partial<OldProject>, borrowsBridges = true) {
+  const empty = {
+    name: 'default',
+    instances: [],
+    profiles: [],
+    volumes: [],
+    networks: [bridge],
+    acls: [],
+    images: [],
+  };
+  const pools = [{ name: 'p', driver: 'dir', memberConfigs: {} }];
+  const inventory: Inventory = {
+    server,
+    pools,
+    groups: [],
+    others: [],
+    projects: [{ ...empty, ...project }],
+  };
+  return planAdoption({
+    inventory,
+    borrowsBridges,
+    nameOf: createNames(inventory, new Map(), borrowsBridges),
+  });
+}
+
+function instance(name: string, devices: LxdDevices, location = 'n1'): LxdInstance {
+  return {
+    name,
+    location,
+    devices,
+    expanded_devices: { root: { type: 'disk', path: '/', pool: 'p' }, ...devices },
+  };
+}
+
+const using = (...volumes: string[]): LxdDevices =>
+  Object.fromEntries(
+    volumes.map((source) => [source, { type: 'disk', pool: 'p', source, path: `/${source}` }]),
+  );
+const volume = (name: string, location = 'n1') => ({ name, pool: 'p', location });
+
+describe('cli: planning an adoption', () => {
+  const card = { eth0: { type: 'nic', network: 'lxdbr0' } };
+  const handedOver = { ...bridge, config: keepAndChange(bridge, { 'ipv4.address': 'none' }) };
+  for (const [when, networks, borrows, name, spec] of [
+    ['on the same host', [bridge], true, 'lxdbr0', /host-bridge/],
+    ['after the bridge was handed over', [handedOver], true, 'muster-lxdbr0', /10\.5\.0\.1/],
+    ['from another host', [bridge], false, 'lxdbr0', /10\.5\.0\.1/],
+  ] as const) {
+    it(`puts a card on ${name} ${when}`, () => {
+      const [web] = plan({ networks, instances: [instance('web', card)] }, borrows).instances;
+      assert.equal(web?.object.spec.devices?.['eth0']?.nic?.network, name);
+      assert.match(JSON.stringify(web.needs.find(({ old }) => old.kind === 'network')?.object), spec);
+    });
+  }
+
+  it('gives each instance the volume of its own member', () => {
+    const volumes = [volume('data'), volume('data', 'n2')];
+    const { instances } = plan({
+      volumes,
+      instances: [instance('a', using('data')), instance('b', using('data'), 'n2')],
+    });
+    assert.deepEqual(
+      instances.map(({ object }) => object.spec.devices?.['data']?.disk?.volume),
+      ['data-n1', 'data-n2'],
+    );
+  });
+
+  it('takes together what a chain of volumes joins, and only what is on this host', () => {
+    const planned = plan({
+      volumes: ['x', 'y', 'spare'].map((name) => volume(name)),
+      instances: [
+        instance('a', using('x')),
+        instance('alone', {}),
+        instance('b', using('y')),
+        instance('c', using('x', 'y')),
+        instance('far', {}, 'n2'),
+      ],
+    });
+    assert.deepEqual(chooseGroups(planned, [], server).map(sayGroup), ['a, c, b', 'alone', 'volume spare']);
+    assert.throws(() => chooseGroups(planned, ['a', 'b'], server), /name them all/);
+    assert.throws(() => chooseGroups(planned, ['far'], server), /is on n2/);
+  });
+
+  it('grants one instance what it and its profiles have of the host, and no more', () => {
+    const profiles = [{ name: 'docker', config: { 'security.nesting': 'true' } }];
+    const own = {
+      ...instance('a', { src: { type: 'disk', source: '/srv/src/', path: '/src' } }),
+      profiles: ['docker'],
+    };
+    assert.deepEqual(plan({ profiles, instances: [own, instance('b', {})] }).instances.map(planHostAccess), [
+      { instances: ['default/a'], paths: ['/srv/src'], nesting: true },
+      undefined,
+    ]);
+  });
+
+  it('knows where the files lie', () => {
+    const { instances, volumes } = plan({
+      name: 'shop',
+      volumes: [volume('v')],
+      instances: [instance('a', {})],
+    });
+    assert.deepEqual(
+      [...instances, ...volumes].flatMap((disk) => [locateOriginal(disk), locateOriginal(disk, 's')]),
+      [
+        'storage-pools/p/containers/shop_a/rootfs',
+        'storage-pools/p/containers-snapshots/shop_a/s/rootfs',
+        'storage-pools/p/custom/shop_v',
+        'storage-pools/p/custom-snapshots/shop_v/s',
+      ],
+    );
+  });
+
+  for (const [ranges, base] of [
+    [[], 0],
+    [
+      [
+        { Hostid: 1_000_000, Nsid: 0 },
+        { Hostid: 1_000_000, Nsid: 0 },
+      ],
+      1_000_000,
+    ],
+    [
+      [
+        { Hostid: 1_000_000, Nsid: 0 },
+        { Hostid: 1_000, Nsid: 1_000 },
+      ],
+      undefined,
+    ],
+  ] as const) {
+    it(`reads ${JSON.stringify(ranges)} as the base ${base}`, () =>
+      assert.equal(readIdBase({ config: { 'volatile.last_state.idmap': JSON.stringify(ranges) } }), base));
+  }
+
+  it('remembers the first value of what it changes twice', () => {
+    const change = (config: Record<string, string>, changes: Record<string, string>) => ({
+      ...config,
+      ...keepAndChange({ config }, changes),
+    });
+    const config = change(change({ a: '1' }, { a: '2' }), { a: '3', b: '4' });
+    assert.deepEqual(configAsItWas({ config }), { a: '1' });
+  });
+
+  for (const [word, why] of [
+    ['web=db', /KIND\/OLD=NEW/],
+    ['instance/web=DB', /"db" is/],
+  ] as const)
+    it(`refuses --map ${word}`, () => assert.throws(() => parseMapFlags([word]), why));
+});

@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict';
+import type { Values } from '../../../src/cli/lxd/lxd-objects.ts';
+import { mapName, mapNames } from '../../../src/cli/lxd/map-name.ts';
+import { translateAcl } from '../../../src/cli/lxd/translate-acl.ts';
+import { plainNaming, translateDevices } from '../../../src/cli/lxd/translate-devices.ts';
+import { translateInstance } from '../../../src/cli/lxd/translate-instance.ts';
+import { translateNetwork } from '../../../src/cli/lxd/translate-network.ts';
+import { translatePool } from '../../../src/cli/lxd/translate-pool.ts';
+
+describe('cli: the objects of LXD', () => {
+  for (const [kind, name, mapped] of [
+    ['instance', 'a--b', /^a--b$/],
+    ['volume', 'My_Data.1', /^my-data-1$/],
+    ['volume', '2024', /^volume-2024$/],
+    ['snapshot', '2024', /^2024$/],
+    ['profile', '日本', /^profile-[0-9a-f]{4}$/],
+    ['network', 'muster-bridge-of-the-shop', /^muster-bri-[0-9a-f]{4}$/],
+  ] as const) {
+    it(`names the ${kind} ${name}`, () => assert.match(mapName(kind, name), mapped));
+  }
+
+  it('lets no two names become one, and changes none that is allowed', () => {
+    const mapped = mapNames('instance', ['Web', 'web', 'WEB']);
+    assert.equal(mapped.get('web'), 'web');
+    assert.equal(new Set(mapped.values()).size, 3);
+  });
+
+  it('keeps what is served of an instance, and names the rest', () => {
+    const config = {
+      ...{
+        'limits.cpu': '2',
+        'limits.memory': '50%',
+        'raw.lxc': 'x',
+        constructor: 'x',
+        'image.os': 'Debian',
+      },
+      ...{
+        'cloud-init.user-data': 'new',
+        'user.user-data': 'old',
+        'user.team': 'blue',
+        'volatile.eth0.hwaddr': '00:16:3E:00:00:01',
+      },
+    };
+    const expanded = {
+      expanded_config: { 'snapshots.schedule': '@daily' },
+      expanded_devices: { eth0: { type: 'nic', network: 'lan' } },
+    };
+    assert.deepEqual(translateInstance({ name: 'web', profiles: ['Small'], config, ...expanded }), {
+      spec: {
+        ...{ running: false, profiles: ['small'], resources: { cpus: 2 }, cloudInit: { userData: 'new' } },
+        ...{ config: { 'user.team': 'blue' }, snapshots: { schedule: '@daily' } },
+        devices: { eth0: { type: 'nic', nic: { hwaddr: '00:16:3e:00:00:01', network: 'lan' } } },
+      },
+      left: ['limits.memory=50%', 'raw.lxc', 'constructor'],
+    });
+  });
+
+  const devices: readonly (readonly [Values, object, ...string[]])[] = [
+    [
+      { type: 'disk', pool: 'p', source: 'V', path: '/v' },
+      { type: 'disk', disk: { path: '/v', volume: 'v' } },
+    ],
+    [{ type: 'disk', source: 'ceph:a/b', path: '/v' }, { type: 'none' }, 'device d'],
+    [{ type: 'infiniband' }, { type: 'none' }, 'device d'],
+    [
+      { type: 'unix-char', path: '/dev/kvm', major: '10' },
+      { type: 'unix-char', unixDevice: { source: '/dev/kvm', path: '/dev/kvm' } },
+      'device d: major',
+    ],
+    [
+      { type: 'nic', nictype: 'macvlan', parent: 'e0', vlan: '5' },
+      { type: 'nic', nic: { network: 'macvlan-e0-5' } },
+    ],
+  ];
+  for (const [device, d, ...left] of devices) {
+    it(`translates ${JSON.stringify(device)}`, () =>
+      assert.deepEqual(translateDevices({ d: device }, plainNaming), { spec: { d }, left }));
+  }
+
+  it('lets no more pass an ACL than before', () => {
+    const ingress = [
+      { action: 'allow', protocol: 'tcp', destination_port: '80,90-99', source: '10.0.0.1' },
+      { action: 'allow', source: '@internal' },
+      { action: 'drop', protocol: 'udp', source_port: '53' },
+      { action: 'drop', state: 'disabled' },
+    ];
+    const { spec, left } = translateAcl({ name: 'web', ingress });
+    assert.deepEqual(spec.ingress?.rules, [
+      { action: 'Drop', ports: [{ protocol: 'UDP' }] },
+      {
+        action: 'Allow',
+        from: [{ ipBlock: { cidr: '10.0.0.1/32' } }],
+        ports: [
+          { protocol: 'TCP', port: 80 },
+          { protocol: 'TCP', port: 90, endPort: 99 },
+        ],
+      },
+    ]);
+    assert.deepEqual(
+      [spec.ingress.defaultAction, spec.egress?.defaultAction, left.length],
+      ['Reject', 'Reject', 2],
+    );
+  });
+
+  it('says what LXD leaves unsaid of a bridge', () => {
+    const bridge = {
+      name: 'b',
+      type: 'bridge',
+      config: { 'ipv4.address': '10.5.0.1/24', 'raw.dnsmasq': 'x' },
+      memberConfigs: {},
+    };
+    assert.deepEqual(translateNetwork(bridge, { nameOf: (_kind, name) => name }, 'lxd'), {
+      spec: {
+        type: 'bridge',
+        dns: { domain: 'lxd' },
+        ipv4: { address: '10.5.0.1/24', nat: false },
+        ipv6: { address: 'none' },
+      },
+      left: ['raw.dnsmasq'],
+    });
+  });
+
+  for (const [source, beside] of [
+    ['/srv/btrfs/lxd', '/srv/btrfs/muster-p'],
+    ['/var/lib/lxd/storage-pools/p', '/var/lib/muster-p'],
+    ['/var/lib/lxd/disks/p.img', undefined],
+    ['/dev/sdb', undefined],
+    ['0b1f-uuid', undefined],
+  ] as const) {
+    it(`never puts a pool into the old one at ${source}`, () => {
+      const { spec } =
+        translatePool({ name: 'p', driver: 'btrfs', memberConfigs: { n1: { source } } }, 'p', String) ??
+        assert.fail();
+      assert.equal(spec.members?.[0]?.source, beside);
+    });
+  }
+});
