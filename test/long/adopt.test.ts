@@ -172,7 +172,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       await adopt('confirm --all');
       await refused('undo cache', /confirmed/);
       assert.equal(await lxc('list -c nsS -f csv'), 'DB,STOPPED,1\ncache,STOPPED,0\nweb,STOPPED,1');
-      assert.equal(await lxc('file pull DB/big /dev/null'), '');
+      assert.equal(await lxc('file pull web/srv/state -'), 'last');
       await old().stop();
       await muster('restart db');
       await assertSameCard('db');
