@@ -35,7 +35,7 @@ spec:
           description: >-
             A server that images can be fetched from, for all namespaces. Members ask it under any address that it has,
             also one of their own network, which an Image alone cannot have them do. LXD: a remote with the protocol
-            simplestreams.
+            simplestreams or oci.
           type: object
           required: [spec]
           properties:
@@ -56,11 +56,17 @@ spec:
               properties:
                 url:
                   description: >-
-                    The folder that has streams/v1/index.json in it. With http:// whoever is on the way can change what is
-                    fetched.
+                    The folder that has streams/v1/index.json in it; of a registry, what the names of its images begin with.
+                    With http:// whoever is on the way can change what is fetched.
                   type: string
                   maxLength: 2048
                   pattern: ^https?://[^\s/@?#\\]+(/[^\s?#]*)?$
+                protocol:
+                  description: >-
+                    simplestreams: a server of system images. oci: a registry of application images, which are fetched with
+                    the Secret registry-credentials of the Image's namespace if there is one. Default simplestreams.
+                  type: string
+                  enum: [simplestreams, oci]
                 caBundle:
                   description: The authorities in PEM that vouch for the server. Default those of the host.
                   type: string

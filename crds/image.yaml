@@ -140,11 +140,11 @@ spec:
                       description: >-
                         What the image is called there, such as debian/13 or 24.04: the newest version of it when it is
                         fetched, or the one that has spec.digest. It is the one for the architecture of the member that
-                        fetches it; debian/13/arm64 says another.
+                        fetches it; debian/13/arm64 says another. In a registry it is NAME, NAME:TAG or NAME@sha256:DIGEST.
                       type: string
                       minLength: 1
                       maxLength: 253
-                      pattern: ^[A-Za-z0-9][A-Za-z0-9._+:/-]*$
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9._+:@/-]*$
                     snapshot:
                       description: >-
                         The name of a Snapshot of the same namespace, whose disk it gets. The snapshot may go once the
@@ -167,7 +167,8 @@ spec:
                 autoUpdate:
                   description: >-
                     Whether a newer version is fetched when its remote has one, as often as Cluster's
-                    imagesAutoUpdateHours says. Instances that exist keep their disks. Default false. LXD: auto_update.
+                    imagesAutoUpdateHours says. Instances keep their disks, unless they have rebuildOnImageUpdate.
+                    Default false. LXD: auto_update.
                   type: boolean
                 refresh:
                   description: >-

@@ -79,6 +79,7 @@ spec:
           x-kubernetes-validations:
             - rule: >-
                 self.spec.?image.orValue('') == oldSelf.spec.?image.orValue('') || !oldSelf.?status.imageDigest.hasValue() ||
+                self.spec.?rebuildOnImageUpdate.orValue(false) ||
                 (has(self.spec.rebuild) && self.spec.rebuild != oldSelf.?status.rebuilt.orValue(''))
               fieldPath: .spec.image
               message: the image cannot be changed once the instance is made from it; make a new instance, or change spec.rebuild with it
@@ -111,6 +112,9 @@ spec:
                   fieldPath: .image
                   reason: FieldValueRequired
                   message: only a virtual machine, or what begins with another disk, can be without an image, and is not rebuilt then
+                - rule: "!has(self.application) || self.?type.orValue('container') == 'container'"
+                  fieldPath: .application
+                  message: only a container can run an application in place of an init
                 - rule: "!self.?statefulStop.orValue(false) || self.?type.orValue('container') == 'virtual-machine'"
                   fieldPath: .statefulStop
                   message: only a virtual machine can be stopped with its memory
@@ -134,7 +138,7 @@ spec:
                 image:
                   description: >-
                     The name of an Image in the same namespace. Used once, when the instance is made; afterwards it
-                    can be changed only together with rebuild. A virtual machine without one begins with an empty disk.
+                    can be changed only with rebuild or rebuildOnImageUpdate. A virtual machine without one begins with an empty disk.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -230,6 +234,55 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 64
+                rebuildOnImageUpdate:
+                  description: >-
+                    Whether it is shut down and rebuilt whenever its Image has other content than its root disk was made from:
+                    after an update, or when image names another. What was on the root disk is lost; snapshots and volumes
+                    stay. It waits while security.protectedFromDeletion is set. Default false.
+                  type: boolean
+                application:
+                  description: >-
+                    What a container runs in place of an init. An image of a registry says all of this itself; what is said here
+                    wins, from the next start on. Its environment is in config.
+                  type: object
+                  properties:
+                    command:
+                      description: >-
+                        The program and its first arguments, without a shell. Replaces the image's entry point, and its
+                        arguments too. Incus: oci.entrypoint.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One word.
+                        type: string
+                        maxLength: 65536
+                    args:
+                      description: What follows the entry point. Replaces what the image calls its command.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One word.
+                        type: string
+                        maxLength: 65536
+                    workingDir:
+                      description: 'The folder that it starts in, which is made if it is missing. Incus: oci.cwd.'
+                      type: string
+                      maxLength: 4096
+                      pattern: ^/
+                    user:
+                      description: "A number up to 65535, or a name in the image's /etc/passwd. Incus: oci.uid."
+                      type: string
+                      pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
+                    group:
+                      description: "A number, or a name in the image's /etc/group. Default those of the user. Incus: oci.gid."
+                      type: string
+                      pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
+                    stopSignal:
+                      description: What asks it to end, such as SIGQUIT. Default that of the image, else SIGTERM.
+                      type: string
+                      pattern: ^[A-Za-z0-9+-]{1,16}$
                 restore:
                   description: >-
                     Goes back to a Snapshot of this instance, once whenever this changes: it is stopped, its root disk

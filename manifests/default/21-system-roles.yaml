@@ -30,7 +30,7 @@ rules:
     verbs: [get, update, patch]
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: [zone-keys, ovn-client, bgp-passwords]
+    resourceNames: [zone-keys, ovn-client, bgp-passwords, registry-credentials]
     verbs: [get]
   # Taking a finalizer away is a change of metadata, so it needs the object itself.
   - apiGroups: [muster.dev]

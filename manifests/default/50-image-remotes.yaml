@@ -30,3 +30,12 @@ metadata:
 spec:
   description: Releases of Ubuntu without what only people need
   url: https://cloud-images.ubuntu.com/minimal/releases
+---
+apiVersion: muster.dev/v1alpha1
+kind: ImageRemote
+metadata:
+  name: docker
+spec:
+  description: Applications of Docker Hub
+  protocol: oci
+  url: https://docker.io

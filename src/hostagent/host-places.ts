@@ -13,6 +13,7 @@ export interface HostPlaces {
   readonly ovn: string;
   readonly pools: string;
   readonly ports: string;
+  readonly pulls: string;
   readonly records: string;
   /** Where the programs that run with streams connect. Not longer than the longest that there was before. */
   readonly sessions: string;
@@ -33,6 +34,7 @@ export function describePlaces(dataDir: string): HostPlaces {
     ovn: place('ovn'),
     pools: place('pools'),
     ports: place('ports'),
+    pulls: place('pulls'),
     records: place('records'),
     sessions: place('shells.sock'),
     virtualAddress: place('virtual-address'),
@@ -59,7 +61,7 @@ export async function makePlaces(dataDir: string): Promise<HostPlaces> {
     places.records,
   ];
   for (const path of ownPlaces) await mkdir(path, { recursive: true, mode: 0o700 });
-  for (const path of [places.networks, places.pools]) {
+  for (const path of [places.networks, places.pools, places.pulls]) {
     await mkdir(path, { recursive: true });
     await chmod(path, 0o711);
   }

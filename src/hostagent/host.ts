@@ -5,6 +5,9 @@ import { createSessionRunner } from './exec/session-runner.ts';
 import { removeDrafts } from './exec/write-file-atomic.ts';
 import { makePlaces, type HostPlaces } from './host-places.ts';
 import { createImageStore, type ImageStore } from './image/image-store.ts';
+import { createRegistryFinder, type FindInRegistry } from './image/oci/pull-image.ts';
+import { removeWorkshop } from './image/oci/workshop.ts';
+import { listDirectory } from './exec/list-directory.ts';
 import { createLxcDriver } from './instance/lxc/lxc-driver.ts';
 import { readInstanceHost } from './instance/instance-host.ts';
 import type { InstanceDriver } from './instance/driver.ts';
@@ -63,6 +66,8 @@ export interface Host {
   readonly findAccelerator?: () => Promise<Accelerator | undefined>;
   readonly guard: Guard;
   readonly imageStore: ImageStore;
+  /** Absent where instances are simulated. */
+  readonly findInRegistry?: FindInRegistry;
   readonly virtualAddress: VirtualAddressDriver;
   readonly zones: ZoneServer;
   readonly bgp: BgpSpeaker;
@@ -83,6 +88,8 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
   await imageStore.removeLeftovers();
   // One that stays does no harm, and is no reason to go without a host.
   await Promise.allSettled([places.networks, places.ports, places.records].map(removeDrafts));
+  const pulls = await listDirectory(places.pulls);
+  await Promise.allSettled(pulls.map((name) => removeWorkshop(commands, join(places.pulls, name))));
   const ids = createIdBook(lxcHost.idMap, createRecordStore(join(places.records, 'ids')));
   const sessions = createSessionRunner(commands, places.sessions);
   const trees = { commands, clock, sessions, files: createPoolFiles(commands), idMap: lxcHost.idMap, ids };
@@ -94,6 +101,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     commands,
     places,
     imageStore,
+    findInRegistry: createRegistryFinder({ commands, sessions, clock, directory: places.pulls }),
     ids,
     fill: (...given) => fillFromFolder(trees, ...given),
     guard: createProcessGuard({ commands, clock, directory: places.instances }),

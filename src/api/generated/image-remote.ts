@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A server that images can be fetched from, for all namespaces. Members ask it under any address that it has, also one of their own network, which an Image alone cannot have them do. LXD: a remote with the protocol simplestreams.
+ * A server that images can be fetched from, for all namespaces. Members ask it under any address that it has, also one of their own network, which an Image alone cannot have them do. LXD: a remote with the protocol simplestreams or oci.
  */
 export interface ImageRemote {
   apiVersion: string;
@@ -16,9 +16,13 @@ export interface ImageRemote {
  */
 export interface ImageRemoteSpec {
   /**
-   * The folder that has streams/v1/index.json in it. With http:// whoever is on the way can change what is fetched.
+   * The folder that has streams/v1/index.json in it; of a registry, what the names of its images begin with. With http:// whoever is on the way can change what is fetched.
    */
   url: string;
+  /**
+   * simplestreams: a server of system images. oci: a registry of application images, which are fetched with the Secret registry-credentials of the Image's namespace if there is one. Default simplestreams.
+   */
+  protocol?: ('simplestreams' | 'oci') | undefined;
   /**
    * The authorities in PEM that vouch for the server. Default those of the host.
    */

@@ -25,7 +25,7 @@ export interface ImageSpec {
    */
   type?: ('container' | 'virtual-machine') | undefined;
   /**
-   * Whether a newer version is fetched when its remote has one, as often as Cluster's imagesAutoUpdateHours says. Instances that exist keep their disks. Default false. LXD: auto_update.
+   * Whether a newer version is fetched when its remote has one, as often as Cluster's imagesAutoUpdateHours says. Instances keep their disks, unless they have rebuildOnImageUpdate. Default false. LXD: auto_update.
    */
   autoUpdate?: boolean | undefined;
   /**
@@ -66,7 +66,7 @@ export interface ImageSource {
    */
   remote?: string | undefined;
   /**
-   * What the image is called there, such as debian/13 or 24.04: the newest version of it when it is fetched, or the one that has spec.digest. It is the one for the architecture of the member that fetches it; debian/13/arm64 says another.
+   * What the image is called there, such as debian/13 or 24.04: the newest version of it when it is fetched, or the one that has spec.digest. It is the one for the architecture of the member that fetches it; debian/13/arm64 says another. In a registry it is NAME, NAME:TAG or NAME@sha256:DIGEST.
    */
   alias?: string | undefined;
   /**

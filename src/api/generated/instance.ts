@@ -20,7 +20,7 @@ export interface InstanceSpec {
    */
   type?: ('container' | 'virtual-machine') | undefined;
   /**
-   * The name of an Image in the same namespace. Used once, when the instance is made; afterwards it can be changed only together with rebuild. A virtual machine without one begins with an empty disk.
+   * The name of an Image in the same namespace. Used once, when the instance is made; afterwards it can be changed only with rebuild or rebuildOnImageUpdate. A virtual machine without one begins with an empty disk.
    */
   image?: string | undefined;
   /**
@@ -55,6 +55,11 @@ export interface InstanceSpec {
    * Any text, such as the time. Whenever it changes, the instance is stopped, its root disk is made anew from the image, and it is started again if it should run. What was on the root disk is lost; snapshots and volumes stay. Taking it away does nothing. LXD: lxc rebuild.
    */
   rebuild?: string | undefined;
+  /**
+   * Whether it is shut down and rebuilt whenever its Image has other content than its root disk was made from: after an update, or when image names another. What was on the root disk is lost; snapshots and volumes stay. It waits while security.protectedFromDeletion is set. Default false.
+   */
+  rebuildOnImageUpdate?: boolean | undefined;
+  application?: InstanceApplication | undefined;
   restore?: InstanceRestore | undefined;
   snapshots?: InstanceSnapshots | undefined;
   /**
@@ -146,6 +151,39 @@ export interface InstanceFrom {
    * Its name.
    */
   name: string;
+}
+/**
+ * What a container runs in place of an init. An image of a registry says all of this itself; what is said here wins, from the next start on. Its environment is in config.
+ */
+export interface InstanceApplication {
+  /**
+   * The program and its first arguments, without a shell. Replaces the image's entry point, and its arguments too. Incus: oci.entrypoint.
+   *
+   * @maxItems 256
+   */
+  command?: string[] | undefined;
+  /**
+   * What follows the entry point. Replaces what the image calls its command.
+   *
+   * @maxItems 256
+   */
+  args?: string[] | undefined;
+  /**
+   * The folder that it starts in, which is made if it is missing. Incus: oci.cwd.
+   */
+  workingDir?: string | undefined;
+  /**
+   * A number up to 65535, or a name in the image's /etc/passwd. Incus: oci.uid.
+   */
+  user?: string | undefined;
+  /**
+   * A number, or a name in the image's /etc/group. Default those of the user. Incus: oci.gid.
+   */
+  group?: string | undefined;
+  /**
+   * What asks it to end, such as SIGQUIT. Default that of the image, else SIGTERM.
+   */
+  stopSignal?: string | undefined;
 }
 /**
  * Goes back to a Snapshot of this instance, once whenever this changes: it is stopped, its root disk becomes what the snapshot holds, and it is started again if it should run. What was written since is lost. Leave it there or take it away, neither does anything. LXD: lxc restore.

@@ -26,6 +26,8 @@ type Novelty = readonly [level: number, Resource<KubernetesObject>, ...path: str
 /** What a member of an earlier release would store and then ignore, at the cost of data or of a limit. */
 const novelties: readonly Novelty[] = [
   [2, instances, 'spec', 'hold'],
+  [2, instances, 'spec', 'application'],
+  [2, instances, 'spec', 'rebuildOnImageUpdate'],
   [2, storageVolumes, 'spec', 'hold'],
   [2, snapshots, 'spec', 'from'],
   [2, namespaces, 'metadata', 'labels', replicaModeLabel],

@@ -10,9 +10,12 @@ import {
   networks,
   profiles,
   storagePools,
+  storageVolumes,
 } from '../../api/generated/resources.ts';
+import { isApiError } from '../../api/api-error.ts';
 import { parseRemoteWord } from '../../api/remote-word.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { readMount } from '../instances/docker-words.ts';
 import { buildLaunchSpec, namedProfiles, type LaunchWishes } from '../instances/launch-spec.ts';
 import {
   listIfAllowed,
@@ -27,8 +30,22 @@ import { waitForInstance } from '../instances/wait-for-instance.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 
+/** Without a name, the first word of the command has taken its place. */
+export async function launchWithWords(
+  connection: ClusterConnection,
+  image: string,
+  first: string | undefined,
+  rest: readonly string[],
+  wishes: LaunchWishes & WaitFlags,
+): Promise<void> {
+  const words = first === undefined ? [] : [first, ...rest];
+  const [name, more] = words.slice(0, words.length - (wishes.args?.length ?? 0));
+  if (more !== undefined) throw new UsageError(`"${more}" is one word too many; a command comes after --`);
+  await launchInstance(connection, image, name, wishes);
+}
+
 /** Makes an instance and waits until it runs. */
-export async function launchInstance(
+async function launchInstance(
   connection: ClusterConnection,
   word: string,
   given: string | undefined,
@@ -43,13 +60,36 @@ export async function launchInstance(
   const spec = buildLaunchSpec(image, { ...wishes, vm }, (device) => devices.get(device));
   const all = new Map([...devices, ...Object.entries(spec.devices ?? {})]);
   await requireExisting(connection, namespace, namedByDevices([...all.values()]));
-  await requireRootPool(connection, all.values().find(({ disk }) => disk?.path === '/')?.disk?.pool);
+  const pool = all.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
+  await requireRootPool(connection, pool);
+  if (pool !== undefined) await makeVolumes(connection, pool, wishes);
   const name = image === undefined ? word : (given ?? makeName(image));
   const { apiVersion, kind } = instances;
   const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };
   const created = await clusterApi.create(instances, wanted, signal);
   console.error(`${wishes.start === false ? 'Making' : 'Launching'} ${name}`);
   if (wishes.wait !== false) await awaitLaunch(connection, created);
+}
+
+/** Those of `--volume` that are not there yet, as Docker does. */
+async function makeVolumes(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  pool: string,
+  { volume = [] }: LaunchWishes,
+): Promise<void> {
+  const { apiVersion, kind } = storageVolumes;
+  for (const name of volume.flatMap((text) => readMount(text)?.[1].disk?.volume ?? [])) {
+    try {
+      await clusterApi.create(
+        storageVolumes,
+        { apiVersion, kind, metadata: { namespace, name }, spec: { pool } },
+        signal,
+      );
+      console.error(`Made volume ${name} in pool ${pool}`);
+    } catch (error) {
+      if (!isApiError(error, 'AlreadyExists')) throw error;
+    }
+  }
 }
 
 async function awaitLaunch(connection: ClusterConnection, created: Instance): Promise<void> {

@@ -10,6 +10,7 @@ import { UsageError } from '../usage-error.ts';
 const columns: readonly Column<ImageRemote>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
   { title: 'URL', cell: ({ spec }) => spec.url },
+  { title: 'PROTOCOL', cell: ({ spec }) => spec.protocol ?? 'simplestreams' },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
 
@@ -25,10 +26,15 @@ export async function addRemote(
   { clusterApi, signal }: ClusterConnection,
   name: string,
   url: string,
+  { protocol }: Pick<ImageRemote['spec'], 'protocol'>,
 ): Promise<void> {
   const { apiVersion, kind } = imageRemotes;
   try {
-    await clusterApi.create(imageRemotes, { apiVersion, kind, metadata: { name }, spec: { url } }, signal);
+    await clusterApi.create(
+      imageRemotes,
+      { apiVersion, kind, metadata: { name }, spec: { url, protocol } },
+      signal,
+    );
   } catch (error) {
     if (isApiError(error, 'AlreadyExists')) throw new UsageError(`remote "${name}" exists already`);
     throw error;

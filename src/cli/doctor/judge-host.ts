@@ -5,6 +5,8 @@ export interface HostReading {
   readonly isRoot: boolean;
   /** Programs that were looked for, and the Debian package of each that is missing. */
   readonly missingPackages: readonly string[];
+  /** The same for what only application containers need. */
+  readonly missingForApplications: readonly string[];
   readonly hasUserNamespaces: boolean;
   /** Ids that root may hand out, from /etc/subuid. */
   readonly subordinateIds: number;
@@ -27,6 +29,7 @@ export function judgeHost(host: HostReading): readonly Finding[] {
   return [
     judgeRights(host),
     judgePackages(host),
+    ...judgeApplications(host),
     judgeContainers(host),
     ...judgeSpace(host),
     ...judgeDisk(host),
@@ -44,6 +47,12 @@ function judgePackages({ missingPackages }: HostReading): Finding {
   if (missingPackages.length === 0) return good('packages', 'every program that members need is there');
   const names = missingPackages.join(' ');
   return bad('packages', `missing: ${names}`, `apt-get install ${names}`);
+}
+
+function judgeApplications({ missingForApplications }: HostReading): readonly Finding[] {
+  if (missingForApplications.length === 0) return [];
+  const names = missingForApplications.join(' ');
+  return [warning('applications', `images of registries need: ${names}`, `apt-get install ${names}`)];
 }
 
 function judgeContainers({ hasUserNamespaces, subordinateIds }: HostReading): Finding {

@@ -17,6 +17,11 @@ const programs: readonly (readonly [string, string])[] = [
   ['tar', 'tar'],
   ['xz', 'xz-utils'],
 ];
+const forApplications: typeof programs = [
+  ['skopeo', 'skopeo'],
+  ['umoci', 'umoci'],
+  ['busybox', 'busybox-static'],
+];
 const syncRounds = 15;
 const connectMs = 2_000;
 
@@ -26,7 +31,8 @@ export async function readHost(dataDir: string): Promise<HostReading> {
   const exists = await canRead(dataDir);
   return {
     isRoot: process.getuid?.() === 0,
-    missingPackages: await findMissing(),
+    missingPackages: await findMissing(programs),
+    missingForApplications: await findMissing(forApplications),
     hasUserNamespaces: await canRead('/proc/self/ns/user'),
     subordinateIds: await readSubordinateIds(),
     dataDir,
@@ -37,10 +43,10 @@ export async function readHost(dataDir: string): Promise<HostReading> {
   };
 }
 
-async function findMissing(): Promise<readonly string[]> {
+async function findMissing(wanted: typeof programs): Promise<readonly string[]> {
   const folders = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin'];
   const missing: string[] = [];
-  for (const [program, debianPackage] of programs) {
+  for (const [program, debianPackage] of wanted) {
     const places = folders.map((folder) => path.join(folder, program));
     const found = await Promise.all(places.map((place) => canRead(place, constants.X_OK)));
     if (!found.includes(true)) missing.push(debianPackage);

@@ -1,3 +1,4 @@
+import { splitWords } from '../split-words.ts';
 import { ipv4SubnetForm, readIPv4Subnet } from './read-ipv4-subnet.ts';
 
 /** How LXD's flat keys become fields. */
@@ -196,6 +197,10 @@ export const instanceKeys: KeyTable['keys'] = {
   ...profileKeys.keys,
   ...snapshotKeys,
   'snapshots.schedule.stopped': flag('snapshots', 'whenStopped'),
+  'oci.cwd': text('application', 'workingDir'),
+  'oci.entrypoint': { path: ['application', 'command'], read: splitWords, expects: 'a command line' },
+  'oci.gid': text('application', 'group'),
+  'oci.uid': text('application', 'user'),
 };
 
 export function setByPath(target: object, path: readonly string[], value: unknown): void {

@@ -2,6 +2,7 @@ import type { InstanceDevice, InstancePlacement, InstanceSpec } from '../../api/
 import { translateDevice } from '../init/translate-device.ts';
 import { readKeyValues } from '../key-values.ts';
 import { UsageError } from '../usage-error.ts';
+import { publishForm, readMount, readPublish, volumeForm, type NamedDevice } from './docker-words.ts';
 import { configChangeFor } from './instance-config.ts';
 
 /** What `lxc launch` takes besides image and name. */
@@ -19,6 +20,13 @@ export interface LaunchWishes {
   readonly vm?: boolean;
   /** `--no-start` makes it false. */
   readonly start?: boolean;
+  /** From here on, in the words of `docker run`. */
+  readonly env?: readonly string[];
+  readonly publish?: readonly string[];
+  readonly volume?: readonly string[];
+  /** What follows `--`. */
+  readonly args?: readonly string[];
+  readonly rebuildOnImageUpdate?: boolean;
 }
 
 /** `findDevice` knows the devices that the profiles bring: one that is only changed here keeps the rest of itself. */
@@ -28,16 +36,39 @@ export function buildLaunchSpec(
   findDevice: (name: string) => InstanceDevice | undefined,
 ): InstanceSpec {
   const profiles = namedProfiles(wishes);
-  const devices = readDevices(wishes, findDevice);
+  const devices = [...readDevices(wishes, findDevice), ...readDockerDevices(wishes)];
   return {
     image,
     ...(wishes.vm === true ? { type: 'virtual-machine' } : {}),
     ...(wishes.start === false ? { running: false } : {}),
     ...(profiles === undefined ? {} : { profiles: [...profiles] }),
     ...readPlacement(wishes),
-    ...(wishes.config.length === 0 ? {} : configChangeFor(readKeyValues(wishes.config))),
+    ...readSettings(wishes),
     ...(devices.length === 0 ? {} : { devices: Object.fromEntries(devices) }),
   };
+}
+
+function readSettings({ config, env = [], args = [], rebuildOnImageUpdate }: LaunchWishes): InstanceSpec {
+  const variables = env.flatMap((one) => [...readKeyValues([one])]);
+  const spec: InstanceSpec = configChangeFor([
+    ...readKeyValues(config),
+    ...variables.map(([name, value]) => [`environment.${name}`, value] as const),
+  ]);
+  return {
+    ...spec,
+    ...(args.length > 0 && { application: { ...spec.application, args: [...args] } }),
+    ...(rebuildOnImageUpdate === true && { rebuildOnImageUpdate }),
+  };
+}
+
+function readDockerDevices({ publish = [], volume = [] }: LaunchWishes): readonly NamedDevice[] {
+  const refuse = (flag: string, text: string, form: string): never => {
+    throw new UsageError(`${flag} "${text}": write ${form}`);
+  };
+  return [
+    ...publish.map((text) => readPublish(text) ?? refuse('--publish', text, publishForm)),
+    ...volume.map((text) => readMount(text) ?? refuse('--volume', text, volumeForm)),
+  ];
 }
 
 /** Undefined: the default ones. */

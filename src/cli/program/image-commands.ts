@@ -101,7 +101,8 @@ function addRemoteCommands(program: Command): void {
     .action(doesInCluster(async () => (await loadRemotes()).listRemotes));
   remote
     .command('add <name> <url>')
-    .description('add a simplestreams server, for everybody')
+    .description('add a simplestreams server or a registry, for everybody')
+    .addOption(new Option('--protocol <protocol>', 'oci for a registry').choices(['simplestreams', 'oci']))
     .action(doesInCluster(async () => (await loadRemotes()).addRemote));
   remote
     .command('remove <remote>')

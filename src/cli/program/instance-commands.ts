@@ -4,6 +4,7 @@ import {
   formatOption,
   namespaceOption,
   outputOption,
+  does,
   doesInCluster,
   listOption,
   longestMs,
@@ -15,10 +16,19 @@ const filtersHelp = `
 A word KEY=VALUE is a filter, and all of them have to hold: status, type, location, image, profile, ipv4 and ipv6 (an address or
 a subnet), or a setting such as user.team, also from a profile. Commas part values of which one is enough.`;
 
+const launchHelp = `
+What follows -- is handed to the entry point of an application, in place of the command of its image.
+The flags that can be given more than once: --config, --device, --profile, --env, --publish, --volume.`;
+
 /** The everyday commands of `lxc`, on the objects that kubectl shows as well. */
 export function addInstanceCommands(program: Command): void {
   addListCommand(program);
   addLaunchCommand(program);
+  program
+    .command('compose <file>')
+    .description('print a Compose file as YAML for "kubectl apply", and name what has no counterpart')
+    .option('-s, --storage <pool>', 'where its volumes are', 'local')
+    .action(does(async () => (await import('../commands/compose.ts')).printCompose));
   program
     .command('info <instance>')
     .description('say how an instance is, and what it waits for')
@@ -54,15 +64,19 @@ function addListCommand(program: Command): void {
 
 function addLaunchCommand(program: Command): void {
   program
-    .command('launch <image> [name]')
+    .command('launch <image> [name] [command...]')
     .description(
-      'make an instance and wait until it runs; REMOTE:ALIAS is an image of a remote, such as images:debian/13',
+      'make an instance and wait until it runs; REMOTE:ALIAS is an image of a remote, such as images:debian/13 or docker:nginx',
     )
     .addOption(listOption('-c, --config <key=value>', 'a setting, such as limits.memory=512MiB'))
     .addOption(
       listOption('-d, --device <device>', 'a device, or changes of one of a profile: root,pool=fast'),
     )
     .addOption(listOption('-p, --profile <profile>', 'a profile, instead of "default"'))
+    .addOption(listOption('-e, --env <name=value>', 'a variable of its environment'))
+    .addOption(listOption('--publish <ports>', 'a port of its member that leads to one of its own: 8080:80'))
+    .addOption(listOption('-v, --volume <mount>', 'a volume, which is made if it is missing: data:/data'))
+    .option('--rebuild-on-image-update', 'make its root disk anew whenever its image is updated')
     .option('--no-profiles', 'no profile at all')
     .option('-s, --storage <pool>', 'where its root disk is')
     .option('--network <network>', 'where its eth0 is')
@@ -73,10 +87,15 @@ function addLaunchCommand(program: Command): void {
     .option('--empty', 'a virtual machine without an image, to be installed from an ISO: give only its name')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
-    .addHelpText('after', '\nThe flags that can be given more than once: --config, --device, --profile.')
+    .addHelpText('after', launchHelp)
+    .hook('preAction', (command) => {
+      // commander keeps this list without declaring it, and no other one that tells where -- stood.
+      const { rawArgs } = program as Command & { readonly rawArgs: readonly string[] };
+      if (rawArgs.includes('--')) command.setOptionValue('args', rawArgs.slice(rawArgs.indexOf('--') + 1));
+    })
     .action(
       doesInCluster(
-        async () => (await import('../commands/instance-launch.ts')).launchInstance,
+        async () => (await import('../commands/instance-launch.ts')).launchWithWords,
         longestMs, // the image may have to come first
       ),
     );

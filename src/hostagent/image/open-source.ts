@@ -7,6 +7,7 @@ import type { Tell } from '../jobs.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { ImageSource, OpenSource } from './import-image.ts';
 import { openImportFile } from './import-file.ts';
+import { openRegistrySource, type Registries } from './oci/registry-source.ts';
 import { download, type WantedFile } from './remote/download.ts';
 import { findFile, listRemoteImages } from './remote/list-remote-images.ts';
 import type { Web } from './remote/open-url.ts';
@@ -20,6 +21,8 @@ export interface SourceDeps {
   readonly takeUpload: (key: string) => ImageSource | undefined;
   /** An image of a snapshot that is on this host. */
   readonly publish: (namespace: string, snapshot: string) => Promise<ImageSource>;
+  /** Absent where instances are simulated. */
+  readonly registries?: Registries | undefined;
   /** Of this host. */
   readonly architecture: string;
 }
@@ -41,6 +44,9 @@ export function createSourceOpener(deps: SourceDeps): OpenSource {
     }
     if (url !== undefined) return { description: url, open: openFiles(deps.web, [{ url, mostBytes }], tell) };
     if (snapshot !== undefined) return deps.publish(namespace, snapshot);
+    const server = requireRemote(deps.web.listRemotes(), remote);
+    if (server.spec.protocol === 'oci')
+      return openRegistrySource(deps, { image, server, digest }, tell, signal);
     // It stays what it was, whichever member looks for it later.
     const architecture = toDebianArchitecture(image.status?.architecture ?? deps.architecture);
     return findInRemote(

@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import type { InstanceApplication } from '../../api/generated/instance.ts';
 import type { LiveLimits } from '../../api/live-move.ts';
 import type { Attachment, Attachments, DeviceSpec } from '../device/driver.ts';
 import type { Session, TerminalSize } from '../exec/session.ts';
@@ -200,6 +201,8 @@ export interface InstanceSpec {
   readonly isNesting?: boolean;
   /** Whether root inside is root of the host. */
   readonly isPrivileged?: boolean;
+  /** What a container runs otherwise than its disk says. */
+  readonly application?: InstanceApplication;
   /** What cloud-init inside finds, by the names of its files. */
   readonly cloudInit?: Readonly<Record<string, string>>;
 }

@@ -4,6 +4,7 @@ import { wantsRunning } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { formatKey } from '../../api/resource.ts';
+import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { uidOf } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
@@ -18,6 +19,7 @@ import {
 } from './instance-records.ts';
 import { judgeDisk } from './judge-disk.ts';
 import { volumeName } from './names.ts';
+import { findUpdate, shutDownForUpdate } from './follow-image.ts';
 import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
 import type { InstanceParts, Resolution } from './resolve-instance.ts';
 import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
@@ -31,6 +33,7 @@ export interface PrepareDiskDeps extends RestoreDeps, SnapshotOriginDeps {
   readonly records: InstanceRecords;
   readonly informers: Pick<InstanceInformers, 'images' | 'snapshots'>;
   readonly memberName: string;
+  readonly clock: Clock;
 }
 
 export type PreparedDisk =
@@ -60,7 +63,10 @@ export async function prepareDisk(
   const remember = (disk: DiskRecord): Promise<void> =>
     records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
 
-  if (known !== undefined && isRebuildDue(stored, known)) {
+  const isUpdated = await isUpdateHere(deps, stored, known, parts);
+  const stopping = isUpdated ? await shutDownForUpdate(deps, stored, hostName, parts, signal) : undefined;
+  if (stopping !== undefined) return { kind: 'preparing', progress: stopping };
+  if (known !== undefined && (isUpdated || isRebuildDue(stored, known))) {
     return rebuildDisk(deps, { stored, hostName, volume, known, parts, remember }, signal);
   }
   const restore = findRestore(stored, known);
@@ -112,6 +118,17 @@ export async function prepareDisk(
     ...(isPrivileged ? { isShared: true } : {}),
   });
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
+}
+
+/** Until then it runs on as it is, and is started again when it ends. */
+async function isUpdateHere(
+  { disks }: PrepareDiskDeps,
+  stored: Instance,
+  known: DiskRecord | undefined,
+  parts: InstanceParts,
+): Promise<boolean> {
+  const digest = findUpdate(stored.spec, known, parts);
+  return digest !== undefined && (await disks.findImage(digest)) !== undefined;
 }
 
 interface PoolChoice {

@@ -57,7 +57,9 @@ export async function rebuildDisk(
       doing,
       wake: () => wake(hostName),
       async after() {
-        await remember({ ...known, imageDigest: digest, sizeBytes: undefined, rebuilt: rebuild });
+        // Also one that nobody has asked for by a word has to tell a standby copy that it is of the disk before.
+        const rebuilt = rebuild ?? digest;
+        await remember({ ...known, imageDigest: digest, sizeBytes: undefined, rebuilt });
         events.record(stored, 'Normal', 'Rebuilt', `made its root disk anew from image ${name}`);
       },
     },

@@ -22,6 +22,7 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
   isPrivileged: 'atNextStart',
   cpuModel: 'atNextStart',
   cloudInit: 'atNextStart',
+  application: 'atNextStart',
 };
 
 /** What people call a field, where that is not its name here. */

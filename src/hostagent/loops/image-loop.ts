@@ -1,6 +1,9 @@
 import { machine } from 'node:os';
+import { registrySecret } from '../../api/application.ts';
+import { secrets } from '../../api/builtin.ts';
 import { clusterSettings } from '../../api/defaults.ts';
 import { clusterName } from '../../api/names.ts';
+import { decodeSecretText } from '../../api/secret-text.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import { createImageAgent } from '../image/image-agent.ts';
 import { createSourceOpener } from '../image/open-source.ts';
@@ -45,6 +48,13 @@ export function createImageLoop(
         publishSnapshot({ ...informers, ...ofInstances }, namespace, snapshot),
       takeUpload: uploads.take,
       architecture: machine(),
+      registries: host.findInRegistry && {
+        find: host.findInRegistry,
+        async readCredentials(namespace, signal) {
+          const secret = await deps.clusterApi.get(secrets, { namespace, name: registrySecret }, signal);
+          return secret && decodeSecretText(secret.data?.['.dockerconfigjson']);
+        },
+      },
     }),
     wake: (key) => queue.add(key),
   });

@@ -105,17 +105,22 @@ void run_as(uid_t user, char **words)
 	run_connected_as(user, words);
 }
 
-void run_connected_as(uid_t user, char **words)
+void become_user(uid_t user)
 {
-	pid_t parent = getppid();
-
 	must(unshare(CLONE_NEWIPC), "leaving", "the shared memory of the host");
 	must(setgroups(0, NULL), "giving up", "root");
 	must(setgid(user), "giving up", "root");
 	must(setuid(user), "giving up", "root");
 	must(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), "giving up", "root");
 	/* After the change of user, which would undo it. */
-	must(prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0), "starting", words[0]);
+	must(prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0), "giving up", "root");
+}
+
+void run_connected_as(uid_t user, char **words)
+{
+	pid_t parent = getppid();
+
+	become_user(user);
 	clearenv();
 	setenv("PATH", "/usr/bin:/bin", 1);
 	if (getppid() == parent)

@@ -1,8 +1,8 @@
 /*
- * muster-vm: runs QEMU and its tools, git and kustomize, which read what tenants wrote, without any right on this host.
+ * muster-vm: runs QEMU and its tools, git, kustomize and skopeo, which read what tenants wrote, without any right on this host.
  *
- *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--network] -- PROGRAM...
- *                                          becomes the program
+ *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--network | --door=PORT...] -- PROGRAM...
+ *                                          becomes the program; for doors see doors.c
  *   muster-vm start JAIL --home=FOLDER [--cgroup=FOLDER]... [--socket=NAME]... [--tap=NAME]... [--tpm] -- QEMU...
  *                                          prints the process id of QEMU, which runs on: see supervise.c
  *   muster-vm end   --home=FOLDER          kills what runs for that folder, and waits until it is gone
@@ -67,7 +67,8 @@ static void read_options(int count, char **words, struct options *options)
 		{ "rules", required_argument, NULL, 'R' },  { "qemu", required_argument, NULL, 'Q' },
 		{ "pci", required_argument, NULL, 'P' },    { "fuse", required_argument, NULL, 'U' },
 		{ "etc", required_argument, NULL, 'E' },    { "program", required_argument, NULL, 'X' },
-		{ "network", no_argument, NULL, 'W' },      { NULL, 0, NULL, 0 },
+		{ "network", no_argument, NULL, 'W' },      { "door", required_argument, NULL, 'D' },
+		{ NULL, 0, NULL, 0 },
 	};
 
 	optind = 2;
@@ -94,6 +95,7 @@ static void read_options(int count, char **words, struct options *options)
 		case 'E': options->etc = optarg; break;
 		case 'X': options->program = optarg; break;
 		case 'W': options->has_network = true; break;
+		case 'D': add(&options->doors, optarg); break;
 		default: refuse();
 		}
 	}
@@ -117,7 +119,9 @@ int main(int count, char **words)
 	bool can_run = options.user != 0 && optind < count;
 	if (strcmp(words[1], "jail") == 0 && can_run) {
 		enter_jail(&options);
-		(options.has_network ? run_connected_as : run_as)(options.user, words + optind);
+		if (options.doors.count > 0)
+			open_doors(&options);
+		(options.has_network || options.doors.count > 0 ? run_connected_as : run_as)(options.user, words + optind);
 	}
 	if (options.home == NULL)
 		refuse();

@@ -20,7 +20,7 @@ struct options {
 	const char *disk, *home, *peer, *name, *flags, *below, *file, *rules, *etc, *program;
 	pid_t qemu;
 	bool has_kvm, has_tpm, has_network;
-	struct list shown, cgroups, sockets, taps, cards, fuse;
+	struct list shown, cgroups, sockets, taps, cards, fuse, doors;
 };
 
 /* Ends this process with a sentence where the result is negative. */
@@ -29,8 +29,12 @@ bool has_flag(const struct options *options, char letter);
 
 /* jail.c */
 void enter_jail(const struct options *options);
+void become_user(uid_t user);
 _Noreturn void run_as(uid_t user, char **words);
 _Noreturn void run_connected_as(uid_t user, char **words);
+
+/* doors.c */
+void open_doors(const struct options *options);
 
 /* descriptors.c */
 int listen_at(const char *name);

@@ -15,6 +15,11 @@ export async function listRemoteImages(
   signal: AbortSignal,
   type?: ImageType,
 ): Promise<readonly RemoteImage[]> {
+  if (remote.spec.protocol === 'oci')
+    throw new HostError(
+      'NotSupported',
+      'a registry does not list its images; name one, such as nginx:latest',
+    );
   const read = (path: string): Promise<unknown> =>
     downloadJson(web, { url: findFile(remote, path), mostBytes }, signal);
   const images: RemoteImage[] = [];

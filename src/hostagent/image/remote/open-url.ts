@@ -105,7 +105,7 @@ async function ask(
 }
 
 /** What is looked up is what is connected to: the answer to a second question might be another one. */
-const lookUpPublic: LookupFunction = (host, options, callback) => {
+export const lookUpPublic: LookupFunction = (host, options, callback) => {
   resolveName(host).then(
     (found) => {
       const open = found.filter(({ address }) => isPublicAddress(address));
@@ -120,7 +120,7 @@ const lookUpPublic: LookupFunction = (host, options, callback) => {
   );
 };
 
-function refuseAddress(host: string): HostError {
+export function refuseAddress(host: string): HostError {
   const advice = 'an administrator can let everybody have images from there with an ImageRemote';
   return new HostError('NotSupported', `${host} is not on the public Internet; ${advice}`);
 }

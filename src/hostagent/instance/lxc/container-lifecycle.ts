@@ -18,6 +18,7 @@ import { findDisk } from './find-disk.ts';
 import { limitsDisk } from '../../cgroup/limit-settings.ts';
 import type { LxcInfo } from './lxc-output.ts';
 import { writeCloudSeed } from './write-cloud-seed.ts';
+import { findLaunch, prepareLaunch } from './application/prepare-launch.ts';
 import { bootsFile } from './count-boots.ts';
 import { complaintsFile } from './lxc-tools.ts';
 import { bootScriptFile } from './running-containers.ts';
@@ -67,17 +68,19 @@ export class ContainerLifecycle {
       throw new HostError('NotSupported', message);
     }
     const ids = isPrivileged ? { ...found, base: 0 } : found;
+    const launch = await findLaunch(this.#deps.commands, spec, signal);
     const places = {
       directory: join(directory, name),
       plugDevices: join(directory, name, bootScriptFile),
-      ...{ attachments, cgroup: this.#deps.cgroup.of(name) },
+      ...{ attachments, launch, cgroup: this.#deps.cgroup.of(name) },
       disk: limitsDisk(spec.limits) ? await findDisk(this.#deps.commands, spec.rootfs, signal) : undefined,
       ids,
       isStoredAsInside,
     };
     await writeFileAtomic(join(directory, name, 'config'), buildLxcConfig(spec, host, places));
     const seed = await writeCloudSeed(join(directory, name), spec.cloudInit, ids.base);
-    const all = { ...attachments, ...seed };
+    const lent = launch && (await prepareLaunch(join(directory, name), launch, spec, ids.base));
+    const all = { ...attachments, ...seed, ...lent };
     await this.#deps.running.writeBootScript(name, all);
     for (const file of [bootsFile, complaintsFile]) await rm(join(directory, name, file), { force: true });
     const bootId = await readBootId();
@@ -87,6 +90,7 @@ export class ContainerLifecycle {
       spec,
       bootLimits: spec.limits,
       attachments: all,
+      ...(launch && { surroundings: { environment: launch.environment, directory: launch.directory } }),
       isOpen: true,
     };
     using _ = this.#deps.observer.expectStart(name);

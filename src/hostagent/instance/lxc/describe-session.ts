@@ -3,16 +3,23 @@ import type { FileWork, InstanceProgram, InstanceSpec } from '../driver.ts';
 import { describeFileWork } from '../file-work.ts';
 import { usualEnvironment } from '../session-commands.ts';
 
-/** Whoever asks has the last word, then the instance. */
+/** Whoever asks has the last word, then the instance, then its application. */
 export function describeSession(
   directory: string,
   { name, environment }: Pick<InstanceSpec, 'environment' | 'name'>,
   program: InstanceProgram,
+  surroundings?: Pick<InstanceProgram, 'directory' | 'environment'>,
 ): SessionCommand {
   const { user, group, ...command } = program;
   return {
     ...command,
-    environment: { ...usualEnvironment, ...environment, ...program.environment },
+    ...(program.directory === undefined && surroundings && { directory: surroundings.directory }),
+    environment: {
+      ...usualEnvironment,
+      ...surroundings?.environment,
+      ...environment,
+      ...program.environment,
+    },
     container: { directory, name, user, group },
   };
 }

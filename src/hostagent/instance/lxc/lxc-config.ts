@@ -3,6 +3,8 @@ import { HostError } from '../../exec/host-error.ts';
 import type { InstanceSpec } from '../driver.ts';
 import type { IdMap } from '../../id-map.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
+import { lentFolder } from './application/network-script.ts';
+import type { Launch } from './application/plan-launch.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import { limitSettings } from '../../cgroup/limit-settings.ts';
 
@@ -21,6 +23,8 @@ export interface LxcPlaces {
   readonly attachments: Attachments;
   /** Unique on the machine, also when several members share its cgroups. */
   readonly cgroup: string;
+  /** Of one that has no init. */
+  readonly launch?: Pick<Launch, 'stopSignal'> | undefined;
 }
 
 /** The whole configuration file of one container; nothing is included from elsewhere but the seccomp list. */
@@ -60,12 +64,21 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
     ['lxc.net.0.type', 'empty'],
     ['lxc.console.logfile', `${places.directory}/console.log`],
     ['lxc.console.size', '1MB'],
+    ...startEntries(places),
     ...(spec.isNesting === true ? uncovered : []),
     ...Object.entries(spec.environment).map(
       ([name, value]) => ['lxc.environment', `${name}=${value}`] as const,
     ),
   ];
   return entries.map((entry) => formatEntry(...entry)).join('');
+}
+
+function startEntries({ launch }: LxcPlaces): readonly (readonly [string, string])[] {
+  if (launch === undefined) return [];
+  return [
+    ['lxc.init.cmd', `${lentFolder}/launch`],
+    ['lxc.signal.halt', `${launch.stopSignal}`],
+  ];
 }
 
 /**

@@ -30,6 +30,7 @@ import { readUsage } from '../../cgroup/read-usage.ts';
 import { RunningContainers } from './running-containers.ts';
 import { describeConnection, describeConsole, describeFiles, describeSession } from './describe-session.ts';
 import { describeLog } from '../session-commands.ts';
+import { setUpCard } from './application/set-up-card.ts';
 import { ContainerLifecycle } from './container-lifecycle.ts';
 import { ContainerObserver } from './container-observer.ts';
 
@@ -125,7 +126,7 @@ class LxcDriver implements InstanceDriver {
         await this.#running.update(step.name, signal);
         return;
       case 'plug':
-        await this.#running.plug(step.name, step.device, step.attachments, signal);
+        await this.#plug(step, signal);
         return;
       case 'unplug':
         await this.#running.unplug(step.name, step.device, signal);
@@ -145,9 +146,22 @@ class LxcDriver implements InstanceDriver {
     }
   }
 
+  async #plug(
+    { name, device, attachments }: Extract<InstanceStep, { action: 'plug' }>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.#running.plug(name, device, attachments, signal);
+    const isApplication = (await this.#states.load(name))?.start?.surroundings !== undefined;
+    if (isApplication && device.type === 'nic') await setUpCard(this.#deps, name, device.name, signal);
+  }
+
   async open(name: string, program: InstanceProgram, signal: AbortSignal): Promise<Session> {
     const spec = await this.#findRunning(name, signal);
-    return this.#deps.sessions.open(describeSession(this.#deps.directory, spec, program), signal);
+    const surroundings = (await this.#states.load(name))?.start?.surroundings;
+    return this.#deps.sessions.open(
+      describeSession(this.#deps.directory, spec, program, surroundings),
+      signal,
+    );
   }
 
   async console(name: string, signal: AbortSignal): Promise<Session> {

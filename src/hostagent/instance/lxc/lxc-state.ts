@@ -5,7 +5,7 @@ import type { ProcessIdentity } from '../../exec/process-identity.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { Attachments } from '../../device/driver.ts';
 import { attachmentOf } from '../../device/nic.ts';
-import type { InstanceLimits, InstanceSpec } from '../driver.ts';
+import type { InstanceLimits, InstanceProgram, InstanceSpec } from '../driver.ts';
 import { readSpec } from '../earlier-spec.ts';
 
 /** What we know of a container beside what liblxc knows. Written before and after each change of its run state. */
@@ -30,6 +30,8 @@ export interface LxcStart {
   /** What liblxc enters at each boot. Absent where an earlier release has started it, which never changed them. */
   readonly bootLimits?: InstanceLimits;
   readonly attachments: Attachments;
+  /** Those of its application, which every other program in it gets as well. */
+  readonly surroundings?: Pick<InstanceProgram, 'directory' | 'environment'>;
   /** True until the end of this start has been seen. */
   readonly isOpen: boolean;
 }

@@ -14,6 +14,7 @@ import { buildCondition, buildInstance, buildMember } from '../../../support/bui
 const soundHost: HostReading = {
   isRoot: true,
   missingPackages: [],
+  missingForApplications: [],
   hasUserNamespaces: true,
   subordinateIds: 1_000_000_000,
   dataDir: '/var/lib/muster',
@@ -50,6 +51,7 @@ describe('cli/doctor', () => {
 
   const hosts: readonly [string, Partial<HostReading>, RegExp | undefined][] = [
     ['a sound host', {}, undefined],
+    ['no skopeo', { missingForApplications: ['skopeo'] }, /^warning applications: .* need: skopeo$/],
     ['missing packages', { missingPackages: ['lxc'] }, /^bad packages: missing: lxc$/],
     [
       'no ids',

@@ -1,0 +1,31 @@
+import { readFileSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
+import { parseEnv } from 'node:util';
+import { describeError } from '../../base/describe-error.ts';
+import { plainLine } from '../../base/plain-line.ts';
+import type { Variables } from '../compose/interpolate.ts';
+import { translateCompose } from '../compose/translate-compose.ts';
+import { UsageError } from '../usage-error.ts';
+import { formatYaml, parseYaml } from '../yaml.ts';
+
+/** Asks no cluster, and changes nothing. */
+export function printCompose(file: string, { storage }: { readonly storage: string }): Promise<void> {
+  const folder = dirname(resolve(file));
+  const readEnvFile = (path: string): Variables | undefined => {
+    try {
+      return parseEnv(readFileSync(resolve(folder, path), 'utf8'));
+    } catch {
+      return undefined; // whoever needs it says so
+    }
+  };
+  const variables = { ...readEnvFile('.env'), ...process.env };
+  try {
+    const wishes = { project: basename(folder), pool: storage, variables, readEnvFile };
+    const { objects, notes } = translateCompose(parseYaml(readFileSync(file, 'utf8')), wishes);
+    process.stdout.write(objects.map(formatYaml).join('---\n'));
+    for (const note of notes) console.error(plainLine(note));
+  } catch (error) {
+    throw new UsageError(`${file}: ${describeError(error)}`);
+  }
+  return Promise.resolve();
+}

@@ -1,0 +1,128 @@
+import type { ImageRemote } from '../../api/generated/image-remote.ts';
+import type { Image } from '../../api/generated/image.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { imageRemotes, images, instances, storageVolumes } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { nameRemoteImage } from '../../api/remote-word.ts';
+import { isRecord } from '../../base/is-record.ts';
+import { toName } from '../instances/docker-words.ts';
+import { UsageError } from '../usage-error.ts';
+import { interpolate, type Note } from './interpolate.ts';
+import { translateService, type Surroundings } from './service-keys.ts';
+
+export interface ComposeWishes extends Surroundings {
+  /** Unless the file has a name. */
+  readonly project: string;
+  /** Of the volumes. */
+  readonly pool: string;
+}
+
+type Made = Image | ImageRemote | Instance | StorageVolume;
+
+export interface Composition {
+  /** What is referred to comes first. */
+  readonly objects: readonly Made[];
+  /** Each begins with the key that it is about. */
+  readonly notes: readonly string[];
+}
+
+const projectLabel = 'app.kubernetes.io/part-of';
+
+/** The objects that a Compose file comes to, and what of it they lack. */
+export function translateCompose(document: unknown, wishes: ComposeWishes): Composition {
+  const notes: string[] = [];
+  const note: Note = (key, why) => notes.push(`${key}: ${why}`);
+  const {
+    name = wishes.project,
+    services,
+    volumes,
+    version: _version,
+    ...others
+  } = fieldsOf(interpolate(document, wishes.variables, note));
+  if (!isRecord(services)) throw new UsageError('it has no services, and is no Compose file');
+  for (const key of Object.keys(others)) if (!key.startsWith('x-')) note(key, 'has no counterpart');
+  const project = toName(String(name).slice(0, 63)) || 'compose';
+  const made = Object.entries(services).flatMap(([service, fields]) =>
+    makeService(service, fieldsOf(fields), { ...wishes, project }, (key, why) =>
+      note(`services.${service}${key && `.${key}`}`, why),
+    ),
+  );
+  const all = [
+    ...Object.entries(fieldsOf(volumes)).flatMap((volume) => makeVolume(volume, wishes.pool, note)),
+    ...made,
+  ];
+  const objects = new Map<string, Made>();
+  for (const object of all) {
+    const key = `${object.kind} ${object.metadata.name}`;
+    const other = objects.get(key);
+    if (
+      other !== undefined &&
+      (object.kind === instances.kind || JSON.stringify(other) !== JSON.stringify(object))
+    )
+      throw new UsageError(`two of its names would both become ${key}; change one`);
+    objects.set(key, object);
+  }
+  return { objects: [...objects.values()], notes };
+}
+
+function makeService(
+  service: string,
+  fields: Readonly<Record<string, unknown>>,
+  wishes: ComposeWishes,
+  note: Note,
+): readonly Made[] {
+  const spec = translateService(fields, wishes, note);
+  if (typeof fields['image'] !== 'string') {
+    note('', 'is left out: it has no image');
+    return [];
+  }
+  const name = toName(
+    toName(service)
+      .replace(/^(?![a-z])/, 's-')
+      .slice(0, 63),
+  );
+  if (name !== service) note('', `is called ${name} here, also by the other services`);
+  const { host, alias } = splitImage(fields['image']);
+  const source = { remote: host === undefined ? 'docker' : toName(host), alias };
+  const image = nameRemoteImage(source);
+  const labels = { [projectLabel]: wishes.project };
+  // The usual network is one of each member, and a volume is on one.
+  const affinity = [{ labelSelector: { matchLabels: labels }, topologyKey: 'kubernetes.io/hostname' }];
+  const remote = {
+    ...headOf(imageRemotes, source.remote),
+    spec: { protocol: 'oci', url: `https://${host ?? ''}` },
+  } as const;
+  return [
+    ...(host === undefined ? [] : [remote]),
+    { ...headOf(images, image), spec: { source } },
+    {
+      ...headOf(instances, name),
+      metadata: { name, labels },
+      spec: { image, ...spec, placement: { affinity } },
+    },
+  ];
+}
+
+/** By Docker's rule: a first step that looks like a host is one. Without one it is Docker Hub. */
+function splitImage(image: string): { readonly host?: string; readonly alias: string } {
+  const [, host, alias = image] = /^(localhost|[^/]*[.:][^/]*)\/(.*)$/.exec(image) ?? [];
+  return host === undefined || host === 'docker.io' ? { alias } : { host, alias };
+}
+
+function makeVolume(
+  [name, fields]: readonly [string, unknown],
+  pool: string,
+  note: Note,
+): readonly StorageVolume[] {
+  const { external, ...others } = fieldsOf(fields);
+  for (const key of Object.keys(others)) note(`volumes.${name}.${key}`, 'has no counterpart');
+  return external === true ? [] : [{ ...headOf(storageVolumes, toName(name)), spec: { pool } }];
+}
+
+function headOf({ apiVersion, kind }: { readonly apiVersion: string; readonly kind: string }, name: string) {
+  return { apiVersion, kind, metadata: { name } };
+}
+
+function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+  return isRecord(value) ? value : {};
+}

@@ -1,0 +1,34 @@
+import type { InstanceDevice } from '../../api/generated/instance.ts';
+
+export type NamedDevice = readonly [name: string, InstanceDevice];
+
+export const publishForm = '[ADDRESS:]PORT:PORT[/udp], such as 8080:80';
+export const volumeForm = 'VOLUME:/PATH[:ro] or /FOLDER:/PATH[:ro], such as data:/data';
+
+/** A port as Docker publishes it. Undefined: it is not of `publishForm`. */
+export function readPublish(text: string): NamedDevice | undefined {
+  const [, address = '0.0.0.0', outside, inside = '', protocol = 'tcp'] =
+    /^(?:([\d.]+|\[[\da-f:]+\]):)?(\d+(?:-\d+)?):(\d+(?:-\d+)?)(?:\/(tcp|udp))?$/.exec(text) ?? [];
+  if (outside === undefined) return undefined;
+  const proxy = { listen: `${protocol}:${address}:${outside}`, connect: `${protocol}:127.0.0.1:${inside}` };
+  const name = toName(`${protocol}-${address === '0.0.0.0' ? '' : address}-${outside}`);
+  return [name, { type: 'proxy', proxy }];
+}
+
+/** A volume or a folder as Docker mounts it. Undefined: it is not of `volumeForm`. */
+export function readMount(text: string): NamedDevice | undefined {
+  const [, source, path = '', access] =
+    /^(\/[^:]*|\w[\w.-]*):(\/[^:]*[^:/])\/?(?::(ro|rw))?$/.exec(text) ?? [];
+  if (source === undefined) return undefined;
+  const from = source.startsWith('/') ? { source } : { volume: toName(source) };
+  const disk = { ...from, path, ...(access === 'ro' && { readOnly: true }) };
+  return [toName(`at-${toName(path).slice(-60)}`), { type: 'disk', disk }];
+}
+
+/** The nearest name that an object or a device may have. */
+export function toName(text: string): string {
+  return text
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '-')
+    .replaceAll(/^-|-$/g, '');
+}

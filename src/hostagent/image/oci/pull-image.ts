@@ -1,0 +1,168 @@
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { applicationFile, mostApplicationBytes, parseApplication } from '../../../api/application.ts';
+import { describeError } from '../../../base/describe-error.ts';
+import { isRecord } from '../../../base/is-record.ts';
+import { HostError } from '../../exec/host-error.ts';
+import { readCommand } from '../../exec/stream-command.ts';
+import type { Tell } from '../../jobs.ts';
+import { withIds } from '../../storage/disk-program.ts';
+import type { ContentSource } from '../image-store.ts';
+import { chooseManifest, toArchitecture, type Reference } from './reference.ts';
+import { openWorkshop, type Registry, type Workshop, type WorkshopDeps } from './workshop.ts';
+
+/** The property of an Image that says which manifest it was made from. */
+export const manifestProperty = 'oci.digest';
+
+export interface RegistryWish {
+  readonly registry: Registry;
+  readonly reference: Reference;
+  /** By the kernel's name. */
+  readonly architecture: string;
+  /** The digest of one that was chosen before, wherever the tag is now. */
+  readonly manifest?: string | undefined;
+}
+
+export interface RegistryImage {
+  /** The digest of its manifest for that architecture. */
+  readonly manifest: string;
+  /** Fetches it, and answers it as a unified tarball. */
+  readonly open: ContentSource['open'];
+}
+
+export type FindInRegistry = (wish: RegistryWish, tell: Tell, signal: AbortSignal) => Promise<RegistryImage>;
+
+/**
+ * As root of a user namespace, in the workshop's folder; the config comes on standard input. Nothing is written through a name that
+ * the layers have made. What has no time of its own gets none, so that the same manifest makes the same tarball again.
+ */
+const unpackScript = `cd "$1"; umask 022; export GOMAXPROCS=1
+cat >config; printf %s "$2" >metadata.yaml; touch -d '2 seconds ago' begun
+umoci --log=error raw unpack --image layout:image rootfs
+rm -rf layout rootfs/${applicationFile}
+[ -d rootfs ] && [ ! -L rootfs ]
+mv -T config rootfs/${applicationFile}
+for name in dev proc sys; do [ -d rootfs/$name ] && [ ! -L rootfs/$name ] || { rm -f rootfs/$name; mkdir rootfs/$name; }; done
+chmod 755 rootfs
+find metadata.yaml rootfs -newer begun -exec touch -h -d @0 {} +`;
+
+const packWords = [
+  ...['--create', '--file=-', '--use-compress-program=gzip -1n', '--sort=name', '--numeric-owner'],
+  ...['--format=pax', '--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime'],
+  ...[
+    '--xattrs',
+    '--xattrs-include=security.capability',
+    '--xattrs-include=user.*',
+    'metadata.yaml',
+    'rootfs',
+  ],
+];
+
+export function createRegistryFinder(deps: WorkshopDeps): FindInRegistry {
+  return async (wish, tell, signal) => {
+    tell('reading what it has');
+    const manifest = wish.manifest ?? (await findManifest(deps, wish, signal));
+    const open: RegistryImage['open'] = (until) =>
+      Promise.resolve(Readable.from(pull(deps, { ...wish, manifest }, tell, until), { objectMode: false }));
+    return { manifest, open };
+  };
+}
+
+async function findManifest(
+  deps: WorkshopDeps,
+  { registry, reference, architecture }: RegistryWish,
+  signal: AbortSignal,
+): Promise<string> {
+  const name = `${reference.repository}${reference.version}`;
+  const doing = `looking for ${name}`;
+  await using workshop = await openWorkshop(deps, registry);
+  const raw = await workshop.skopeo(doing, 'inspect', ['--raw', `docker://${name}`], signal);
+  const chosen = readWith(doing, raw, (document) => chooseManifest(document, architecture));
+  return chosen ?? `sha256:${createHash('sha256').update(raw).digest('hex')}`;
+}
+
+/** By its digest: the tag may have moved since it was looked at. */
+async function* pull(
+  deps: WorkshopDeps,
+  { registry, reference, manifest }: RegistryWish & { readonly manifest: string },
+  tell: Tell,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const name = `${reference.repository}${reference.version}`;
+  await using workshop = await openWorkshop(deps, registry);
+  const { folder, ids } = workshop;
+  const layout = 'oci:/disk/layout:image';
+  // umoci reads no zstd, and no manifest of Docker's.
+  const forms = [
+    '--quiet',
+    '--remove-signatures',
+    '--format=oci',
+    '--dest-compress-format=gzip',
+    '--retry-times=2',
+  ];
+  {
+    using _ = tellFetched(deps, workshop, tell);
+    await workshop.skopeo(
+      `fetching ${name}`,
+      'copy',
+      [...forms, `docker://${reference.repository}@${manifest}`, layout],
+      signal,
+    );
+  }
+  tell('unpacking it');
+  const described = await workshop.skopeo(
+    `reading ${name}`,
+    'inspect',
+    ['--config', '--raw', layout],
+    signal,
+  );
+  const { config, metadata } = readWith(`reading ${name}`, described, (image) =>
+    describeImage(image, name, manifest),
+  );
+  const unpack = withIds(ids, ['sh', '-ec', unpackScript, 'unpack', folder, metadata]);
+  await workshop.run(`unpacking ${name}`, { ...unpack, input: { kind: 'text', text: config } }, signal);
+  tell('packing it');
+  const pack = withIds(ids, ['tar', `--directory=${folder}`, ...packWords]);
+  yield* readCommand(deps.sessions, { ...pack, doing: `packing ${name}` }, signal);
+}
+
+function readWith<T>(doing: string, json: string, read: (document: unknown) => T): T {
+  try {
+    return read(JSON.parse(json));
+  } catch (error) {
+    const problem =
+      error instanceof SyntaxError ? 'it is not JSON' : describeError(error).replace(/^\[\w+\] /, '');
+    throw new HostError('NotSupported', `${doing}: ${problem}`);
+  }
+}
+
+/** The texts of the disk's `applicationFile` and of metadata.yaml. */
+function describeImage(image: unknown, name: string, manifest: string) {
+  const { os, architecture, variant, created, config: given } = isRecord(image) ? image : {};
+  if (os !== 'linux' || typeof architecture !== 'string' || !/^\w{1,32}$/.test(architecture))
+    throw new Error('it is no image for Linux');
+  const { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal } = isRecord(given) ? given : {};
+  const kept = { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal };
+  parseApplication(kept);
+  const config = JSON.stringify(kept);
+  if (Buffer.byteLength(config) > mostApplicationBytes)
+    throw new Error(`its command and environment have more than ${mostApplicationBytes} bytes`);
+  const metadata = {
+    architecture: toArchitecture(architecture, variant),
+    creation_date: Math.floor(Date.parse(typeof created === 'string' ? created : '') / 1_000),
+    properties: { description: name, type: 'oci', [manifestProperty]: manifest },
+  };
+  return { config, metadata: JSON.stringify(metadata) };
+}
+
+function tellFetched({ clock }: WorkshopDeps, { countFetched }: Workshop, tell: Tell): Disposable {
+  const over = new AbortController();
+  const keepTelling = async (): Promise<never> => {
+    for (;;) {
+      tell(`${Math.ceil(countFetched() / 1024 ** 2)} MiB`);
+      await clock.sleep(1_000, over.signal);
+    }
+  };
+  keepTelling().catch(() => undefined); // it is over
+  return { [Symbol.dispose]: () => over.abort() };
+}

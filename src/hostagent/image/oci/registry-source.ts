@@ -1,0 +1,66 @@
+import { imageType } from '../../../api/defaults.ts';
+import type { ImageRemote } from '../../../api/generated/image-remote.ts';
+import type { Image } from '../../../api/generated/image.ts';
+import { HostError } from '../../exec/host-error.ts';
+import type { Tell } from '../../jobs.ts';
+import type { ImageSource } from '../import-image.ts';
+import type { Web } from '../remote/open-url.ts';
+import { manifestProperty, type FindInRegistry } from './pull-image.ts';
+import { chooseCredentials, parseReference } from './reference.ts';
+
+export interface Registries {
+  readonly find: FindInRegistry;
+  /** Docker's config.json of a namespace; undefined where it has none. */
+  readonly readCredentials: (namespace: string, signal: AbortSignal) => Promise<string | undefined>;
+}
+
+interface RegistrySourceDeps {
+  readonly web: Web;
+  readonly registries?: Registries | undefined;
+  readonly architecture: string;
+}
+
+interface Wanted {
+  readonly image: Image;
+  readonly server: ImageRemote;
+  /** Undefined: the newest. */
+  readonly digest: string | undefined;
+}
+
+/** What an Image's tag stands for at this moment, or the version that it has been before, if that is wanted. */
+export async function openRegistrySource(
+  { web, registries, architecture }: RegistrySourceDeps,
+  { image, server, digest }: Wanted,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<ImageSource> {
+  const { metadata, spec, status = {} } = image;
+  const { alias = '' } = spec.source;
+  const name = `${server.metadata.name}:${alias}`;
+  if (registries === undefined || imageType(image) !== 'container')
+    throw new HostError(
+      'NotSupported',
+      `looking for ${name}: a registry has images for real containers only`,
+    );
+  const { url, caBundle } = server.spec;
+  const config = await registries.readCredentials(metadata.namespace ?? 'default', signal);
+  const named = web.listRemotes().flatMap((one) => (one.spec.protocol === 'oci' ? one.spec.url : []));
+  const known = status.properties?.[manifestProperty];
+  const { manifest, open } = await registries.find(
+    {
+      registry: { url, caBundle, named, credentials: chooseCredentials(config, url) },
+      reference: parseReference(url, alias),
+      architecture: status.architecture ?? architecture,
+      manifest: digest === undefined ? undefined : known,
+    },
+    tell,
+    signal,
+  );
+  // What it becomes is known only of the manifest that it was made from.
+  const same = manifest === known ? status.digest : undefined;
+  return {
+    description: `${name}, manifest ${manifest}`,
+    open,
+    ...(same === undefined ? {} : { digest: same }),
+  };
+}

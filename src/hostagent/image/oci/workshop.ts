@@ -1,0 +1,173 @@
+import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { chmod, chown, mkdir, mkdtemp, statfs, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { registrySecret } from '../../../api/application.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { briefLine } from '../../../base/plain-line.ts';
+import type { Command, CommandRunner } from '../../exec/command.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import { vmProgram } from '../../exec/jail.ts';
+import type { SessionRunner } from '../../exec/session.ts';
+import type { IdMap } from '../../id-map.ts';
+import { diskProgram } from '../../storage/disk-program.ts';
+import { openGate, type Gate } from './gate.ts';
+
+export interface WorkshopDeps {
+  readonly commands: CommandRunner;
+  readonly sessions: SessionRunner;
+  readonly clock: Clock;
+  /** Everybody may pass through it. */
+  readonly directory: string;
+  /** What one image may take there, fetched and unpacked. */
+  readonly mostBytes?: number;
+}
+
+export interface Registry {
+  readonly url: string;
+  readonly caBundle?: string | undefined;
+  /** See `chooseCredentials`. */
+  readonly credentials: string;
+  /** The urls of all that an administrator has named. */
+  readonly named: readonly string[];
+}
+
+/** Where one image is fetched and unpacked, with ids that nothing else on the host has. Root opens no file in `folder`. */
+export interface Workshop extends AsyncDisposable {
+  readonly folder: string;
+  readonly ids: IdMap;
+  readonly countFetched: () => number;
+  /** In a jail, in which `folder` is /disk and the gate is the only network. */
+  skopeo(doing: string, verb: string, words: readonly string[], signal: AbortSignal): Promise<string>;
+  /** Ends the command when it takes more room than it may. */
+  run(doing: string, command: Command, signal: AbortSignal): Promise<string>;
+}
+
+// Above what containers are usually given, and below the users of git.
+const idBlocks = { first: 23_000, end: 30_000, size: 65_536 };
+const authorities = '/etc/ssl/certs/ca-certificates.crt';
+const keptFreeBytes = 1024 ** 3;
+const keptFreeFiles = 10_000;
+const mostMemoryBytes = 1024 ** 3;
+const lookEveryMs = 200;
+
+export async function openWorkshop(deps: WorkshopDeps, registry: Registry): Promise<Workshop> {
+  const missing = ['skopeo', 'umoci'].filter((program) => !existsSync(`/usr/bin/${program}`)).join(' ');
+  if (missing !== '')
+    throw new HostError(
+      'NotSupported',
+      `fetching from a registry: run "apt-get install ${missing}" on this member`,
+    );
+  const ids = { base: randomInt(idBlocks.first, idBlocks.end) * idBlocks.size, count: idBlocks.size };
+  const home = await mkdtemp(join(deps.directory, 'pull-'));
+  const [folder, etc] = [join(home, 'disk'), join(home, 'etc')];
+  await using undo = new AsyncDisposableStack();
+  undo.defer(() => removeWorkshop(deps.commands, home));
+  await chmod(home, 0o711);
+  const { url, caBundle, credentials, named } = registry;
+  for (const path of [folder, etc]) await mkdir(path, { mode: 0o700 });
+  const files = Object.entries({ 'auth.json': credentials, ...(caBundle && { 'ca.crt': caBundle }) });
+  for (const [name, text] of files) await writeFile(join(etc, name), text, { mode: 0o600 });
+  for (const path of [...files.map(([name]) => join(etc, name)), etc, folder])
+    await chown(path, ids.base, ids.base);
+  const gate = undo.use(
+    await openGate({
+      folder: etc,
+      user: ids.base,
+      registry: new URL(url),
+      named: named.map((one) => new URL(one)),
+    }),
+  );
+  const freeBytes = await statfs(home).then(({ bavail, bsize }) => bavail * bsize);
+  const run: Workshop['run'] = (doing, command, signal) =>
+    runWatched(deps, { doing, command, gate, freeBytes }, signal);
+  const held = undo.move();
+  return {
+    ...{ folder, ids, run, countFetched: gate.countBytes },
+    skopeo(doing, verb, words, signal) {
+      const side = verb === 'copy' ? '--src-' : '--';
+      const args = [
+        ...['jail', `--user=${ids.base}`, `--disk=${folder}`, `--etc=${etc}`],
+        ...gate.doors.map((door) => `--door=${door}`),
+        ...(existsSync(authorities) ? [`--show=${authorities}`] : []),
+        ...['--', 'env', 'HOME=/disk', 'GOMAXPROCS=1', 'SSL_CERT_FILE=/ca-certificates.crt'],
+        ...['HTTP', 'HTTPS'].map((kind) => `${kind}_PROXY=http://127.0.0.1:${gate.doors[0] ?? 0}`),
+        ...['skopeo', '--insecure-policy', '--tmpdir=/disk', verb, '--authfile=/etc/auth.json'],
+        ...[`${side}cert-dir=/etc`, `${side}tls-verify=${String(url.startsWith('https:'))}`, ...words],
+      ];
+      return run(doing, { program: vmProgram, args }, signal);
+    },
+    [Symbol.asyncDispose]: () => held.disposeAsync(),
+  };
+}
+
+/** Also what a musterd has left that was killed. */
+export async function removeWorkshop(commands: CommandRunner, home: string): Promise<void> {
+  const command = { program: diskProgram, args: ['remove', home], timeoutMs: 15 * 60_000 };
+  await commands.run(command, new AbortController().signal);
+}
+
+interface Watched {
+  readonly doing: string;
+  readonly command: Command;
+  readonly gate: Gate;
+  /** When the workshop was opened. */
+  readonly freeBytes: number;
+}
+
+/** A layer of a megabyte may unpack to a terabyte, and the database may lie on the same disk. */
+async function runWatched(
+  { clock, commands, directory, mostBytes = 32 * 1024 ** 3 }: WorkshopDeps,
+  { doing, command, gate, freeBytes }: Watched,
+  signal: AbortSignal,
+): Promise<string> {
+  const over = new AbortController();
+  const until = AbortSignal.any([signal, over.signal]);
+  const watch = async (): Promise<never> => {
+    for (;;) {
+      const { bavail, bsize, ffree, files } = await statfs(directory);
+      if (bavail * bsize < keptFreeBytes || (files > 0 && ffree < keptFreeFiles))
+        throw new HostError('NoSpace', `${doing}: the disk of ${directory} is almost full`);
+      if (Math.max(gate.countBytes(), freeBytes - bavail * bsize) > mostBytes)
+        throw new HostError('NotSupported', `${doing}: it takes more than ${mostBytes} bytes`);
+      await clock.sleep(lookEveryMs, until);
+    }
+  };
+  watch().catch((error: unknown) => over.abort(error));
+  const args = [
+    `--data=${mostMemoryBytes}`,
+    `--fsize=${mostBytes}`,
+    '--core=0',
+    '--',
+    command.program,
+    ...command.args,
+  ];
+  const troubleBefore = gate.findTrouble();
+  try {
+    // The import as a whole has a deadline.
+    return await commands.run({ ...command, program: 'prlimit', args, timeoutMs: Infinity }, until);
+  } catch (error) {
+    if (!isHostError(error) || error.failed === undefined) throw error;
+    const trouble = gate.findTrouble();
+    const said =
+      trouble !== undefined && trouble !== troubleBefore ? trouble.message : explain(error.failed.stderrTail);
+    const advice = /unauthorized|is denied/.test(said)
+      ? `; if the name is right, log in by the Secret ${registrySecret}`
+      : '';
+    throw new HostError('Unavailable', `${doing}: ${said || error.message}${advice}`);
+  } finally {
+    over.abort();
+  }
+}
+
+/** The time of day would be news at each try, and be written. */
+function explain(complaint: string): string {
+  const last = complaint.trim().split('\n').at(-1) ?? '';
+  return briefLine(
+    last
+      .replace(/^time="[^"]*" level=\w+ msg="(.*)"$/, '$1')
+      .replaceAll('\\"', '"')
+      .slice(-600),
+    600,
+  );
+}

@@ -1,0 +1,68 @@
+/** Where an application container has what its member lends it. Its /dev is new at each boot, and no part of its disk. */
+export const lentFolder = '/dev/.muster';
+
+/**
+ * Runs inside the container: with `start` and its cards, with `plug` and one that comes later, and whenever the DHCP client of a card has news. That client
+ * stays, so a lease is renewed without musterd. The first card that is told of a router or of name servers decides.
+ */
+export const networkScript = `#!${lentFolder}/busybox sh
+b=${lentFolder}/busybox
+
+# In an image the file may be a link to anywhere.
+put() { $b cat >"/etc/.$1.new" && $b mv -f "/etc/.$1.new" "/etc/$1"; }
+
+put_hosts() {
+  {
+    printf '127.0.0.1\\tlocalhost\\n::1\\tlocalhost ip6-localhost ip6-loopback\\n'
+    printf '%s\\t%s\\n' "\${1:-127.0.1.1}" "$($b hostname)"
+  } | put hosts
+}
+
+is_first() {
+  $b ip link show dev "$($b cat "${lentFolder}/$1")" >/dev/null || echo "$interface" >"${lentFolder}/$1"
+  [ "$($b cat "${lentFolder}/$1")" = "$interface" ]
+}
+
+set_up() {
+  # A routed card has been given its address.
+  [ -z "$($b ip -4 -o addr show dev "$1")" ] || return 0
+  # That of an earlier card with this name.
+  [ ! -e "${lentFolder}/dhcp-$1" ] || kill -9 "$($b cat "${lentFolder}/dhcp-$1")"
+  $b udhcpc -i "$1" -s "$0" -p "${lentFolder}/dhcp-$1" -b -t 5 -T 1 -A 5 -O search -O mtu </dev/null >/dev/null 2>&1
+  [ -n "$($b ip -4 -o addr show dev "$1")" ] || echo "muster: $1 has no address from DHCP yet"
+}
+
+case $1 in
+start)
+  shift
+  $b mkdir -p /etc
+  $b hostname | put hostname
+  put_hosts
+  echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start
+  for card; do set_up "$card"; done
+  ;;
+plug)
+  set_up "$2"
+  ;;
+deconfig)
+  $b ip -4 addr flush dev "$interface"
+  ;;
+bound | renew)
+  [ -z "$mtu" ] || $b ip link set dev "$interface" mtu "$mtu"
+  if ! $b ip -4 -o addr show dev "$interface" | $b grep -qF " $ip/\${mask:-32} "; then
+    $b ip -4 addr flush dev "$interface"
+    $b ip addr add "$ip/\${mask:-32}" dev "$interface"
+    ! is_first named || put_hosts "$ip"
+  fi
+  if [ -n "$router" ] && is_first routed; then
+    $b ip route replace default via "\${router%% *}" dev "$interface" onlink
+  fi
+  if [ -n "$dns" ] && is_first resolved; then
+    {
+      [ -z "\${search:-$domain}" ] || echo "search \${search:-$domain}"
+      for server in $dns; do echo "nameserver $server"; done
+    } | put resolv.conf
+  fi
+  ;;
+esac
+`;

@@ -1,0 +1,72 @@
+import { constants } from 'node:os';
+import { posix } from 'node:path';
+import type { Application } from '../../../../api/application.ts';
+import { briefLine } from '../../../../base/plain-line.ts';
+import { HostError } from '../../../exec/host-error.ts';
+import type { InstanceSpec } from '../../driver.ts';
+
+/** How an application is started, with nothing left open. */
+export interface Launch {
+  readonly words: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  readonly directory: string;
+  readonly user: string;
+  /** Else those that the user has. */
+  readonly group: string | undefined;
+  readonly stopSignal: number;
+}
+
+const usualPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const realTime = { first: 34, last: 64 };
+const signals: ReadonlyMap<string, number> = new Map(Object.entries(constants.signals));
+
+/** Undefined: it boots its init. As in Kubernetes, a command of the instance drops the arguments of the image too. */
+export function planLaunch(
+  ofImage: Application | undefined,
+  spec: Pick<InstanceSpec, 'application' | 'environment' | 'hostname'>,
+): Launch | undefined {
+  if (ofImage === undefined && spec.application === undefined) return undefined;
+  const [image, own] = [ofImage ?? {}, spec.application ?? {}];
+  const { command = [], args = [] } = own.command === undefined ? { ...image, ...own } : own;
+  const words = [...command, ...args];
+  if (words.length === 0) throw refuse('its image names no command; say one in spec.application.command');
+  const { workingDir = '/', user = '0', stopSignal = 'SIGTERM' } = { ...image, ...own };
+  return {
+    words,
+    environment: { PATH: usualPath, HOSTNAME: spec.hostname, ...image.environment, ...spec.environment },
+    directory: posix.resolve('/', workingDir),
+    user,
+    group: own.group ?? (own.user === undefined ? image.group : undefined),
+    stopSignal: readSignal(stopSignal),
+  };
+}
+
+function readSignal(text: string): number {
+  const name = text.toUpperCase().replace(/^SIG/, '');
+  const [, end, offset = '0'] = /^RT(MIN|MAX)([+-]\d+)?$/.exec(name) ?? [];
+  const base = end === 'MIN' ? realTime.first : realTime.last;
+  const number = end === undefined ? (signals.get(`SIG${name}`) ?? Number(name)) : base + Number(offset);
+  if (Number.isInteger(number) && number >= 1 && number <= realTime.last) return number;
+  throw refuse(
+    `"${briefLine(text, 32)}" is no signal; say one such as SIGTERM in spec.application.stopSignal`,
+  );
+}
+
+function refuse(problem: string): HostError {
+  return new HostError('NotSupported', `starting its application: ${problem}`);
+}
+
+/** What `native/muster-launch.c` reads. */
+export function formatOrders(launch: Launch, cards: readonly string[], volumes: readonly string[]): string {
+  const orders = [
+    `u${launch.user}`,
+    ...(launch.group === undefined ? [] : [`g${launch.group}`]),
+    `d${launch.directory}`,
+    ...Object.entries(launch.environment).map(([name, value]) => `e${name}=${value}`),
+    ...launch.words.map((word) => `a${word}`),
+    ...cards.map((card) => `n${card}`),
+    ...volumes.map((volume) => `v${volume}`),
+  ];
+  if (orders.some((order) => order.includes('\0'))) throw refuse('a word of it has a NUL character');
+  return orders.map((order) => `${order}\0`).join('');
+}

@@ -1,0 +1,79 @@
+import { chmod, chown, mkdir, realpath, rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import {
+  applicationFile,
+  mostApplicationBytes,
+  parseApplication,
+  type Application,
+} from '../../../../api/application.ts';
+import { findReleaseRoot } from '../../../../base/release-root.ts';
+import type { Attachment, Attachments } from '../../../device/driver.ts';
+import type { CommandRunner } from '../../../exec/command.ts';
+import { HostError, isHostError } from '../../../exec/host-error.ts';
+import type { InstanceSpec } from '../../driver.ts';
+import { lentFolder, networkScript } from './network-script.ts';
+import { formatOrders, planLaunch, type Launch } from './plan-launch.ts';
+
+const launchProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-launch');
+
+/** Undefined for a container that boots its init. */
+export async function findLaunch(
+  commands: CommandRunner,
+  spec: InstanceSpec,
+  signal: AbortSignal,
+): Promise<Launch | undefined> {
+  return planLaunch(await readApplication(commands, spec.rootfs, signal), spec);
+}
+
+/** Root of the container may have put anything there: a link to a file of the host, a pipe, a terabyte. */
+async function readApplication(
+  commands: CommandRunner,
+  rootfs: string,
+  signal: AbortSignal,
+): Promise<Application | undefined> {
+  const how = ['iflag=nofollow,nonblock,noctty,fullblock', `bs=${mostApplicationBytes}`, 'count=1'];
+  const args = [`if=${join(rootfs, applicationFile)}`, ...how, 'status=none'];
+  const text = await commands.run({ program: 'dd', args }, signal).catch((error: unknown) => {
+    if (isHostError(error) && error.failed?.stderrTail.includes('No such file') === true) return undefined;
+    throw error;
+  });
+  try {
+    return text === undefined ? undefined : parseApplication(JSON.parse(text));
+  } catch {
+    // Why is not told: whoever may read the status need not be allowed to read the disk.
+    throw new HostError('NotSupported', `reading /${applicationFile}: it is damaged; rebuild the instance`);
+  }
+}
+
+/** Writes the orders beside the container, and answers what it is lent to carry them out: all of it read-only. */
+export async function prepareLaunch(
+  directory: string,
+  launch: Launch,
+  { devices }: InstanceSpec,
+  owner: number,
+): Promise<Attachments> {
+  const cards = devices.flatMap((device) => (device.type === 'nic' ? device.name : []));
+  const volumes = devices.flatMap((device) =>
+    device.type === 'directory' && device.source === '.' && device.isShifted === true && !device.isReadOnly
+      ? device.path
+      : [],
+  );
+  const orders = join(directory, 'orders');
+  await rm(orders, { recursive: true, force: true });
+  await mkdir(orders);
+  const files = { launch: formatOrders(launch, cards, volumes), network: networkScript };
+  for (const [name, text] of Object.entries(files)) await writeFile(join(orders, name), text);
+  for (const name of ['.', ...Object.keys(files)]) {
+    await chmod(join(orders, name), 0o700);
+    await chown(join(orders, name), owner, owner);
+  }
+  const busybox = await realpath('/bin/busybox').catch(() => {
+    const advice = 'apt-get install busybox-static';
+    throw new HostError('NotSupported', `starting an application: this member has no busybox; ${advice}`);
+  });
+  const lend = (path: string, name: string): Attachment => ({
+    ...{ kind: 'directory', base: dirname(path), source: basename(path), target: join(lentFolder, name) },
+    ...{ isReadOnly: true, isShifted: false },
+  });
+  return { application: [lend(launchProgram, 'launch'), lend(busybox, 'busybox'), lend(orders, 'orders')] };
+}
