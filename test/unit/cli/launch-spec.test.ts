@@ -24,6 +24,16 @@ describe('cli: muster launch', () => {
     [{ profiles: false, profile: ['a'] }, /exclude each other/],
     [{ target: 'n2' }, { placement: { member: 'n2' } }],
     [{ target: '@gpu' }, { placement: { clusterGroup: 'gpu' } }],
+    [
+      { env: ['A=b=c'], args: ['-x'], config: ["oci.entrypoint=sh -c 'a b'", 'oci.uid=7'] },
+      {
+        config: { 'environment.A': 'b=c' },
+        application: { command: ['sh', '-c', 'a b'], user: '7', args: ['-x'] },
+      },
+    ],
+    [{ env: ['A'] }, /^"A" has no value/],
+    [{ publish: ['80'] }, /^--publish "80": write /],
+    [{ volume: ['data:/'] }, /^--volume "data:\/": write /],
     [{ vm: true }, { type: 'virtual-machine' }],
     [
       { device: ['root,pool=fast'] },

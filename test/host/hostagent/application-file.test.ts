@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { applicationFile } from '../../../src/api/application.ts';
+import { silentLogger } from '../../../src/base/logger.ts';
+import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
+import { findLaunch } from '../../../src/hostagent/instance/lxc/application/prepare-launch.ts';
+
+describe('host: what a disk says of its application', () => {
+  let rootfs: string;
+  let commands: CommandBroker;
+  const file = (): string => join(rootfs, applicationFile);
+  const find = () => {
+    const spec = { name: 'a', uid: '', epoch: 0, hostname: 'a', environment: {}, limits: {}, devices: [] };
+    return findLaunch(commands, { ...spec, rootfs }, AbortSignal.timeout(20_000));
+  };
+
+  beforeEach(() => {
+    rootfs = mkdtempSync(join(tmpdir(), 'muster-rootfs-'));
+    commands = createCommandBroker(silentLogger);
+  });
+  afterEach(() => {
+    commands.close();
+    rmSync(rootfs, { recursive: true });
+  });
+
+  it('is nothing for a system', async () => assert.equal(await find(), undefined));
+
+  it('is read from a file, and through no link', async () => {
+    writeFileSync(join(rootfs, 'other'), '{"Cmd":["serve"]}');
+    symlinkSync(join(rootfs, 'other'), file());
+    await assert.rejects(find(), /symbolic links/);
+    rmSync(file());
+    writeFileSync(file(), '{"Cmd":["serve"]}');
+    assert.deepEqual((await find())?.words, ['serve']);
+  });
+
+  it('is not waited for, and not read to its end', async () => {
+    execFileSync('mkfifo', [file()]);
+    await assert.rejects(find(), /damaged/);
+    rmSync(file());
+    writeFileSync(file(), '');
+    truncateSync(file(), 2 ** 40);
+    await assert.rejects(find(), /damaged/);
+  });
+});

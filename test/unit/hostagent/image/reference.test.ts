@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import {
+  chooseCredentials,
+  chooseManifest,
+  parseReference,
+} from '../../../../src/hostagent/image/oci/reference.ts';
+
+const digest = (digit: string): string => `sha256:${digit.repeat(64)}`;
+
+describe('hostagent/image/oci: parseReference', () => {
+  for (const [alias, wanted] of [
+    ['nginx', 'registry.example/team/nginx :latest'],
+    ['a/b_c:1.2-X', 'registry.example/team/a/b_c :1.2-X'],
+    [`a:1@${digest('a')}`, `registry.example/team/a @${digest('a')}`],
+  ] as const) {
+    it(`reads ${alias}`, () =>
+      assert.equal(Object.values(parseReference('https://registry.example/team/', alias)).join(' '), wanted));
+  }
+  for (const alias of ['a/../../b', 'a//b', 'Nginx', 'a:', 'a@sha256:1', 'host:5000/a']) {
+    it(`refuses ${alias}`, () =>
+      assert.throws(() => parseReference('https://registry.example', alias), /write NAME/));
+  }
+});
+
+describe('hostagent/image/oci: chooseManifest', () => {
+  const manifests = [
+    ...[
+      'windows/amd64',
+      'linux/amd64/v3',
+      'linux/amd64',
+      'linux/arm/v6',
+      'linux/arm/v7',
+      'linux/arm64/v8',
+    ].map((text, index) => {
+      const [os, architecture, variant] = text.split('/');
+      return { digest: digest(`${index}`), platform: { os, architecture, variant } };
+    }),
+    { digest: '--flag', platform: { os: 'linux', architecture: 's390x' } },
+    null,
+  ];
+  for (const [architecture, index] of Object.entries({ x86_64: '2', armv7l: '4', aarch64: '5' })) {
+    it(`finds that for ${architecture}`, () =>
+      assert.equal(chooseManifest({ manifests }, architecture), digest(index)));
+  }
+  it('takes no digest that is none', () =>
+    assert.throws(() => chooseManifest({ manifests }, 's390x'), /no image/));
+  it('leaves an image as it is', () => assert.equal(chooseManifest({ layers: [] }, 'x86_64'), undefined));
+});
+
+describe('hostagent/image/oci: chooseCredentials', () => {
+  const cases: readonly (readonly [string, object, object])[] = [
+    [
+      'by another name of the Hub',
+      { auths: { 'https://index.docker.io/v1/': { auth: 'x' } } },
+      { 'docker.io': { auth: 'x' } },
+    ],
+    [
+      'as a pair',
+      { auths: { 'docker.io': { username: 'a', password: 'b' } } },
+      { 'docker.io': { auth: 'YTpi' } },
+    ],
+    [
+      'of no other registry, and no helper',
+      { auths: { 'docker.io.example': { auth: 'x' } }, credHelpers: { 'docker.io': 'sh' } },
+      {},
+    ],
+  ];
+  for (const [name, config, auths] of cases) {
+    it(`hands them on ${name}`, () =>
+      assert.deepEqual(JSON.parse(chooseCredentials(JSON.stringify(config), 'https://docker.io')), {
+        auths,
+      }));
+  }
+  it('does not repeat what it cannot read', () => {
+    assert.throws(
+      () => chooseCredentials('hunter2', 'https://docker.io'),
+      (error) => !String(error).includes('hunter2'),
+    );
+  });
+});

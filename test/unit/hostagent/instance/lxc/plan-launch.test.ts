@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { parseApplication } from '../../../../../src/api/application.ts';
+import type { InstanceApplication } from '../../../../../src/api/generated/instance.ts';
+import {
+  formatOrders,
+  planLaunch,
+  type Launch,
+} from '../../../../../src/hostagent/instance/lxc/application/plan-launch.ts';
+
+const image = parseApplication({
+  ...{ Entrypoint: ['entry'], Cmd: ['serve'], User: 'web:logs', WorkingDir: 'srv' },
+  ...{ Env: ['PATH=/opt', 'A=b=c', 'B=image', 'broken'], StopSignal: 'quit' },
+});
+const plain = { hostname: 'web', environment: { B: 'own' } };
+
+describe('hostagent/instance/lxc: planLaunch', () => {
+  const usual: Launch = {
+    ...{ words: ['entry', 'serve'], directory: '/srv', user: 'web', group: 'logs', stopSignal: 3 },
+    environment: { PATH: '/opt', HOSTNAME: 'web', A: 'b=c', B: 'own' },
+  };
+  const cases: readonly (readonly [InstanceApplication, Partial<Launch>])[] = [
+    [{}, {}],
+    [{ args: ['other'] }, { words: ['entry', 'other'] }],
+    [{ command: ['sh'] }, { words: ['sh'] }],
+    [{ command: [], args: ['sh'] }, { words: ['sh'] }],
+    [{ user: '7' }, { user: '7', group: undefined }],
+    [
+      { group: '8', workingDir: '/' },
+      { group: '8', directory: '/' },
+    ],
+    [{ stopSignal: 'SIGRTMIN+3' }, { stopSignal: 37 }],
+    [{ stopSignal: '9' }, { stopSignal: 9 }],
+  ];
+  for (const [application, change] of cases) {
+    it(`lays ${JSON.stringify(application)} over the image`, () =>
+      assert.deepEqual(planLaunch(image, { ...plain, application }), { ...usual, ...change }));
+  }
+
+  it('leaves a system to its init, unless the instance names a command', () => {
+    assert.equal(planLaunch(undefined, plain), undefined);
+    assert.deepEqual(planLaunch(undefined, { ...plain, application: { command: ['sh'] } })?.words, ['sh']);
+  });
+
+  it('refuses what cannot be started', () => {
+    assert.throws(() => planLaunch(parseApplication({ Cmd: null }), plain), /names no command/);
+    assert.throws(() => planLaunch({ ...image, stopSignal: '1\nlxc.hook' }, plain), /is no signal/);
+    assert.throws(() => parseApplication({ User: 0 }), /User is no text/);
+    assert.throws(() => formatOrders({ ...usual, words: ['a\0u0'] }, [], []), /NUL/);
+  });
+});
