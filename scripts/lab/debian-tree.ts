@@ -24,8 +24,9 @@ export async function removeDebianTree(tree: string): Promise<void> {
 }
 
 export async function ensureIncusTree(): Promise<void> {
-  const helpers = ['btrfs-progs', 'dnsmasq-base', 'nftables', 'iproute2', 'xz-utils', 'zstd', 'bzip2'];
-  await ensureTree(incusTree, 'trixie', ['incus-base', ...helpers]);
+  const helpers = ['btrfs-progs', 'dnsmasq-base', 'nftables', 'iproute2'];
+  const compressors = ['xz-utils', 'zstd', 'bzip2', 'lz4', 'squashfs-tools-ng'];
+  await ensureTree(incusTree, 'trixie', ['incus-base', ...helpers, ...compressors]);
 }
 
 /** A tree as it is when new: made once, and never written afterwards. */

@@ -7,6 +7,7 @@ import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check
 import { aboutSnapshot, readOffer, type VolumeSource } from '../../src/hostagent/transfer/volume-transfer.ts';
 import { describeBlockDriver } from '../support/block-driver-contract.ts';
 import { describeDelegation } from '../support/guest/describe-delegation.ts';
+import { describeZfsImports } from '../support/guest/describe-zfs-imports.ts';
 import { blankDisks, uidOf, useGuestHost, wornDisk } from '../support/guest/guest-host.ts';
 import { installZfs, zfsOf } from '../support/guest/zfs-host.ts';
 import { eventually } from '../support/host/test-host.ts';
@@ -64,6 +65,7 @@ describe('a host with zfs:', () => {
   describe('pools:', describePools);
   describe('delegation:', () => describeDelegation(guest));
   describe('zvols:', describeZvols);
+  describe('optimized exports:', () => describeZfsImports(guest));
 });
 
 function describeZvols(): void {

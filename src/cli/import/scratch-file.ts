@@ -1,7 +1,9 @@
 import { constants, open, statfs, type FileHandle } from 'node:fs/promises';
 
 /** Not /tmp, which is memory on many systems. */
-export const scratchFolder = process.env['TMPDIR'] || '/var/tmp';
+export function findScratchFolder(): string {
+  return process.env['TMPDIR'] || '/var/tmp';
+}
 
 const keptFreeBytes = 256 * 1024 ** 2;
 const chunkBytes = 1024 ** 2;
@@ -10,6 +12,7 @@ const withoutName = 0o20_000_000 | constants.O_DIRECTORY;
 
 /** It never has a name, so nothing is left of it however this program ends. */
 export function openScratchFile(): Promise<FileHandle> {
+  const scratchFolder = findScratchFolder();
   return open(scratchFolder, withoutName | constants.O_RDWR, 0o600).catch((cause: unknown) => {
     throw new Error(`making a temporary file in ${scratchFolder}; TMPDIR names another folder`, { cause });
   });
@@ -17,6 +20,7 @@ export function openScratchFile(): Promise<FileHandle> {
 
 /** An archive may hold far more than it seems to, and must not fill this host. */
 export async function requireRoom(): Promise<number> {
+  const scratchFolder = findScratchFolder();
   const { bavail, bsize } = await statfs(scratchFolder);
   const roomBytes = bavail * bsize - keptFreeBytes;
   if (roomBytes > 0) return roomBytes;

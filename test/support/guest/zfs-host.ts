@@ -11,7 +11,7 @@ export function installZfs({ run }: GuestHost): void {
   const modules = `${built}/${release()}`;
   assert(existsSync(modules), 'ZFS is not built for this kernel: run scripts/build-zfs');
   run(`
-    cp -rsf ${built}/usr/sbin ${built}/usr/bin /usr; cp -rsf ${built}/usr/lib/x86_64-linux-gnu /usr/lib
+    cp -rsf ${built}/usr/sbin ${built}/usr/bin /usr; cp -rsf ${built}/usr/lib/x86_64-linux-gnu ${built}/usr/lib/udev /usr/lib
     insmod ${modules}/spl.ko; insmod ${modules}/zfs.ko`);
 }
 

@@ -13,6 +13,8 @@ export const lxdIndexEntry = 'backup/index.yaml';
 export async function openLxdBackup(source: Source, indexText: string): Promise<Backup> {
   const index = await completeIndex(source, indexText);
   const { instance, volume, snapshots, optimizedFor, type } = index;
+  const layout = findLayout(index);
+  const receiver = optimizedFor === undefined ? undefined : requireReceiver(optimizedFor, layout);
   const hasTpm = Object.values(instance?.expanded_devices ?? {}).some((device) => device['type'] === 'tpm');
   const isStateful = snapshots.some(({ stateful }) => stateful === true);
   return {
@@ -26,16 +28,12 @@ export async function openLxdBackup(source: Source, indexText: string): Promise<
       ...(isStateful ? ['the memory in its stateful snapshots'] : []),
     ],
     async read(reading) {
-      const receiver = optimizedFor === undefined ? undefined : requireReceiver(index);
       await using content = await openContent({ ...source, tell: reading.tell });
       const entries = withoutIndex(readEntries(content.reader));
       const plain =
         receiver === undefined
           ? entries
-          : receiveStreams(
-              { ...reading, receiver, layout: findLayout(index), signal: source.signal },
-              entries,
-            );
+          : receiveStreams({ ...reading, receiver, layout, signal: source.signal }, entries);
       return await splitDisks(index, plain, reading);
     },
   };

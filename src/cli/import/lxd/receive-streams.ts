@@ -4,8 +4,8 @@ import { createByteReader } from '../tar/byte-reader.ts';
 import { readText, showName, showText, type Entry } from '../tar/entry.ts';
 import { cleanName, readEntries } from '../tar/read-entries.ts';
 import { toBytes, type Layout } from './layout.ts';
-import { fieldsOf, listOf, mostYamlBytes, parseFields, textOf, type LxdIndex } from './parse-index.ts';
-import { openBtrfs, openZfs, type OpenReceiver } from './receivers.ts';
+import { fieldsOf, listOf, mostYamlBytes, parseFields, textOf } from './parse-index.ts';
+import { openBtrfs, openZfsDatasets, openZfsVolumes, type OpenReceiver } from './receivers.ts';
 
 interface Receiving extends Reading {
   readonly receiver: OpenReceiver;
@@ -14,20 +14,20 @@ interface Receiving extends Reading {
 }
 
 const headerEntry = 'backup/optimized_header.yaml';
+const mostStreams = 100_000;
 const plainWay = 'export it without --optimized-storage';
 
-export function requireReceiver({ optimizedFor = '', type, volume }: LxdIndex): OpenReceiver {
+export function requireReceiver(optimizedFor: string, { isBlock }: Layout): OpenReceiver {
   if (optimizedFor !== 'btrfs' && optimizedFor !== 'zfs')
     throw new Error(
       `it holds streams of the driver "${showText(optimizedFor)}", which is not served; ${plainWay}`,
     );
-  if (optimizedFor === 'zfs' && (type === 'virtual-machine' || volume?.content_type === 'block'))
-    throw new Error(`it holds streams of ZFS volumes (zvols), which are not served; ${plainWay}`);
   if (process.getuid?.() !== 0)
     throw new Error(
       `it holds streams of ${optimizedFor}, which only root can read, on a host with its tools; or ${plainWay}`,
     );
-  return optimizedFor === 'zfs' ? openZfs : openBtrfs;
+  if (optimizedFor === 'btrfs') return openBtrfs;
+  return isBlock ? openZfsVolumes : openZfsDatasets;
 }
 
 /** Makes of the entries of an optimized export those of a plain one. No stream is received unless the archive is whole. */
@@ -63,10 +63,10 @@ export async function* receiveStreams(
       }
     }
   }
+  // On ZFS, what LXD keeps beside the disk of a machine has streams of its own.
+  for (const folder of layout.folders.values()) streams.delete(`${folder}-config.bin`);
   for (const name of streams.keys()) leaveOut('streams that belong to none of its disks', showName(name));
 }
-
-const mostStreams = 100_000;
 
 async function* bytesOf({ content }: Entry): AsyncGenerator<Buffer> {
   let end = 0;

@@ -3,8 +3,9 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { diskFile } from '../backup.ts';
 import { readTool } from '../read-tool.ts';
-import { requireRoom, scratchFolder } from '../scratch-file.ts';
+import { findScratchFolder, requireRoom } from '../scratch-file.ts';
 
 /** A file system of this program alone. A stream commands the kernel, so no member ever gets one (ADR 183). */
 export interface Receiver extends AsyncDisposable {
@@ -36,26 +37,56 @@ export const openBtrfs = openReceiver({
     mv -T "$new" "/mnt/tree-$1"`,
 });
 
-// Whatever properties a stream brings, nothing of it is mounted, shared or shown as a device on this host.
-export const openZfs = openReceiver({
+// Whatever properties a stream brings, nothing of it is mounted or shared on this host.
+const zfs = {
   packageName: 'zfsutils-linux',
   open: `
-    mount -t tmpfs -o ${harmless} scratch /mnt
     zpool create -R /mnt/root -m none -O acltype=posixacl -O volmode=none "$0" "$1"
-    trap 'umount -R /mnt || :; zpool destroy -f "$0"' EXIT`,
-  receive: `
-    zfs receive -u -F -x mountpoint -x sharenfs -x sharesmb -x volmode "$0/disk"
-    if [ "$(zfs list -H -r -o type "$0/disk")" != filesystem ]; then
-      echo 'it holds a ZFS volume or nested datasets, which is not served; export it without --optimized-storage' >&2
+    trap 'umount -R /mnt || :; zpool destroy -f "$0" || { sleep 3; zpool destroy -f "$0"; }' EXIT
+    mount -t tmpfs -o ${harmless} scratch /mnt`,
+};
+
+const requireZfsType = (type: string): string => `
+    if [ "$(zfs list -H -r -o type "$0/disk")" != ${type} ]; then
+      echo 'nested datasets and zfs.block_mode are not served; export it without --optimized-storage'
       exit 1
-    fi
+    fi`;
+
+export const openZfsDatasets = openReceiver({
+  ...zfs,
+  receive: `
+    zfs receive -u -F -x mountpoint -x sharenfs -x sharesmb "$0/disk"
+    ${requireZfsType('filesystem')}
     mkdir "/mnt/tree-$1"
     newest=$(zfs list -H -t snapshot -o name -s createtxg "$0/disk" | tail -n 1)
     mount -t zfs -o ro,${harmless} "$newest" "/mnt/tree-$1"
     trap 'umount "/mnt/tree-$1"' EXIT`,
 });
 
-const pack = `tar --create --file=- --numeric-owner --sparse --xattrs --xattrs-include='*' --exclude=./.zfs -C "/mnt/tree-$1" .`;
+// With volmode=dev the kernel does not look for partitions. The device comes a moment later, and udev need not be there.
+export const openZfsVolumes = openReceiver({
+  ...zfs,
+  receive: `
+    zfs receive -u -F -o volmode=dev "$0/disk"
+    ${requireZfsType('volume')}
+    for try in $(seq 100); do
+      for device in /dev/zd*; do
+        [ "$(PATH=$PATH:/lib/udev zvol_id "$device" 2>/dev/null)" != "$0/disk" ] || break 2
+      done
+      [ "$try" != 100 ] || { echo 'its ZFS volume has got no device'; exit 1; }
+      sleep 0.2
+    done
+    mkdir "/mnt/tree-$1"
+    zfs create -o mountpoint=legacy "$0/plain"
+    mount -t zfs -o ${harmless} "$0/plain" "/mnt/tree-$1"
+    trap 'umount "/mnt/tree-$1"; zfs destroy "$0/plain"' EXIT
+    dd if="$device" of="/mnt/tree-$1/${diskFile}" bs=1M iflag=direct conv=sparse status=none`,
+});
+
+// A link in the place of the tree would have the files of this host packed.
+const pack = `
+  [ ! -L "/mnt/tree-$1" ] || { echo 'its stream has made a link of its root' >&2; exit 1; }
+  tar --create --file=- --numeric-owner --sparse --xattrs --xattrs-include='*' -C "/mnt/tree-$1" .`;
 
 function openReceiver({ packageName, open, receive }: Scripts): OpenReceiver {
   return async (signal) => {
@@ -87,16 +118,17 @@ async function hold(open: string, name: string) {
   // Half of the room: what is received is packed beside it.
   const sizeBytes = Math.floor((await requireRoom()) / 2);
   const script = `
-    trap 'rm -f "$1"' EXIT
+    trap 'rm -f "./$0"' EXIT
     (umask 077; set -C; : >"$1")
     truncate --size=${sizeBytes} "$1"
     ${open}
-    rm "$1"
+    rm "./$0"
     trap '' PIPE
     echo ready
     read -r line || :`;
+  const scratchFolder = findScratchFolder();
   const words = ['--mount', 'sh', '-ec', script, name, resolve(scratchFolder, name)];
-  const child = spawn('unshare', words, { detached: true });
+  const child = spawn('unshare', words, { cwd: scratchFolder, detached: true });
   const said = text(child.stderr);
   const ended = once(child, 'close');
   const isReady = await Promise.race([once(child.stdout, 'data').then(() => true), ended.then(() => false)]);
