@@ -76,7 +76,7 @@ describe('long: what LXD and Incus export', function () {
       it('says what it would make, and what has no counterpart', () =>
         leavesNothing(async (env) => {
           const { stdout, stderr } = await attempt('import ~/web.tar --dry-run', '', env);
-          assert.match(stdout, /kind: Instance\nmetadata:\n {2}name: web\n.*memory: 200MiB.*pool: local/s);
+          assert.match(stdout, /kind: Instance\nmetadata:\n {2}name: web\n.*memory: 200Mi.*pool: local/s);
           assert.match(stderr, /No counterpart: linux.sysctl.net.ipv4.ip_forward\n/);
           assert.match(stderr, /Card eth0 was on \w+br0, and is on musterbr0 here/);
           await refused(
@@ -93,7 +93,7 @@ describe('long: what LXD and Incus export', function () {
         const mac = await old('config get Web volatile.eth0.hwaddr');
         assert.equal(await inside('web', 'cat /sys/class/net/eth0/address'), mac.trim());
         const { spec } = await cluster().get(instances, 'web');
-        assert.deepEqual([spec.resources, spec.config], [{ memory: '200MiB' }, { 'user.team': 'blue' }]);
+        assert.deepEqual([spec.resources, spec.config], [{ memory: '200Mi' }, { 'user.team': 'blue' }]);
         await refused('import ~/web.tar', /exists already/);
         await muster('delete web --force');
       });

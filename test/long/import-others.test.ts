@@ -48,7 +48,7 @@ describe('long: importing dumps, root file systems and disks', function () {
       assert.equal(await describeOddFiles(await findRoot('shop')), await describeOddFiles(at('root')));
       assert.deepEqual((await cluster().get(instances, 'shop')).spec.resources, {
         cpus: 1,
-        memory: '128MiB',
+        memory: '128Mi',
       });
       await muster('start shop');
       assert.equal(
