@@ -108,7 +108,10 @@ spec:
               description: The instance that you want.
               type: object
               x-kubernetes-validations:
-                - rule: has(self.image) || (has(self.from) || has(self.renamedFrom) || self.?type.orValue('container') == 'virtual-machine') && !has(self.rebuild)
+                - rule: >-
+                    has(self.image) || !has(self.rebuild) && (self.?type.orValue('container') == 'virtual-machine' ||
+                    has(self.from) || has(self.renamedFrom) || oldSelf.hasValue() && !has(oldSelf.value().image))
+                  optionalOldSelf: true
                   fieldPath: .image
                   reason: FieldValueRequired
                   message: only a virtual machine, or what begins with another disk, can be without an image, and is not rebuilt then

@@ -13,3 +13,15 @@ export function withoutHistory(spec: InstanceSpec): InstanceSpec {
   } = spec;
   return kept;
 }
+
+/** For a copy beside the original: two cards cannot have one MAC address, and what is reserved along with it. */
+export function withoutIdentity(spec: InstanceSpec): InstanceSpec {
+  const copy = structuredClone(withoutHistory(spec));
+  for (const { nic } of Object.values(copy.devices ?? {})) {
+    if (nic?.hwaddr === undefined) continue;
+    delete nic.hwaddr;
+    delete nic.ipv4Address;
+    delete nic.ipv6Address;
+  }
+  return copy;
+}

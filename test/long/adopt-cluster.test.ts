@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ensureMemberNetwork } from '../../scripts/lab/host-network.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
-import { useTestCluster, waitForMembers } from '../support/cluster.ts';
+import { useTestCluster } from '../support/cluster.ts';
 import { readCard, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
 import { furnish } from '../support/old-hosts/furnish.ts';
 import { startLxdCluster, type LxdCluster } from '../support/old-hosts/lxd-cluster.ts';
@@ -69,7 +69,6 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
       })();
       const take = async (): Promise<void> => {
         if (number > 1) await cluster().lab.add(daemon(number).host, daemon(1).host);
-        await waitForMembers(cluster(), number);
         await on(number).adopt('take --all');
       };
       await Promise.all([watching, take().finally(() => over.abort())]);

@@ -178,5 +178,22 @@ for (const kind of ['lxd', 'incus'] as const) {
       await assertSameCard('db');
       await inside('db', 'ping -c1 -W5 web');
     });
+
+    it('leaves instances that are copied and renamed like any other', async () => {
+      await muster('copy web twin');
+      await muster('start twin');
+      const { mac, address } = await readCard((script) => inside('twin', script));
+      assert(mac !== cards.get('web')?.mac && address !== cards.get('web')?.address);
+      await muster('rename cache store');
+      await cluster().kubectl([
+        'patch',
+        'instance/store',
+        '--type=merge',
+        '-p',
+        '{"spec":{"renamedFrom":null}}',
+      ]);
+      await muster('restart store');
+      assert.deepEqual(await readCard((script) => inside('store', script)), cards.get('cache'));
+    });
   });
 }

@@ -4,7 +4,7 @@ import { imageRemotes, images, instances } from '../../src/api/generated/resourc
 import { isApiError } from '../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/remote-word.ts';
-import { withoutHistory } from '../../src/api/without-history.ts';
+import { withoutIdentity } from '../../src/api/without-history.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { readQuery } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
@@ -38,7 +38,7 @@ export function proposeInstance(): Instance | undefined {
     apiVersion,
     kind,
     metadata: { name: `${stem}-${number}`, namespace },
-    spec: like === undefined ? spec : withoutHistory(like.spec),
+    spec: like === undefined ? spec : withoutIdentity(like.spec),
   };
 }
 

@@ -13,7 +13,7 @@ import { nameTaken } from './put-shared.ts';
 export type Adopted = Instance | StorageVolume;
 
 export interface PlaceFlags {
-  readonly target?: string;
+  readonly member: string;
   /** `--no-size` makes it false. */
   readonly size?: boolean;
 }
@@ -46,9 +46,8 @@ export async function requireNameFree(adoption: Adoption, disk: Disk): Promise<v
 export async function buildHeld(
   adoption: Adoption,
   disk: Disk,
-  { target, size }: PlaceFlags,
+  { member, size }: PlaceFlags,
 ): Promise<Adopted> {
-  const member = adoption.here?.member ?? target;
   const cloudInit = isInstance(disk) ? await readCloudInitId(adoption, disk) : {};
   const annotations = {
     ...disk.object.metadata.annotations,
@@ -79,7 +78,7 @@ export async function buildHeld(
   return {
     ...disk.object,
     metadata,
-    spec: { ...spec, ...(member !== undefined && { placement: { member } }) },
+    spec: { ...spec, placement: { member } },
   };
 }
 

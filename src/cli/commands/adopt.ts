@@ -1,3 +1,4 @@
+import { members } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { bringImage } from '../adopt/bring-images.ts';
@@ -42,14 +43,11 @@ export async function showPlan(flags: AdoptFlags): Promise<void> {
 export function take(
   connection: ClusterConnection,
   names: readonly string[],
-  flags: ChoiceFlags & LossFlags & TakeFlags,
+  flags: ChoiceFlags & LossFlags & Omit<TakeFlags, 'member'> & { readonly target?: string },
 ): Promise<void> {
   return withAdoption(connection, flags, async (adoption) => {
-    const { here, plan } = adoption;
-    if (here !== undefined && (flags.target ?? here.member) !== here.member)
-      throw new UsageError(
-        `through the socket, instances stay on this host, ${here.member}; "muster move" takes them on afterwards`,
-      );
+    const { plan } = adoption;
+    const member = await chooseMember(adoption, flags.target);
     const groups = await keepUntaken(adoption, choose(adoption, names, flags));
     const disks = groups.flatMap(listDisks);
     const needed = withNeeds([
@@ -68,7 +66,7 @@ export function take(
     await doEach(adoption, [
       ...groups.map((group) => async () => {
         for (const instance of group.instances) await grantHostAccess(adoption, instance);
-        await takeGroup(adoption, group, flags);
+        await takeGroup(adoption, group, { ...flags, member });
       }),
       ...(flags.all === true ? plan.images : []).map((image) => () => bringImage(adoption, image)),
     ]);
@@ -154,6 +152,22 @@ function choose(
 ): readonly Group[] {
   if (all === names.length > 0) throw new UsageError('name instances, or say --all');
   return chooseGroups(plan, names, here && inventory.server);
+}
+
+async function chooseMember(
+  { clusterApi, here, signal }: Adoption,
+  target: string | undefined,
+): Promise<string> {
+  if (here !== undefined) {
+    if ((target ?? here.member) === here.member) return here.member;
+    throw new UsageError(
+      `through the socket, instances stay on this host, ${here.member}; "muster move" takes them on afterwards`,
+    );
+  }
+  const names = (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => metadata.name);
+  const chosen = target ?? (names.length === 1 ? names[0] : undefined);
+  if (chosen !== undefined && names.includes(chosen)) return chosen;
+  throw new UsageError(`say with --target which member gets them: ${names.join(', ')}`);
 }
 
 async function readStages(

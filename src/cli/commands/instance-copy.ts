@@ -13,7 +13,7 @@ import { judgeProgress } from '../../api/instance-progress.ts';
 import { requireExisting } from '../instances/require-existing.ts';
 import { getSnapshot } from '../instances/snapshot-access.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
-import { withoutHistory } from '../../api/without-history.ts';
+import { withoutHistory, withoutIdentity } from '../../api/without-history.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { namesLink, transferInstance, type TransferFlags } from '../replication/transfer.ts';
 import { warnOfGit } from '../instances/warn-of-git.ts';
@@ -42,7 +42,7 @@ export async function copyInstance(
       ? await takeOne(connection, instance, `copy-${randomBytes(3).toString('hex')}`, '1d')
       : await getSnapshot(connection, instance, word.snapshot);
   const from = { kind: 'Snapshot', name: snapshot.metadata.name } as const;
-  const spec = { ...withoutHistory(instance.spec), ...place, running: false, from };
+  const spec = { ...withoutIdentity(instance.spec), ...place, running: false, from };
   const created = await clusterApi.create(
     instances,
     { apiVersion, kind, metadata: { namespace, name }, spec },

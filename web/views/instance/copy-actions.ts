@@ -4,7 +4,7 @@ import { expandPresent } from '../../../src/api/expand-instance.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, members, storagePools } from '../../../src/api/generated/resources.ts';
 import { isHandedOver } from '../../../src/api/move.ts';
-import { withoutHistory } from '../../../src/api/without-history.ts';
+import { withoutIdentity } from '../../../src/api/without-history.ts';
 import { navigate } from '../../api/address.ts';
 import { listNames, findObject } from '../../api/objects.ts';
 import { profilesBeside } from '../../api/relations.ts';
@@ -44,9 +44,11 @@ export function askForCopy(instance: Instance, snapshot: () => Promise<string>):
     async run({ values: { name }, showProgress }) {
       const copy = {
         metadata: { name, namespace },
-        spec: { ...withoutHistory(instance.spec), running: false },
+        spec: { ...withoutIdentity(instance.spec), running: false },
       };
-      await create(instances, copy, { isDryRun: true });
+      // One that was adopted has no image, and is not accepted without an origin.
+      const trial = { ...copy.spec, from: { kind: 'Snapshot', name: 'any' } } as const;
+      await create(instances, { ...copy, spec: trial }, { isDryRun: true });
       showProgress('Taking a snapshot…');
       const from = { kind: 'Snapshot', name: await snapshot() } as const;
       navigate(
