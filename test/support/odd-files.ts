@@ -22,14 +22,14 @@ export async function writeOddFiles(folder: string): Promise<void> {
 }
 
 /** All that can be said of those files, but for how much room they take: only whether that is little. */
-export async function describeOddFiles(folder: string, { hasAcls = true } = {}): Promise<string> {
+export async function describeOddFiles(folder: string): Promise<string> {
   const script = `
     cd "$0/odd"
     find . ! -type d -printf '%p %y %m %U:%G %n %s %T@ %l\\n' -o -printf '%p %m %U:%G %T@\\n' | sort
     find . -type f -exec cksum {} + | sort
     find . -print0 | sort -z | xargs -0 getfattr -h -d -e hex -m "$1"
     [ "$(stat -c %b holes)" -gt 100 ] || echo sparse`;
-  const attributes = `^(user|security\\.capability${hasAcls ? '|system' : ''})`;
+  const attributes = '^(user|system|security.capability)';
   const env = { PATH: process.env['PATH'], LC_ALL: 'C' };
   return runCommand('sh', ['-ec', `{ ${script}; } | cat -v`, folder, attributes], { env });
 }

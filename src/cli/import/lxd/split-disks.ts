@@ -2,7 +2,7 @@ import { machine } from 'node:os';
 import { diskFile, packMetadata, spooledDisk, type Disk, type Reading } from '../backup.ts';
 import type { Range } from '../scratch-file.ts';
 import { describeFile, readText, showName, showText, type Entry } from '../tar/entry.ts';
-import { unshift } from '../tar/owners.ts';
+import { unshift, type IdRange } from '../tar/owners.ts';
 import { createTreeWriter, type TreeWriter } from '../tree-writer.ts';
 import { keepTemplates, mostTemplateBytes } from './keep-templates.ts';
 import { findLayout, within, type Layout } from './layout.ts';
@@ -14,46 +14,63 @@ const mostSideFiles = 256;
 export async function splitDisks(
   index: LxdIndex,
   entries: AsyncIterable<Entry>,
-  { spool, leaveOut }: Reading,
+  reading: Reading,
 ): Promise<ReadonlyMap<string, Disk>> {
   const layout = findLayout(index);
   const place = createPlacer(layout);
-  const configs = new Map(index.snapshots.map(({ name, config }) => [name, config]));
-  configs.set('', (index.instance ?? index.volume)?.config);
-  const trees = new Map<string, readonly Range[]>();
+  const trees = createTrees(index, reading);
   const sideFiles = new Map<string, string>();
-  let open: { disk: string; writer: TreeWriter; ids: ReturnType<typeof readIdRanges> } | undefined;
   for await (const entry of entries) {
     const found = place(entry);
-    if (found === undefined) {
-      if (entry.type !== 'directory')
-        leaveOut('files that belong to none of its disks', showName(entry.name));
-    } else if (found.entry === undefined) {
-      if (found.disk === '' && isSideFile(found.name, entry) && sideFiles.size < mostSideFiles)
-        sideFiles.set(found.name, await readText(entry, mostTemplateBytes));
-    } else {
-      if (open?.disk !== found.disk) {
-        if (open !== undefined) trees.set(open.disk, await open.writer.end());
-        if (trees.has(found.disk)) throw new Error(`it has ${nameDisk(found.disk)} twice`);
-        const ids = readIdRanges(configs.get(found.disk));
-        open = { disk: found.disk, writer: createTreeWriter(spool, leaveOut), ids };
-      }
-      await open.writer.add(unshift(found.entry, open.ids));
-    }
+    if (found?.entry !== undefined) await trees.add(found.disk, found.entry);
+    else if (found === undefined && entry.type !== 'directory')
+      reading.leaveOut('files that belong to none of its disks', showName(entry.name));
+    else if (found?.disk === '' && isSideFile(found.name, entry) && sideFiles.size < mostSideFiles)
+      sideFiles.set(found.name, await readText(entry, mostTemplateBytes));
   }
-  if (open !== undefined) trees.set(open.disk, await open.writer.end());
-  const architecture = index.instance?.architecture || machine();
-  const hasRun = index.instance?.config?.['volatile.apply_template'] !== 'create';
-  const { described, texts } = keepTemplates(layout.root === '' ? new Map() : sideFiles, hasRun, leaveOut);
+  const packed = await trees.end();
+  const metadata = describeDisks(index, sideFiles, reading);
   return new Map(
     [...layout.folders.keys()].map((disk) => {
-      const ranges = trees.get(disk);
+      const ranges = packed.get(disk);
       if (ranges === undefined) throw new Error(`it lacks ${nameDisk(disk)}`);
-      const metadata =
-        disk === '' ? packMetadata({ architecture, ...described }, texts) : packMetadata({ architecture });
-      return [disk, spooledDisk(spool, ranges, metadata)];
+      return [disk, spooledDisk(reading.spool, ranges, disk === '' ? metadata.present : metadata.past)];
     }),
   );
+}
+
+/** One after the other, as an export has them. Each has the map of ids of its own time. */
+function createTrees({ instance, volume, snapshots }: LxdIndex, { spool, leaveOut }: Reading) {
+  const configs = new Map(snapshots.map(({ name, config }) => [name, config]));
+  configs.set('', (instance ?? volume)?.config);
+  const packed = new Map<string, readonly Range[]>();
+  let open: { disk: string; writer: TreeWriter; ids: readonly IdRange[] } | undefined;
+  const end = async (): Promise<ReadonlyMap<string, readonly Range[]>> => {
+    if (open !== undefined) packed.set(open.disk, await open.writer.end());
+    return packed;
+  };
+  const add = async (disk: string, entry: Entry): Promise<void> => {
+    if (open?.disk !== disk) {
+      if ((await end()).has(disk)) throw new Error(`it has ${nameDisk(disk)} twice`);
+      open = { disk, writer: createTreeWriter(spool, leaveOut), ids: readIdRanges(configs.get(disk)) };
+    }
+    await open.writer.add(unshift(entry, open.ids));
+  };
+  return { add, end };
+}
+
+function describeDisks(
+  { type, instance }: LxdIndex,
+  files: ReadonlyMap<string, string>,
+  { leaveOut }: Reading,
+) {
+  const architecture = instance?.architecture || machine();
+  const hasRun = instance?.config?.['volatile.apply_template'] !== 'create';
+  const { described, texts } = keepTemplates(type === 'container' ? files : new Map(), hasRun, leaveOut);
+  return {
+    present: packMetadata({ architecture, ...described }, texts),
+    past: packMetadata({ architecture }),
+  };
 }
 
 function nameDisk(disk: string): string {

@@ -53,7 +53,10 @@ export function withAclsAsAttributes(entry: Entry, findId: FindId, lost: (name: 
   if (entry.records.size === 0) return entry;
   const records = new Map([...entry.records].filter(([key]) => !key.startsWith('SCHILY.acl.')));
   for (const [textKey, key] of aclKeys) {
-    const lines = (entry.records.get(textKey) ?? '').split(/[\n,]/).filter((line) => line !== '');
+    const text = entry.records.get(textKey) ?? '';
+    // LXD has the attribute itself under the key of the text.
+    if (text.startsWith('\x02\0\0\0')) records.set(key, text);
+    const lines = text.split(/[\n,]/).filter((line) => line !== '');
     if (lines.length === 0 || records.has(key)) continue;
     const rules = lines.flatMap((line) => parseRule(line, findId) ?? (lost(line), []));
     const acl = Buffer.alloc(4 + 8 * rules.length);

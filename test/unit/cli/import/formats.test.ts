@@ -8,7 +8,7 @@ import { createByteReader } from '../../../../src/cli/import/tar/byte-reader.ts'
 import { describeFile } from '../../../../src/cli/import/tar/entry.ts';
 import { withoutHoles } from '../../../../src/cli/import/tar/find-holes.ts';
 import { formatHeaders } from '../../../../src/cli/import/tar/format-headers.ts';
-import { unshift } from '../../../../src/cli/import/tar/owners.ts';
+import { unshift, withAclsAsAttributes } from '../../../../src/cli/import/tar/owners.ts';
 import { readEntries } from '../../../../src/cli/import/tar/read-entries.ts';
 import { Readable } from 'node:stream';
 
@@ -67,6 +67,13 @@ describe('the index of an export of LXD or Incus', () => {
     const shifted = { ...describeFile('a', 0, []), uid: 1_000_033, gid: 7, records: records(1_000_005) };
     const inside = unshift(shifted, readIdRanges({ 'volatile.last_state.idmap': `[${range}]` }));
     assert.deepEqual([inside.uid, inside.gid, inside.records], [33, 7, records(5)]);
+  });
+
+  it('has ACLs that LXD writes as attributes under the key of their text', () => {
+    const acl = '\x02\0\0\0\x02\0\x04\0,\0\0\0';
+    const entry = { ...describeFile('a', 0, []), records: new Map([['SCHILY.acl.access', acl]]) };
+    const { records } = withAclsAsAttributes(entry, () => undefined, assert.fail);
+    assert.deepEqual([...records], [['SCHILY.xattr.system.posix_acl_access', acl]]);
   });
 
   it('keeps no template from overwriting what the owner has made of a file', () => {
