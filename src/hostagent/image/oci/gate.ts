@@ -53,7 +53,9 @@ export async function openGate({ folder, user, registry, named }: GateOrder): Pr
     far.once('timeout', () =>
       far.destroy(new HostError('Unavailable', `${url.host} has not answered for ${stalledMs} ms`)),
     );
-    far.once('error', (error) => (seen.trouble = error));
+    // One that was made may be idle and no trouble at all. Of any other end skopeo has its own words.
+    const note = (error: Error): void => void (seen.trouble = error);
+    far.once('error', note).once('connect', () => far.off('error', note));
     return keep(far).on('data', (chunk: Buffer) => (seen.bytes += chunk.length));
   };
   const proxy = createProxy((asked, answer) => relay(asked, answer, dial(URL.parse(asked.url ?? ''))));

@@ -39,8 +39,8 @@ export type FindInRegistry = (wish: RegistryWish, tell: Tell, signal: AbortSigna
 const unpackScript = `cd "$1"; umask 022; export GOMAXPROCS=1
 cat >config; printf %s "$2" >metadata.yaml; touch -d '2 seconds ago' begun
 umoci --log=error raw unpack --image layout:image rootfs
+[ -d rootfs ] && [ ! -L rootfs ] || { echo its root is no folder >&2; exit 1; }
 rm -rf layout rootfs/${applicationFile}
-[ -d rootfs ] && [ ! -L rootfs ]
 mv -T config rootfs/${applicationFile}
 for name in dev proc sys; do [ -d rootfs/$name ] && [ ! -L rootfs/$name ] || { rm -f rootfs/$name; mkdir rootfs/$name; }; done
 chmod 755 rootfs
