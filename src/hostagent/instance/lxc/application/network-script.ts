@@ -35,6 +35,7 @@ set_up() {
 case $1 in
 start)
   shift
+  $b ip link set dev lo up
   $b mkdir -p /etc
   $b hostname | put hostname
   put_hosts
