@@ -66,10 +66,9 @@ function formGroups({ instances, volumes }: Plan): readonly Group[] {
     const [together, used] = [new Set([first]), new Set<PlannedVolume>()];
     for (const one of together) {
       left.delete(one);
-      for (const volume of one.volumes.filter((each) => !used.has(each))) {
-        used.add(volume);
-        for (const user of usersOf.get(volume) ?? []) together.add(user);
-      }
+      const fresh = one.volumes.filter((volume) => !used.has(volume));
+      for (const volume of fresh) used.add(volume);
+      for (const user of fresh.flatMap((volume) => usersOf.get(volume) ?? [])) together.add(user);
     }
     groups.push({ instances: [...together], volumes: [...used] });
   }

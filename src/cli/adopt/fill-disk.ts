@@ -19,7 +19,7 @@ export async function fillDisk(adoption: Adoption, disk: Disk, pass: 'changing' 
     chooseWay(adoption, disk) === 'mounted'
       ? await api.holdMounted(pathOf(disk, '/sftp'), signal)
       : undefined;
-  return fill(adoption, disk, { pass, of: await readOriginal(adoption, disk) });
+  return await fill(adoption, disk, { pass, of: await readOriginal(adoption, disk) });
 }
 
 /** Each into the disk, and kept from there: so they share what the pool lets them. */

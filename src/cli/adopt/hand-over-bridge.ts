@@ -116,20 +116,9 @@ async function pauseUsers(adoption: Adoption, network: string, reserves: boolean
     users.flatMap(({ spec }) => listCards(spec.devices, network).map(([, { nic }]) => nic?.ipv4Address)),
   );
   const paused = [];
-  for (const { metadata, spec, status } of users) {
-    const devices: Record<string, object> = {};
-    for (const [name, { nic }] of reserves ? listCards(spec.devices, network) : []) {
-      const own = status?.addresses?.filter((one) => one.family === 'inet' && one.network === network) ?? [];
-      const { address } =
-        own.find((one) => one.interface === (nic?.name ?? name)) ??
-        (own.length === 1 ? own[0] : undefined) ??
-        {};
-      if (address === undefined || nic?.ipv4Address !== undefined) continue;
-      if (reserved.has(address))
-        console.error(`${metadata.name} may get another address: ${address} is also another one's`);
-      else devices[name] = { nic: { ipv4Address: address } };
-      reserved.add(address);
-    }
+  for (const user of users) {
+    const { metadata, spec } = user;
+    const devices = reserves ? reserveAddresses(user, network, reserved) : {};
     const annotations = spec.running === false ? {} : { [pausedAnnotation]: 'true' };
     paused.push(
       await clusterApi.mergePatch(
@@ -144,6 +133,27 @@ async function pauseUsers(adoption: Adoption, network: string, reserves: boolean
   for (const one of paused) await waitUntilRunning(adoption, one, false);
 }
 
+/** A patch of its devices. It adds to `reserved`. */
+function reserveAddresses(
+  { metadata, spec, status }: Instance,
+  network: string,
+  reserved: Set<string | undefined>,
+): object {
+  const own = status?.addresses?.filter((one) => one.family === 'inet' && one.network === network) ?? [];
+  const devices: Record<string, object> = {};
+  for (const [device, { nic }] of listCards(spec.devices, network)) {
+    const { name = device, ipv4Address } = nic ?? {};
+    // A machine names its interfaces as it likes.
+    const address = own.find((one) => one.interface === name || own.length === 1)?.address;
+    if (address === undefined || ipv4Address !== undefined) continue;
+    if (reserved.has(address))
+      console.error(`${metadata.name} may get another address: ${address} is also another one's`);
+    else devices[device] = { nic: { ipv4Address: address } };
+    reserved.add(address);
+  }
+  return devices;
+}
+
 async function replug(adoption: Adoption, from: string, to: string): Promise<void> {
   const { clusterApi, inventory, signal } = adoption;
   const patchOf = (devices: Devices | undefined): object => ({
@@ -156,8 +166,8 @@ async function replug(adoption: Adoption, from: string, to: string): Promise<voi
     { labelSelector: `${sourceLabel}=${inventory.server.id}` },
     signal,
   );
-  for (const { metadata, spec } of items.filter((one) => listCards(one.spec?.devices, from).length > 0))
-    await clusterApi.mergePatch(profiles, metadata, patchOf(spec?.devices), {}, signal);
+  for (const { metadata, spec } of items.filter((one) => listCards(one.spec.devices, from).length > 0))
+    await clusterApi.mergePatch(profiles, metadata, patchOf(spec.devices), {}, signal);
   for (const { metadata, spec } of await listUsers(adoption, from))
     await clusterApi.mergePatch(instances, metadata, patchOf(spec.devices), {}, signal);
 }
@@ -182,7 +192,7 @@ async function deleteIfUnused(adoption: Adoption, name: string): Promise<void> {
   const { clusterApi, signal } = adoption;
   const { items } = await clusterApi.list(profiles, {}, signal);
   const isUsed =
-    items.some(({ spec }) => listCards(spec?.devices, name).length > 0) ||
+    items.some(({ spec }) => listCards(spec.devices, name).length > 0) ||
     (await listUsers(adoption, name, false)).length > 0;
   if (!isUsed) await clusterApi.delete(networks, { name }, {}, signal);
 }

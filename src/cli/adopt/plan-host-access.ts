@@ -46,5 +46,5 @@ export function planHostAccess({ object, needs }: PlannedInstance): HostGrant | 
   const { namespace = '', name } = object.metadata;
   return granted.length === 0
     ? undefined
-    : { instances: [`${namespace}/${name}`], ...Object.fromEntries(granted) };
+    : { instances: [`${namespace}/${name}`], ...Object.fromEntries<unknown>(granted) };
 }
