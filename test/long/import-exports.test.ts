@@ -149,7 +149,9 @@ describe('long: what LXD and Incus export', function () {
         });
         for (const compression of kind === 'incus' ? [...compressions, 'lz4'] : compressions) {
           it(`imports ${compression}, and nothing of it where it is damaged`, async () => {
-            await old(`export small ~/small --compression ${compression}`);
+            // Later releases of Incus than Debian's pipe the archive through lz4 themselves.
+            await old(`export small ~/small --compression ${compression === 'lz4' ? 'none' : compression}`);
+            if (compression === 'lz4') await sh('lz4 <small >packed; mv packed small');
             await leavesNothing(async (env) => {
               await sh(`size=$(stat -c %s small); head -c $((size * 9 / 10)) small >cut
                 cp small torn; head -c 2000 /dev/zero | tr '\\0' x | dd of=torn bs=1 seek=$((size / 2)) conv=notrunc status=none`);
