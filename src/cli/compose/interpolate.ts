@@ -15,11 +15,19 @@ export function interpolate(value: unknown, variables: Variables, note: Note, pa
   if (Array.isArray(value)) return value.map((one) => interpolate(one, variables, note, path));
   if (!isRecord(value)) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([key, one]) => [
+    listEntries(value).map(([key, one]) => [
       key,
       interpolate(one, variables, note, path === '' ? key : `${path}.${key}`),
     ]),
   );
+}
+
+/** Our parser leaves YAML's merge key as it stands, and Compose files use it a lot. What comes later in the answer wins. */
+function listEntries({
+  '<<': merged,
+  ...own
+}: Readonly<Record<string, unknown>>): readonly [string, unknown][] {
+  return [...[merged].flat().filter(isRecord).toReversed().flatMap(listEntries), ...Object.entries(own)];
 }
 
 function fill(text: string, variables: Variables, note: (why: string) => void): string {

@@ -35,6 +35,7 @@ describe('cli/compose: translateCompose', () => {
       'user: "web:4", stop_signal: SIGINT',
       { application: { user: 'web', group: '4', stopSignal: 'SIGINT' } },
     ],
+    ['<<: [{user: a, image: other}, {user: b}]', { application: { user: 'a' } }],
     ['stop_grace_period: 1m30s', { boot: { stopSeconds: 90 } }],
     ['environment: [A=b=c, TAG, UNSET]', { config: { 'environment.A': 'b=c', 'environment.TAG': '16' } }],
     ['environment: {B: 2}, env_file: a.env', { config: { 'environment.A': 'file', 'environment.B': '2' } }],
