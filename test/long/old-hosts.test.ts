@@ -50,6 +50,7 @@ describe('long: LXD and Incus on the hosts of a cluster', function () {
       }
       await assertAnswers(cluster(), await listInstances(cluster()));
 
+      await daemon.client('pause', 'on-loop');
       await daemon.stop();
       const cgroups = ['/sys/fs/cgroup', '-maxdepth', '2', '-name', `${host.namespace}-*`];
       assert.equal(await runCommand('find', cgroups), '');

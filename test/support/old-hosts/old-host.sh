@@ -54,6 +54,8 @@ fi
 # In the background a command gets no input unless it is told which.
 exec 3<&0
 trap exit USR1
+# With cgroup v1 a frozen process outlasts SIGKILL, and its namespace with it.
+trap 'find "$@" -name freezer.state | while read -r state; do echo THAWED >"$state"; done' EXIT
 { read -r _ <&3 || kill -USR1 1; } &
 "$daemon" 3<&- &
 wait $!
