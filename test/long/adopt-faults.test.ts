@@ -66,6 +66,26 @@ describe('long: adoptions that are not the plain case', function () {
     assert.equal(await inside('two', 'echo runs'), 'runs');
   });
 
+  it('neither starts nor takes again an original that was renamed', async () => {
+    await lxc('rename one first');
+    for (const verb of ['undo', 'take']) await refused(`${verb} first two`, /has become default\/one/);
+    await lxc('rename first one');
+  });
+
+  it('takes no volume from under an instance of another project', async () => {
+    await lxc(
+      'project create guest -c features.profiles=false -c features.images=false -c features.storage.volumes=false',
+    );
+    await lxc('storage volume create default common');
+    for (const where of ['', ' --project guest']) {
+      await lxc(`init busybox user${where}`);
+      await lxc(`storage volume attach default common user common /common${where}`);
+    }
+    await refused('take user', /volume common is used by guest\/user/);
+    for (const line of ['delete user', 'delete user --project guest', 'project delete guest'])
+      await lxc(line);
+  });
+
   it('stops nothing for what it could not carry: an id out of range, or an instance that a stop deletes', async () => {
     await lxc('launch busybox wide');
     await insideOld('wide', 'touch /odd; chown 70000 /odd');

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { statfs } from 'node:fs/promises';
+import { randomBytes } from 'node:crypto';
+import { statfs, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { runCommand } from '../../scripts/lab/run-command.ts';
-import { images, instances, snapshots } from '../../src/api/generated/resources.ts';
+import { images, instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { readCard, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
 import { furnish, mountBtrfs } from '../support/old-hosts/furnish.ts';
@@ -42,6 +43,8 @@ for (const kind of ['lxd', 'incus'] as const) {
       await furnish([old()]);
       await lxc(`storage create fast btrfs source=${btrfs()}/old`);
       await lxc('storage volume create fast My_Data');
+      await lxc('storage volume create fast raw --type block size=64MiB');
+      await writeFile(`${btrfs()}/old/custom/default_raw/root.img`, randomBytes(1024 ** 2), { flag: 'r+' });
       await lxc('profile create small');
       await lxc('profile set small limits.memory=128MiB environment.COLOUR=blue');
       await lxc('init busybox web -p default -p small');
@@ -143,6 +146,11 @@ for (const kind of ['lxd', 'incus'] as const) {
         await lxc('image list busybox -c f -f csv'),
       );
       assert.match(await adopt('take --all'), /taken over already/);
+    });
+
+    it('has shared the data of a block volume too', async () => {
+      const { status } = await cluster().get(storageVolumes, 'raw');
+      assert.match(await runCommand('filefrag', ['-v', `${status?.path ?? ''}/root.img`]), /shared/);
     });
 
     it('has the snapshots as they were', async () => {

@@ -82,7 +82,7 @@ async function fetchExport(adoption: Adoption, disk: Disk, isAlone: boolean) {
     ...{
       name,
       expires_at: formatTimestamp(systemClock.now() + keptMs),
-      compression_algorithm: isSparse ? 'gzip' : 'none',
+      compression_algorithm: isSparse || !isAlone ? 'gzip' : 'none',
     },
     [isInstance(disk) ? 'instance_only' : 'volume_only']: isAlone,
   };

@@ -32,8 +32,11 @@ export function chooseGroups(
   const isHere = ({ original: { location = '' } }: Disk): boolean =>
     host?.isClustered !== true || ['', 'none', host.name].includes(location);
   const groups = formGroups(plan);
+  // A volume in a shared pool is on every member.
   if (names.length === 0)
-    return groups.filter((group) => listDisks(group).some(isHere)).map((group) => requireHere(group, isHere));
+    return groups.filter(({ instances, volumes }) =>
+      (instances.length > 0 ? instances : volumes).every(isHere),
+    );
   const named = new Set(names.map((name) => name.replace(new RegExp(`^${defaultProject}/`), '')));
   const known = plan.instances.map(sayDisk);
   const unknown = [...named].find((name) => !known.includes(name));

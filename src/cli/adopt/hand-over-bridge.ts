@@ -1,6 +1,8 @@
+import { wantsRunning } from '../../api/defaults.ts';
 import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { instances, networks, profiles } from '../../api/generated/resources.ts';
+import { describeError } from '../../base/describe-error.ts';
 import type { LxdNetwork, Values } from '../lxd/lxd-objects.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntil, waitUntilReady } from '../wait-until-ready.ts';
@@ -21,12 +23,28 @@ const pausedAnnotation = 'muster.dev/paused-for-network';
 
 /** Gives the subnet of an old bridge to a Network of ours, with the cards on it. They keep their addresses, and restart. */
 export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
+  requireDeserted(adoption, bridge);
+  const old = await readBridge(adoption, bridge);
+  if (old.config?.['bridge.mode'] === 'fan')
+    throw new UsageError(
+      `${bridge.name} is a fan, whose subnets cannot be taken from it; make a network of your own, and put the cards on it`,
+    );
+  await putShared(adoption, withNeeds(bridge.own.needs));
+  try {
+    await takeSubnet(adoption, bridge, old);
+  } catch (error) {
+    console.error(`${describeError(error)}; going back`);
+    await giveBackBridge({ ...adoption, signal: adoption.lasting }, bridge);
+    throw new Error(`${bridge.name} is not taken over`);
+  }
+  await resumeUsers(adoption);
+  await deleteIfUnused(adoption, bridge.borrowed.object.metadata.name);
+}
+
+async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNetwork): Promise<void> {
   const { clusterApi, signal } = adoption;
   const [from, to] = [bridge.borrowed.object.metadata.name, bridge.own.object.metadata.name];
-  requireDeserted(adoption, bridge);
-  await putShared(adoption, withNeeds(bridge.own.needs));
   await pauseUsers(adoption, from, true);
-  const old = await readBridge(adoption, bridge);
   const emptied = Object.fromEntries(
     Object.keys(old.config ?? {})
       .filter((key) => /^ipv[46]\./.test(key))
@@ -40,8 +58,6 @@ export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge):
   const made = await clusterApi.get(networks, { name: to }, signal);
   if (made !== undefined) await waitUntilReady(adoption, networks, made);
   await replug(adoption, from, to);
-  await resumeUsers(adoption);
-  await deleteIfUnused(adoption, from);
 }
 
 export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
@@ -119,7 +135,7 @@ async function pauseUsers(adoption: Adoption, network: string, reserves: boolean
   for (const user of users) {
     const { metadata, spec } = user;
     const devices = reserves ? reserveAddresses(user, network, reserved) : {};
-    const annotations = spec.running === false ? {} : { [pausedAnnotation]: 'true' };
+    const annotations = wantsRunning(spec) ? { [pausedAnnotation]: 'true' } : {};
     paused.push(
       await clusterApi.mergePatch(
         instances,

@@ -25,7 +25,9 @@ export function locateOriginal(disk: Disk, snapshot?: string): string {
   const kind = isInstance(disk) ? (isMachine(disk) ? 'virtual-machines' : 'containers') : 'custom';
   const name =
     project === defaultProject && kind !== 'custom' ? original.name : `${project}_${original.name}`;
-  const folder = snapshot === undefined ? `${kind}/${name}` : `${kind}-snapshots/${name}/${snapshot}`;
+  const ending = !isInstance(disk) && disk.original.content_type === 'iso' ? '.iso' : '';
+  const folder =
+    snapshot === undefined ? `${kind}/${name}${ending}` : `${kind}-snapshots/${name}/${snapshot}`;
   return `storage-pools/${pool}/${folder}${kind === 'containers' ? '/rootfs' : ''}`;
 }
 

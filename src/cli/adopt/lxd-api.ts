@@ -24,8 +24,14 @@ export class LxdError extends Error {
 interface Answer {
   readonly type?: string;
   readonly error?: string;
+  readonly error_code?: number;
   readonly operation?: string;
   readonly metadata?: unknown;
+}
+
+interface Operation {
+  readonly status_code?: number;
+  readonly err?: string;
 }
 
 const silenceMs = 120_000;
@@ -52,22 +58,8 @@ export class LxdApi {
     signal: AbortSignal,
   ): Promise<void> {
     const { type, operation = '' } = await this.#ask(method, `/1.0${path}`, body, signal);
-    const waiting = `${operation.replace(/\?.*/, '')}/wait?timeout=${operationWaitSeconds}`;
     while (type === 'async') {
-      const answer = await this.#ask('GET', waiting, undefined, signal).catch((error: unknown) => {
-        // Some releases answer so when the operation outlasts the wait.
-        if (
-          error instanceof LxdError &&
-          error.message.endsWith('context deadline exceeded') &&
-          error.status !== 400
-        )
-          return {};
-        throw error;
-      });
-      const { status_code: code = 0, err = '' } = ((answer as Answer).metadata ?? {}) as {
-        status_code?: number;
-        err?: string;
-      };
+      const { status_code: code = 0, err = '' } = await this.#await(operation.replace(/\?.*/, ''), signal);
       if (code === succeeded) return;
       if (code >= firstFailure) throw new LxdError(code, `${method} ${path}: ${briefLine(err, 500)}`);
     }
@@ -91,6 +83,16 @@ export class LxdApi {
     await Promise.race([once(asked, 'upgrade'), refused]);
     socket.setTimeout(0);
     return { [Symbol.dispose]: () => socket.destroy() };
+  }
+
+  /** Most releases answer a wait with an error both when the operation fails and when it takes longer. Then it is asked itself. */
+  async #await(operation: string, signal: AbortSignal): Promise<Operation> {
+    const waiting = `${operation}/wait?timeout=${operationWaitSeconds}`;
+    const answer = await this.#ask('GET', waiting, undefined, signal).catch((error: unknown) => {
+      if (error instanceof LxdError) return this.#ask('GET', operation, undefined, signal);
+      throw error;
+    });
+    return answer.metadata ?? {};
   }
 
   async #ask(method: string, path: string, body: object | undefined, signal: AbortSignal): Promise<Answer> {
@@ -146,7 +148,8 @@ async function readAnswer(response: IncomingMessage, doing: string): Promise<Ans
   const answer = (await json(response).catch((cause: unknown) => {
     throw new Error(`${doing}: the answer is not that of an LXD or Incus`, { cause });
   })) as Answer; // as its API is documented
-  if (statusCode >= firstFailure)
-    throw new LxdError(statusCode, `${doing}: ${briefLine(answer.error ?? '', 500)}`);
+  // An answer that takes long begins with 200, whatever comes of it.
+  if (statusCode >= firstFailure || answer.type === 'error')
+    throw new LxdError(answer.error_code ?? statusCode, `${doing}: ${briefLine(answer.error ?? '', 500)}`);
   return answer;
 }

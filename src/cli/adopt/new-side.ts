@@ -1,13 +1,18 @@
+import { stat } from 'node:fs/promises';
 import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { judgeProgress, judgeRunning } from '../../api/instance-progress.ts';
 import type { Resource } from '../../api/resource.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
+import { UsageError } from '../usage-error.ts';
 import { waitForVolume } from '../volume-access.ts';
+import { readKept } from './kept-config.ts';
+import { chooseWay, locateOriginal } from './locate-original.ts';
 import { oldIdAnnotation, oldNameAnnotation, sourceLabel, stageAnnotation, type Stage } from './marks.ts';
 import { readCloudInitId } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
-import { isInstance, type Disk } from './plan.ts';
+import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
 import { nameTaken } from './put-shared.ts';
 
 export type Adopted = Instance | StorageVolume;
@@ -56,35 +61,61 @@ export async function buildHeld(
     [stageAnnotation]: 'copying',
   };
   const metadata = { ...disk.object.metadata, annotations };
-  if (!isInstance(disk)) {
-    const { spec } = disk.object;
-    const isSizeless = size === false && spec.contentType === undefined;
-    return { ...disk.object, metadata, spec: { ...spec, member, ...(isSizeless && { size: undefined }) } };
-  }
-  const spec = structuredClone(disk.object.spec);
-  if (size === false && spec.type !== 'virtual-machine') {
-    const inherited =
-      Object.entries(disk.original.expanded_devices ?? {}).find(([, { path }]) => path === '/')?.[0] ?? '';
-    const pool =
-      disk.needs.find(({ old }) => old.kind === 'pool')?.object.metadata.name ?? findProfilePool(disk);
-    spec.devices = {
-      ...spec.devices,
-      [inherited]: {
-        type: 'disk',
-        disk: { ...spec.devices?.[inherited]?.disk, path: '/', pool, size: undefined },
-      },
-    };
-  }
+  const wished = await findSize(adoption, disk, size !== false);
+  if (!isInstance(disk))
+    return { ...disk.object, metadata, spec: { ...disk.object.spec, member, ...wished } };
+  const { spec } = disk.object;
+  const [root = 'root'] =
+    Object.entries(disk.original.expanded_devices ?? {}).find(([, { path }]) => path === '/') ?? [];
+  const pool = adoption.nameOf({ kind: 'pool', name: disk.pool });
+  const sized = wished && {
+    [root]: { type: 'disk', disk: { ...spec.devices?.[root]?.disk, path: '/', pool, ...wished } } as const,
+  };
   return {
     ...disk.object,
     metadata,
-    spec: { ...spec, placement: { member } },
+    spec: { ...spec, devices: { ...spec.devices, ...sized }, placement: { member } },
   };
 }
 
-function findProfilePool({ needs, pool }: Disk): string | undefined {
-  return needs.flatMap((one) => one.needs).find(({ old }) => old.kind === 'pool' && old.name === pool)?.object
-    .metadata.name;
+/** Undefined: as planned. The disk of a machine has the size that it has, whatever its settings say. */
+async function findSize(
+  adoption: Adoption,
+  disk: Disk,
+  keepsLimit: boolean,
+): Promise<{ size: string | undefined } | undefined> {
+  const { here, inventory } = adoption;
+  const isBlock = isInstance(disk)
+    ? disk.object.spec.type === 'virtual-machine'
+    : disk.object.spec.contentType === 'block';
+  if (!isBlock) return keepsLimit ? undefined : { size: undefined };
+  if (here !== undefined && chooseWay(adoption, disk) === 'folders') {
+    const { pid, directory } = here.daemon;
+    return { size: `${(await stat(`/proc/${pid}/root${directory}/${locateOriginal(disk)}/root.img`)).size}` };
+  }
+  const said = isInstance(disk)
+    ? Object.values(disk.original.expanded_devices ?? {}).find(({ path }) => path === '/')
+    : disk.original.config;
+  const size =
+    said?.['size'] ?? inventory.pools.find(({ name }) => name === disk.pool)?.config?.['volume.size'];
+  return size === undefined ? undefined : { size };
+}
+
+/** An original that was renamed after it was taken is not found by its name, and must not run beside what it has become. */
+export async function requireNoTwin(adoption: Adoption, instance: PlannedInstance): Promise<void> {
+  if (readKept(instance.original) === undefined || (await findAdopted(adoption, instance)) !== undefined)
+    return;
+  const { items } = await adoption.clusterApi.list(
+    instances,
+    { labelSelector: sourceLabel },
+    adoption.signal,
+  );
+  const twin = items.find(({ metadata }) => metadata.annotations?.[oldIdAnnotation] === idOf(instance));
+  if (twin === undefined) return;
+  const { annotations, name, namespace = '' } = twin.metadata;
+  throw new UsageError(
+    `${instance.original.name} has become ${namespace}/${name}, when it was ${annotations?.[oldNameAnnotation] ?? ''}; give it that name again`,
+  );
 }
 
 function idOf(disk: Disk): string {

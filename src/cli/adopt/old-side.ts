@@ -1,13 +1,14 @@
 import { cloudInitIdAnnotation } from '../../api/adoption.ts';
 import { describeError } from '../../base/describe-error.ts';
-import type { LxdInstance, Values } from '../lxd/lxd-objects.ts';
+import type { Described, LxdInstance, Values } from '../lxd/lxd-objects.ts';
 import { keptKey } from '../lxd/translate-config.ts';
 import { keepAndChange, readKept } from './kept-config.ts';
 import { LxdError } from './lxd-api.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
+import { defaultProject, idKey } from './read-inventory.ts';
 
-type OldSide = Pick<Adoption, 'api' | 'signal'>;
+type OldSide = Pick<Adoption, 'api' | 'lasting' | 'signal'>;
 
 const shutdownSeconds = 120;
 const mostIdBytes = 256;
@@ -38,13 +39,13 @@ export function isStopped({ status }: LxdInstance): boolean {
 
 /** Stops the original, and sees to it that neither a reboot nor a person starts it. Answers whether it ran. */
 export async function park(side: OldSide, instance: PlannedInstance, isForced: boolean): Promise<boolean> {
-  const { api, signal } = side;
+  const { api, lasting } = side;
   const found = await readOriginal(side, instance);
   await setConfig(side, instance, keepAndChange(found, { 'boot.autostart': 'false' }, !isStopped(found)));
   if (!isStopped(found)) {
     const stop = { action: 'stop', timeout: shutdownSeconds, force: isForced };
-    await api.change('PUT', pathOf(instance, '/state'), stop, signal).catch((cause: unknown) => {
-      signal.throwIfAborted();
+    // Also after Ctrl-C: it would go on shutting down, and stay down.
+    await api.change('PUT', pathOf(instance, '/state'), stop, lasting).catch((cause: unknown) => {
       throw new Error(`${found.name} did not shut down; --force kills it`, { cause });
     });
   }
@@ -73,6 +74,19 @@ export async function unpark(side: OldSide, instance: PlannedInstance): Promise<
     await side.api.change('PUT', pathOf(instance, '/state'), { action: 'start' }, side.signal);
   // Last, so that a run that is cut off before this can be repeated.
   await setConfig(side, instance, { [keptKey]: '' });
+}
+
+/** All that is made here is found again by this id. */
+export async function keepServerId({ api, inventory, signal }: Adoption): Promise<void> {
+  const path = `/projects/${defaultProject}`;
+  const { description, config } = await api.get<Described>(path, signal);
+  if (config?.[idKey] === undefined)
+    await api.change(
+      'PUT',
+      path,
+      { description, config: { ...config, [idKey]: inventory.server.id } },
+      signal,
+    );
 }
 
 function setConfig({ api, signal }: OldSide, instance: PlannedInstance, config: Values): Promise<void> {

@@ -21,7 +21,7 @@ import { UsageError } from '../usage-error.ts';
 import { findAddress, findLocalDaemon, type LocalDaemon, type SourceFlags } from './find-daemon.ts';
 import { LxdApi } from './lxd-api.ts';
 import { oldNameAnnotation, sourceLabel } from './marks.ts';
-import { createNames, formatOldName, parseMapFlags } from './names.ts';
+import { createNames, formatOldName, parseMapFlags, type NameOf } from './names.ts';
 import { planAdoption } from './plan-adoption.ts';
 import type { Plan } from './plan.ts';
 import { readInventory, type Inventory } from './read-inventory.ts';
@@ -34,6 +34,7 @@ export interface AdoptFlags extends SourceFlags {
 export interface Adoption extends ClusterConnection {
   readonly api: LxdApi;
   readonly inventory: Inventory;
+  readonly nameOf: NameOf;
   readonly plan: Plan;
   /** The names of `--map`. */
   readonly asked: ReadonlyMap<string, string>;
@@ -44,17 +45,15 @@ export interface Adoption extends ClusterConnection {
 }
 
 const madeKinds = [
-  ...[
-    clusterGroups,
-    images,
-    instances,
-    namespaces,
-    networkACLs,
-    networks,
-    profiles,
-    storagePools,
-    storageVolumes,
-  ],
+  clusterGroups,
+  images,
+  instances,
+  namespaces,
+  networkACLs,
+  networks,
+  profiles,
+  storagePools,
+  storageVolumes,
 ] as readonly Resource<KubernetesObject>[]; // only their metadata is read
 
 export async function withAdoption(
@@ -75,20 +74,25 @@ export async function withAdoption(
   const chosen = await chooseNames(connection, server.id, asked);
   if (here !== undefined) chosen.set(formatOldName({ kind: 'member', name: server.name }), here.member);
   const borrowsBridges = here !== undefined;
-  const plan = planAdoption({
-    inventory,
-    nameOf: createNames(inventory, chosen, borrowsBridges),
-    borrowsBridges,
-  });
+  const nameOf = createNames(inventory, chosen, borrowsBridges);
+  const plan = planAdoption({ inventory, nameOf, borrowsBridges });
   const interrupted = new AbortController();
   for (const name of ['SIGHUP', 'SIGINT', 'SIGTERM'])
     process.once(name, () => interrupted.abort(new Error('interrupted; the same command goes on from here')));
   const signal = AbortSignal.any([connection.signal, interrupted.signal]);
-  await work({ ...connection, signal, lasting: connection.signal, api, asked, inventory, plan, here }).catch(
-    (error: unknown) => {
-      throw error instanceof Error && error.name === 'AbortError' ? (signal.reason ?? error) : error;
-    },
-  );
+  await work({
+    ...connection,
+    signal,
+    lasting: connection.signal,
+    api,
+    asked,
+    inventory,
+    nameOf,
+    plan,
+    here,
+  }).catch((error: unknown) => {
+    throw error instanceof Error && error.name === 'AbortError' ? (signal.reason ?? error) : error;
+  });
 }
 
 /** One run could start an original again while another starts what it has become. The kernel frees the name when this process ends. */

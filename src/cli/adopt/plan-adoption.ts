@@ -27,7 +27,7 @@ import {
   type PlannedVolume,
   type Planning,
 } from './plan.ts';
-import type { OldProject } from './read-inventory.ts';
+import { idKey, type OldProject } from './read-inventory.ts';
 
 interface Ground extends Planning {
   readonly pools: ReadonlyMap<string, Planned>;
@@ -94,7 +94,9 @@ export function withNeeds(planned: readonly Planned[], seen = new Set<Planned>()
 }
 
 function planProject(ground: Ground, project: OldProject) {
-  const left = Object.keys(project.config ?? {}).filter((key) => !key.startsWith('features.'));
+  const left = Object.keys(project.config ?? {}).filter(
+    (key) => !key.startsWith('features.') && key !== idKey,
+  );
   const namespace = planObject(ground, namespaces, { kind: 'project', name: project.name }, { left });
   const within = { namespace: namespace.object.metadata.name, needs: [namespace] };
   const oldOf = (kind: 'acl' | 'image' | 'profile', name: string) => ({ kind, name, project: project.name });

@@ -15,7 +15,7 @@ import { LxdError, type LxdApi } from './lxd-api.ts';
 export interface OldServer {
   /** `lxd` or `incus`. */
   readonly product: string;
-  /** The same on all members of a cluster. */
+  /** The same on all members of a cluster, and after its certificate is renewed. */
   readonly id: string;
   /** The member that answers. */
   readonly name: string;
@@ -55,6 +55,8 @@ interface ServerAnswer {
 }
 
 export const defaultProject = 'default';
+/** Of the default project, from the first `take` on. */
+export const idKey = 'user.muster.id';
 
 /** Only reads. A member that is offline is not asked. */
 export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<Inventory> {
@@ -64,7 +66,9 @@ export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<I
       'it does not trust the certificate; "lxc config trust add FILE" on its host changes that',
     );
   const { server: product, server_name: name, server_pid: pid, server_clustered: isClustered } = environment;
-  const server = { product, name, pid, isClustered, id: environment.certificate_fingerprint.slice(0, 12) };
+  const home = await api.get<Described>(`/projects/${defaultProject}`, signal);
+  const id = home.config?.[idKey] ?? environment.certificate_fingerprint.slice(0, 12);
+  const server = { product, name, pid, isClustered, id };
   const reader = await createReader(api, server, signal);
   const pools = await reader.withMembers(await reader.list<LxdPool>('/storage-pools'), '/storage-pools');
   const projects = [];

@@ -23,6 +23,8 @@ import { keepSnapshot, listMissingSnapshots } from './snapshots.ts';
 
 export interface TakeFlags extends PlaceFlags {
   readonly force?: boolean;
+  /** `--no-snapshots` makes it false. */
+  readonly snapshots?: boolean;
   /** Stop before anything is stopped. */
   readonly prepare?: boolean;
 }
@@ -83,7 +85,7 @@ async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Prom
     console.error(`${sayDisk(disk)}: what it had here before is in its snapshot ${name}`);
     await setStage(adoption, disk, 'copying');
   }
-  await bringSnapshots(adoption, disk);
+  if (flags.snapshots !== false) await bringSnapshots(adoption, disk);
   if (chooseWay(adoption, disk) !== 'export') await fillDisk(adoption, disk, 'changing');
 }
 

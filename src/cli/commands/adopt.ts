@@ -2,8 +2,9 @@ import { members } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { bringImage } from '../adopt/bring-images.ts';
-import { chooseGroups, listDisks, sayDisk, sayGroup, type Group } from '../adopt/choose-groups.ts';
+import { chooseGroups, listDisks, sayGroup, type Group } from '../adopt/choose-groups.ts';
 import { findAddress } from '../adopt/find-daemon.ts';
+import { findObstacle } from '../adopt/find-obstacle.ts';
 import { formatPlan, listLeft } from '../adopt/format-plan.ts';
 import { giveBack } from '../adopt/give-back.ts';
 import { giveBackBridge, handOverBridge } from '../adopt/hand-over-bridge.ts';
@@ -11,10 +12,11 @@ import { readKept } from '../adopt/kept-config.ts';
 import { LxdApi } from '../adopt/lxd-api.ts';
 import { isOurs, stageOf, type Stage } from '../adopt/marks.ts';
 import { createNames, parseMapFlags } from '../adopt/names.ts';
-import { findAdopted, requireNameFree, setStage } from '../adopt/new-side.ts';
+import { findAdopted, requireNameFree, setStage, requireNoTwin } from '../adopt/new-side.ts';
+import { keepServerId } from '../adopt/old-side.ts';
 import { withAdoption, type AdoptFlags, type Adoption } from '../adopt/open-adoption.ts';
 import { planAdoption, withNeeds } from '../adopt/plan-adoption.ts';
-import { isInstance, type Disk, type Planned } from '../adopt/plan.ts';
+import type { Disk, Planned } from '../adopt/plan.ts';
 import { grantHostAccess, joinGroups, putShared } from '../adopt/put-shared.ts';
 import { readInventory } from '../adopt/read-inventory.ts';
 import { findUntaken, takeGroup, type TakeFlags } from '../adopt/take-group.ts';
@@ -55,16 +57,14 @@ export function take(
       ...disks.flatMap(({ needs }) => needs),
     ]);
     requireAccepted([...needed, ...disks], flags);
-    const fleeting = disks.filter(isInstance).find(({ original }) => original.ephemeral === true);
-    if (fleeting !== undefined)
-      throw new UsageError(
-        `${sayDisk(fleeting)} is ephemeral, and a stop would delete it; change that with "lxc config edit", or leave it out`,
-      );
-    for (const disk of disks) await requireNameFree(adoption, disk);
+    // Of all, one that cannot be taken keeps no other from it.
+    if (flags.all !== true) for (const group of groups) await requireTakeable(adoption, group);
+    await keepServerId(adoption);
     await putShared(adoption, needed);
     if (flags.all === true) await joinGroups(adoption);
     await doEach(adoption, [
       ...groups.map((group) => async () => {
+        await requireTakeable(adoption, group);
         for (const instance of group.instances) await grantHostAccess(adoption, instance);
         await takeGroup(adoption, group, { ...flags, member });
       }),
@@ -93,6 +93,7 @@ export function undo(
             console.error(`${sayGroup(group)}: not taken over; there is nothing to undo`);
           return;
         }
+        for (const instance of group.instances) await requireNoTwin(adoption, instance);
         requireOldBridges(adoption, group);
         await giveBack(adoption, group);
         console.error(
@@ -138,6 +139,7 @@ export function takeNetwork(
         `"${name}" is no bridge that it runs on this host; there are: ${bridges.map((one) => one.name).join(', ') || 'none'}`,
       );
     if (flags.undo !== true) requireAccepted(withNeeds([bridge.own]), flags);
+    await keepServerId(adoption);
     await (flags.undo === true ? giveBackBridge : handOverBridge)(adoption, bridge);
     console.error(
       `the instances of ${name} are on network ${(flags.undo === true ? bridge.borrowed : bridge.own).object.metadata.name}`,
@@ -184,6 +186,13 @@ async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promis
     else console.error(`${sayGroup(group)}: taken over already`);
   }
   return untaken;
+}
+
+async function requireTakeable(adoption: Adoption, group: Group): Promise<void> {
+  const obstacle = findObstacle(adoption, group);
+  if (obstacle !== undefined) throw new UsageError(plainLine(obstacle));
+  for (const instance of group.instances) await requireNoTwin(adoption, instance);
+  for (const disk of listDisks(group)) await requireNameFree(adoption, disk);
 }
 
 function requireAccepted(planned: Iterable<Planned>, { acceptLosses }: LossFlags): void {

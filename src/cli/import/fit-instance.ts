@@ -3,7 +3,7 @@ import type { InstanceDevice, InstanceSpec } from '../../api/generated/instance.
 import type { Profile } from '../../api/generated/profile.ts';
 import { readKeyValues } from '../key-values.ts';
 import type { LxdDevices, LxdInstance } from '../lxd/lxd-objects.ts';
-import { translateInstance } from '../lxd/translate-instance.ts';
+import { translateInstance, isApplication } from '../lxd/translate-instance.ts';
 import { UsageError } from '../usage-error.ts';
 import { showText } from './tar/entry.ts';
 
@@ -37,6 +37,8 @@ export interface Fitted {
 export function fitInstance(original: LxdInstance, flags: FitFlags, here: Here): Fitted {
   if (!flags.profiles && flags.profile.length > 0)
     throw new UsageError('--profile and --no-profiles exclude each other');
+  if (isApplication(original))
+    throw new UsageError('it runs an OCI image; import its volumes, and "muster launch" the image anew');
   const wished = withWishes(flags.profiles ? original : withoutProfiles(original), flags);
   const { spec, left } = translateInstance(wished);
   const profiles = flags.profile.length > 0 ? [...flags.profile] : (spec.profiles ?? []);

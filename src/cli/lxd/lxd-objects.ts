@@ -29,6 +29,8 @@ export interface LxdInstance extends LxdProfile {
 export interface LxdVolume extends Described {
   readonly type?: string | undefined;
   readonly content_type?: string | undefined;
+  /** Paths of the API. */
+  readonly used_by?: readonly string[] | null | undefined;
   readonly location?: string | undefined;
 }
 

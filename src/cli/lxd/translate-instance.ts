@@ -53,8 +53,17 @@ export function translateInstance(instance: LxdInstance, naming = plainNaming): 
       profiles: (instance.profiles ?? []).map((name) => naming.nameOf('profile', name)),
       ...spec,
     },
-    left: ephemeral === true ? ['ephemeral', ...left] : left,
+    left: [
+      ...(ephemeral === true ? ['ephemeral'] : []),
+      ...(isApplication(instance) ? ['all of it: it runs an OCI image'] : []),
+      ...left,
+    ],
   };
+}
+
+/** Of Incus: its disk has no init, and what it runs is written elsewhere. */
+export function isApplication({ config }: LxdInstance): boolean {
+  return config?.['volatile.container.oci'] === 'true';
 }
 
 function translateLayer(layer: LxdProfile, own: ConfigRules, naming: Naming): Translation<object> {

@@ -63,5 +63,7 @@ export function translatePool(
 function findFolderBeside(source: string): string | undefined {
   if (!source.startsWith('/') || source.startsWith('/dev/') || source.endsWith('.img')) return undefined;
   const folder = dirname(source.replace(/\/storage-pools\/[^/]+$/, ''));
+  // That goes with the snap.
+  if (folder.startsWith('/var/snap/')) return '/var/lib';
   return folder === '/' ? undefined : folder;
 }

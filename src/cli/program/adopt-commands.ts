@@ -33,6 +33,7 @@ export function addAdoptCommands(program: Command): void {
     .option('--all', 'all of this host, and the images, profiles and volumes that none uses')
     .option('--prepare', 'only copy, and stop nothing: a later run is short')
     .option('--accept-losses', lossesText)
+    .option('--no-snapshots', 'leave the snapshots with the originals')
     .option('--force', 'kill the originals instead of shutting them down')
     .option('--target <member>', 'with an address: the member that gets them')
     .addOption(noSizeOption())

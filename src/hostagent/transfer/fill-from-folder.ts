@@ -39,9 +39,12 @@ cp --reflink=always -- "$(find ${borrowedRootfs} -type f -size +8k -print -quit)
 rm -- "$probe"
 [ -z "$shared" ] || { cp -a -u --reflink=always --remove-destination -T ${borrowedRootfs} . 2>&-; echo shared; }
 `;
+// LXD keeps disks without checksums, and on btrfs such a file shares only with its like.
 const shareDiskScript = `
 cd -- "$1"
-cp --reflink=always ${borrowedRootfs}/${machineDiskFile} next.img 2>&- && mv next.img ${machineDiskFile} && echo shared
+share() { cp --reflink=always ${borrowedRootfs}/${machineDiskFile} next.img; }
+rm -f next.img
+{ share || { : >next.img; chattr +C next.img && share; }; } 2>&- && mv next.img ${machineDiskFile} && echo shared
 rm -f next.img
 `;
 

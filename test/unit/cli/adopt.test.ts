@@ -99,6 +99,14 @@ describe('cli: planning an adoption', () => {
     assert.throws(() => chooseGroups(planned, ['far'], server), /is on n2/);
   });
 
+  it('leaves to each host its instances, also with volumes that are on all', () => {
+    const planned = plan({
+      volumes: [volume('x', ''), volume('y', '')],
+      instances: [instance('a', using('x')), instance('b', using('y'), 'n2')],
+    });
+    assert.deepEqual(chooseGroups(planned, [], server).map(sayGroup), ['a']);
+  });
+
   it('grants one instance what it and its profiles have of the host, and no more', () => {
     const profiles = [{ name: 'docker', config: { 'security.nesting': 'true' } }];
     const own = {

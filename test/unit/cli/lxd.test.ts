@@ -123,6 +123,7 @@ describe('cli: the objects of LXD', () => {
   for (const [source, beside] of [
     ['/srv/btrfs/lxd', '/srv/btrfs/muster-p'],
     ['/var/lib/lxd/storage-pools/p', '/var/lib/muster-p'],
+    ['/var/snap/lxd/common/lxd/storage-pools/p', '/var/lib/muster-p'],
     ['/var/lib/lxd/disks/p.img', undefined],
     ['/dev/sdb', undefined],
     ['0b1f-uuid', undefined],

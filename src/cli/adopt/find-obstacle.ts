@@ -1,0 +1,46 @@
+import { isApplication } from '../lxd/translate-instance.ts';
+import { sayDisk, type Group } from './choose-groups.ts';
+import { chooseWay } from './locate-original.ts';
+import type { Adoption } from './open-adoption.ts';
+import type { PlannedInstance, PlannedVolume } from './plan.ts';
+import { defaultProject } from './read-inventory.ts';
+
+type Sides = Pick<Adoption, 'here' | 'inventory'>;
+
+/** Why a group cannot be taken, whatever losses are accepted. */
+export function findObstacle(sides: Sides, group: Group): string | undefined {
+  const found = [
+    ...group.instances.map(judgeInstance),
+    ...group.volumes.map((one) => judgeVolume(sides, one, group)),
+  ];
+  return found.find((one) => one !== undefined);
+}
+
+function judgeInstance(instance: PlannedInstance): string | undefined {
+  if (instance.original.ephemeral === true)
+    return `${sayDisk(instance)} is ephemeral, and a stop would delete it; change that with "lxc config edit"`;
+  return isApplication(instance.original)
+    ? `${sayDisk(instance)} runs an OCI image; detach its volumes, take them with --all, and "muster launch" the image anew`
+    : undefined;
+}
+
+function judgeVolume(sides: Sides, volume: PlannedVolume, { instances }: Group): string | undefined {
+  // From another project, or by a folder within it: that one would go on writing to the original.
+  const known = instances.map(({ project, original }) => `${project}/${original.name}`);
+  const stranger = listUsers(volume).find((user) => !known.includes(user));
+  if (stranger !== undefined)
+    return `volume ${sayDisk(volume)} is used by ${stranger} in a way that has no counterpart here; detach it there first`;
+  return volume.original.content_type === 'iso' && chooseWay(sides, volume) === 'export'
+    ? `volume ${sayDisk(volume)} is an ISO image, which is not exported; detach it, and "muster volume import" its file`
+    : undefined;
+}
+
+function listUsers({ original }: PlannedVolume): readonly string[] {
+  return (original.used_by ?? []).flatMap((path) => {
+    const { pathname, searchParams } = new URL(path, 'https://old');
+    const [, name] = /^\/1\.0\/instances\/([^/]+)$/.exec(pathname) ?? [];
+    return name === undefined
+      ? []
+      : `${searchParams.get('project') ?? defaultProject}/${decodeURIComponent(name)}`;
+  });
+}
