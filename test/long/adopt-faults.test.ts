@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
 import { useAdopt } from '../support/old-hosts/adopt-prompt.ts';
 import { furnish } from '../support/old-hosts/furnish.ts';
 import { startOldDaemon, type OldDaemon } from '../support/old-hosts/old-daemon.ts';
@@ -95,6 +96,35 @@ describe('long: adoptions that are not the plain case', function () {
     assert((await runsThere('wide')) && (await runsThere('fleeting')));
   });
 
+  it('starts the original again after Ctrl-C in its shutdown', async () => {
+    await lxc('launch busybox slow');
+    await insideOld('slow', `sed -i '1i ::shutdown:/bin/sleep 8' /etc/inittab; kill -HUP 1`);
+    const [program, ...args] = wordsOf('take slow');
+    const child = spawn(program, args, { env: cluster().kubectlEnv, stdio: 'ignore' });
+    await eventually('its shutdown', 120_000, async () =>
+      assert.match(await lxc('operation list -f csv'), /Stopping instance,RUNNING/),
+    );
+    child.kill('SIGINT');
+    await once(child, 'exit');
+    assert(await runsThere('slow'));
+  });
+
+  it('tells apart snapshots whose files have the same sizes and times', async () => {
+    for (const name of ['aaaa', 'bbbb']) {
+      await insideOld('slow', `echo ${name} > /same; touch -t 202001010000 /same`);
+      await lxc(`snapshot slow ${name}`);
+    }
+    await adopt('take slow --force');
+    await muster('restore slow bbbb');
+    assert.equal(await inside('slow', 'cat /same'), 'bbbb');
+  });
+
+  it('does not bring back what was deleted here', async () => {
+    await muster('delete slow --force');
+    assert.match(await adopt('take slow'), /is gone here/);
+    assert(!(await cluster().list(instances)).some(({ metadata }) => metadata.name === 'slow'));
+  });
+
   it('starts the original again when the last pass fails', async () => {
     await insideOld(
       'wide',
@@ -103,6 +133,13 @@ describe('long: adoptions that are not the plain case', function () {
     await refused('take wide', /going back[^]*as it was/);
     assert(await runsThere('wide'));
     assert.doesNotMatch(await lxc('config show wide'), /muster|autostart/);
+  });
+
+  it('goes on without a size that the pool cannot keep, when it is told to', async () => {
+    await lxc('init busybox sized');
+    await lxc('config device override sized root size=1GiB');
+    await refused('take sized', /say --no-size/);
+    assert.match(await adopt('take sized --no-size'), /taken over/);
   });
 
   it('takes no name that is in use, and a stopped instance of a project as it is', async () => {
@@ -115,8 +152,8 @@ describe('long: adoptions that are not the plain case', function () {
       metadata: { name: 'till', namespace: 'shop' },
       spec: { image: 'none' },
     });
-    await refused('take Shop/till', /--map instance\/Shop\/till=NAME/);
-    await adopt('take Shop/till --map instance/Shop/till=old-till');
+    await refused('take Shop/till --grant-host-access', /--map instance\/Shop\/till=NAME/);
+    await adopt('take Shop/till --grant-host-access --map instance/Shop/till=old-till');
     assert.equal(
       (await cluster().get(instances, 'old-till', { namespace: 'shop' })).status?.state,
       'Stopped',

@@ -66,7 +66,10 @@ for (const kind of ['lxd', 'incus'] as const) {
         'storage volume snapshot fast My_Data first',
       ])
         await lxc(kind === 'incus' ? line.replace('snapshot', 'snapshot create') : line);
-      await insideOld('web', 'echo late > /srv/state');
+      await insideOld(
+        'web',
+        'echo late > /srv/state; mkdir -p /var/lib/cloud/data; echo known-id > /var/lib/cloud/data/instance-id',
+      );
       await insideOld('DB', 'echo late > /data/row');
     });
 
@@ -87,6 +90,7 @@ for (const kind of ['lxd', 'incus'] as const) {
     it('refuses to lose a setting unasked, and what is not there', async () => {
       await refused('take cache', /limits.kernel.nofile[^]*--accept-losses/);
       await refused('take db', /no instance "db" there, but: .*DB/);
+      await refused('take DB', /"nesting":true[^]*--grant-host-access/);
       await refused('take', /--all/);
       await refused('confirm web', /not taken over/);
       assert.deepEqual(await cluster().list(instances), []);
@@ -97,6 +101,10 @@ for (const kind of ['lxd', 'incus'] as const) {
       await assertSameCard('web');
       assert.equal(await inside('web', listFiles), seen.files);
       assert.equal(await inside('web', 'cat /srv/state; echo $COLOUR'), 'late\nblue');
+      assert.match(
+        await inside('web', 'cat /var/lib/cloud/seed/nocloud-net/meta-data'),
+        /instance-id: "known-id"/,
+      );
       await insideOld('cache', 'ping -c1 -W5 10.200.0.7');
       assert.equal(await stateOfOld('web'), 'STOPPED');
       assert.match((await old().tryClient('start', 'web')).stderr, /adopted-by-muster/);
@@ -121,7 +129,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       };
       await insideOld('DB', 'dd if=/dev/urandom of=/data/table bs=1M count=1 2>&-');
       const [before, sum] = [await usedBytes(), await insideOld('DB', 'md5sum /big /data/table')];
-      assert.match(await adopt('take DB'), /DB: taken over without copying/);
+      assert.match(await adopt('take DB --grant-host-access'), /DB: taken over without copying/);
       assert((await usedBytes()) - before < (bigMegabytes / 5) * 1024 ** 2);
       assert.equal(await inside('db', 'md5sum /big /data/table'), sum);
       assert.equal(await inside('db', 'cat /data/row; stat -c %u:%g /data/row'), 'late\n70:70');
@@ -138,6 +146,7 @@ for (const kind of ['lxd', 'incus'] as const) {
         'web',
         'touch -r /srv/state /time; echo last > /srv/state; touch -r /time /srv/state; rm /srv/odd/twin',
       );
+      await lxc('pause cache');
       await adopt('take --all --accept-losses');
       assert.equal(await inside('web', 'cat /srv/state; ls /srv/odd/twin 2>&- || true'), 'last');
       for (const [, name] of names) await assertSameCard(name);

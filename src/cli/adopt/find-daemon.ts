@@ -22,7 +22,9 @@ const usualDirectories = ['/var/snap/lxd/common/lxd', '/var/lib/lxd', '/var/lib/
 const socketName = 'unix.socket';
 
 export async function findAddress({ from, cert, key, serverCert }: SourceFlags): Promise<LxdAddress> {
-  if (from?.includes('://') !== true) return { socket: from ?? findSocket() };
+  if (from === undefined) return { socket: findSocket() };
+  if (!from.includes('://'))
+    return { socket: existsSync(join(from, socketName)) ? join(from, socketName) : from };
   const url = URL.parse(from);
   if (url?.protocol !== 'https:')
     throw new UsageError(`--from takes a socket, or an address such as https://host:8443`);

@@ -21,7 +21,7 @@ export function formatPlan(plan: Plan): string {
     ),
     ...section('Not taken over:', [...listLeft([...all, ...later]), ...plan.others]),
     ...section(
-      'Added to spec.hostAccess of the Cluster:',
+      'What --grant-host-access adds to spec.hostAccess of the Cluster:',
       grants.map((grant) => JSON.stringify(grant)),
     ),
     ...section('This has changed nothing. Next:', ['muster adopt take INSTANCE... | --all']),

@@ -39,6 +39,7 @@ export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge):
   }
   await resumeUsers(adoption);
   await deleteIfUnused(adoption, bridge.borrowed.object.metadata.name);
+  console.error('in DNS an instance is now NAME.NAMESPACE.DOMAIN, and NAME only within its namespace');
 }
 
 async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNetwork): Promise<void> {
@@ -56,6 +57,7 @@ async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNet
   });
   await putShared(adoption, [bridge.own]);
   const made = await clusterApi.get(networks, { name: to }, signal);
+  console.error('waiting until the members have seen that the subnet is free');
   if (made !== undefined) await waitUntilReady(adoption, networks, made);
   await replug(adoption, from, to);
 }

@@ -9,12 +9,15 @@ export interface Kept {
   readonly wasRunning?: boolean;
 }
 
+// Whoever may change an instance can write this key, also in a project that allows them little else.
+const changedKeys = /^(boot\.autostart|linux\.kernel_modules|raw\.qemu|ipv[46]\.[\w.]+)$/;
+
 export function readKept({ config }: Pick<Described, 'config'>): Kept | undefined {
   try {
     const kept: unknown = JSON.parse(config?.[keptKey] ?? '');
     if (!isRecord(kept) || !isRecord(kept['config'])) return undefined;
     const values = Object.entries(kept['config']).filter(
-      (entry): entry is [string, string] => typeof entry[1] === 'string',
+      (entry): entry is [string, string] => changedKeys.test(entry[0]) && typeof entry[1] === 'string',
     );
     return { config: Object.fromEntries(values), wasRunning: kept['wasRunning'] === true };
   } catch {

@@ -15,7 +15,8 @@ export type NameOf = (old: OldName) => string;
 
 /** As `--map` has it, and as what was adopted remembers it: `instance/web`, `instance/shop/web`. */
 export function formatOldName({ kind, name, project = defaultProject }: OldName): string {
-  return [kind, ...(project === defaultProject ? [] : [project]), name].join('/');
+  // The alias of an image may have slashes.
+  return [kind, ...(project === defaultProject && !name.includes('/') ? [] : [project]), name].join('/');
 }
 
 export function parseMapFlags(words: readonly string[]): ReadonlyMap<string, string> {
@@ -31,7 +32,9 @@ export function parseMapFlags(words: readonly string[]): ReadonlyMap<string, str
         throw new UsageError(
           `--map ${word}: "${name}" is not allowed as a name; "${mapName(kind, name)}" is`,
         );
-      return [old.replace(`${kind}/${defaultProject}/`, `${kind}/`), name];
+      const [, first = '', ...rest] = old.split('/');
+      const within = rest.length === 0 ? { name: first } : { project: first, name: rest.join('/') };
+      return [formatOldName({ kind, ...within }), name];
     }),
   );
 }

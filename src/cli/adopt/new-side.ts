@@ -78,6 +78,26 @@ export async function buildHeld(
   };
 }
 
+/** For what an earlier run has made with a size that its pool cannot keep. */
+export async function dropLimit(adoption: Adoption, disk: Disk, flags: PlaceFlags): Promise<Adopted> {
+  const { spec } = await buildHeld(adoption, disk, flags);
+  const sizes = 'pool' in spec ? { size: spec.size ?? null } : { devices: dropRootSize(spec.devices) };
+  return adoption.clusterApi.mergePatch(
+    resourceOf(disk),
+    disk.object.metadata,
+    { spec: sizes },
+    {},
+    adoption.signal,
+  );
+}
+
+function dropRootSize(devices: Instance['spec']['devices'] = {}): object {
+  const roots = Object.entries(devices).filter(([, { disk }]) => disk?.path === '/');
+  return Object.fromEntries(
+    roots.map(([name, { type, disk }]) => [name, { type, disk: { ...disk, size: disk?.size ?? null } }]),
+  );
+}
+
 /** Undefined: as planned. The disk of a machine has the size that it has, whatever its settings say. */
 async function findSize(
   adoption: Adoption,
@@ -105,16 +125,12 @@ async function findSize(
 export async function requireNoTwin(adoption: Adoption, instance: PlannedInstance): Promise<void> {
   if (readKept(instance.original) === undefined || (await findAdopted(adoption, instance)) !== undefined)
     return;
-  const { items } = await adoption.clusterApi.list(
-    instances,
-    { labelSelector: sourceLabel },
-    adoption.signal,
-  );
+  const { items } = await adoption.clusterApi.list(instances, {}, adoption.signal);
   const twin = items.find(({ metadata }) => metadata.annotations?.[oldIdAnnotation] === idOf(instance));
   if (twin === undefined) return;
   const { annotations, name, namespace = '' } = twin.metadata;
   throw new UsageError(
-    `${instance.original.name} has become ${namespace}/${name}, when it was ${annotations?.[oldNameAnnotation] ?? ''}; give it that name again`,
+    `${instance.original.name} has become ${namespace}/${name}, when it was ${annotations?.[oldNameAnnotation] ?? ''}; give it that name again, or say --map as you did`,
   );
 }
 

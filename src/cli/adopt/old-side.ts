@@ -1,4 +1,5 @@
 import { cloudInitIdAnnotation } from '../../api/adoption.ts';
+import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Described, LxdInstance, Values } from '../lxd/lxd-objects.ts';
 import { keptKey } from '../lxd/translate-config.ts';
@@ -42,7 +43,12 @@ export async function park(side: OldSide, instance: PlannedInstance, isForced: b
   const { api, lasting } = side;
   const found = await readOriginal(side, instance);
   await setConfig(side, instance, keepAndChange(found, { 'boot.autostart': 'false' }, !isStopped(found)));
-  if (!isStopped(found)) {
+  // That write has waited for a stop that was under way.
+  if (!isStopped(await readOriginal(side, instance))) {
+    // Frozen, it would not hear that it is to shut down.
+    if (found.status === 'Frozen')
+      await api.change('PUT', pathOf(instance, '/state'), { action: 'unfreeze' }, lasting);
+    console.error(`${found.name}: stopping the original`);
     const stop = { action: 'stop', timeout: shutdownSeconds, force: isForced };
     // Also after Ctrl-C: it would go on shutting down, and stay down.
     await api.change('PUT', pathOf(instance, '/state'), stop, lasting).catch((cause: unknown) => {
@@ -89,8 +95,16 @@ export async function keepServerId({ api, inventory, signal }: Adoption): Promis
     );
 }
 
-function setConfig({ api, signal }: OldSide, instance: PlannedInstance, config: Values): Promise<void> {
-  return api.change('PATCH', pathOf(instance), { config }, signal);
+/** A shutdown goes on when its run is killed, and for a while after it has failed. */
+async function setConfig({ api, signal }: OldSide, instance: PlannedInstance, config: Values): Promise<void> {
+  for (let seconds = 0; ; seconds += 1) {
+    try {
+      return await api.change('PATCH', pathOf(instance), { config }, signal);
+    } catch (error) {
+      if (!describeError(error).includes('is busy') || seconds > 2 * shutdownSeconds) throw error;
+    }
+    await systemClock.sleep(1_000, signal);
+  }
 }
 
 /** As an annotation; none where cloud-init has never run. It may know the id from a seed on the disk, or from the daemon. */

@@ -2,29 +2,16 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { namespaces } from '../../api/builtin.ts';
-import {
-  clusterGroups,
-  images,
-  instances,
-  members,
-  networkACLs,
-  networks,
-  profiles,
-  storagePools,
-  storageVolumes,
-} from '../../api/generated/resources.ts';
-import type { KubernetesObject } from '../../api/meta.ts';
-import type { Resource } from '../../api/resource.ts';
+import { members } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
 import { findAddress, findLocalDaemon, type LocalDaemon, type SourceFlags } from './find-daemon.ts';
 import { LxdApi } from './lxd-api.ts';
-import { oldNameAnnotation, sourceLabel } from './marks.ts';
 import { createNames, formatOldName, parseMapFlags, type NameOf } from './names.ts';
 import { planAdoption } from './plan-adoption.ts';
 import type { Plan } from './plan.ts';
 import { readInventory, type Inventory } from './read-inventory.ts';
+import { recallNames } from './recall-names.ts';
 
 export interface AdoptFlags extends SourceFlags {
   readonly map: readonly string[];
@@ -44,18 +31,6 @@ export interface Adoption extends ClusterConnection {
   readonly lasting: AbortSignal;
 }
 
-const madeKinds = [
-  clusterGroups,
-  images,
-  instances,
-  namespaces,
-  networkACLs,
-  networks,
-  profiles,
-  storagePools,
-  storageVolumes,
-] as readonly Resource<KubernetesObject>[]; // only their metadata is read
-
 export async function withAdoption(
   connection: ClusterConnection,
   flags: AdoptFlags,
@@ -71,7 +46,7 @@ export async function withAdoption(
     'socket' in address
       ? { daemon: await findLocalDaemon(address.socket, server.pid), member: await findOwnMember(connection) }
       : undefined;
-  const chosen = await chooseNames(connection, server.id, asked);
+  const chosen = await recallNames(connection, inventory, asked);
   if (here !== undefined) chosen.set(formatOldName({ kind: 'member', name: server.name }), here.member);
   const borrowsBridges = here !== undefined;
   const nameOf = createNames(inventory, chosen, borrowsBridges);
@@ -102,25 +77,6 @@ async function requireAlone(): Promise<AsyncDisposable> {
     throw new UsageError('another "muster adopt" is at work on this host; wait for it');
   });
   return server;
-}
-
-/** What was adopted keeps the name that it got, so `--map` is said once. */
-async function chooseNames(
-  { clusterApi, signal }: ClusterConnection,
-  source: string,
-  asked: ReadonlyMap<string, string>,
-): Promise<Map<string, string>> {
-  const chosen = new Map(asked);
-  for (const resource of madeKinds) {
-    const { items } = await clusterApi.list(resource, { labelSelector: `${sourceLabel}=${source}` }, signal);
-    for (const { annotations, name } of items.map(({ metadata }) => metadata)) {
-      const old = annotations?.[oldNameAnnotation] ?? '';
-      if ((asked.get(old) ?? name) !== name)
-        throw new UsageError(`--map: ${old} has become ${resource.kind} ${name} already`);
-      chosen.set(old, name);
-    }
-  }
-  return chosen;
 }
 
 async function findOwnMember({ clusterApi, signal }: ClusterConnection): Promise<string> {

@@ -187,6 +187,7 @@ function planInstance(
     project: project.name,
     pool: findRootPool(original.expanded_devices ?? {}),
     volumes: [...volumes],
+    allowedPaths: project.config?.['restricted.devices.disk.paths']?.match(/[^\s,]+/g) ?? [],
   };
 }
 

@@ -7,7 +7,7 @@ import type { PlannedInstance } from './plan.ts';
 export type HostGrant = NonNullable<ClusterSpec['hostAccess']>[number];
 
 /** What the Cluster has to allow this one instance, so that it has of its host what it had. Undefined: nothing. */
-export function planHostAccess({ object, needs }: PlannedInstance): HostGrant | undefined {
+export function planHostAccess({ object, needs, allowedPaths }: PlannedInstance): HostGrant | undefined {
   const own = needs
     .filter(({ resource }) => resource.kind === profiles.kind)
     .map((one) => one.object as Profile); // by its kind
@@ -17,7 +17,7 @@ export function planHostAccess({ object, needs }: PlannedInstance): HostGrant | 
   const all = [...devices.values()];
   const lists = {
     paths: all.flatMap(({ disk }) =>
-      disk?.source?.startsWith('/') === true ? disk.source.replace(/(?<=.)\/+$/, '') : [],
+      disk?.source?.startsWith('/') === true ? findBase(disk.source, allowedPaths) : [],
     ),
     nodes: all.flatMap(({ unixDevice }) => unixDevice?.source ?? []),
     addresses: all.flatMap(({ proxy }) =>
@@ -47,4 +47,13 @@ export function planHostAccess({ object, needs }: PlannedInstance): HostGrant | 
   return granted.length === 0
     ? undefined
     : { instances: [`${namespace}/${name}`], ...Object.fromEntries<unknown>(granted) };
+}
+
+/** A granted path is trusted, links and all. One that a tenant has chosen is not, so the folder is granted that it had to be in. */
+function findBase(source: string, allowedPaths: readonly string[]): string {
+  const [path = '', ...allowed] = [source, ...allowedPaths].map((one) => one.replace(/(?<=.)\/+$/, ''));
+  return (
+    (allowed.length === 0 ? path : (allowed.find((one) => `${path}/`.startsWith(`${one}/`)) ?? allowed[0])) ??
+    path
+  );
 }

@@ -46,6 +46,7 @@ export function planNetworks(planning: Planning): NetworkPlan {
       const spec = {
         type: 'host-bridge',
         parent: network.name,
+        namespaces: planning.inventory.projects.map(({ name }) => planning.nameOf({ kind: 'project', name })),
         description: `Until "muster adopt network ${network.name}".`,
       };
       const borrowed = planObject(planning, networks, own.old, {

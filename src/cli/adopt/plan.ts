@@ -28,6 +28,8 @@ interface PlannedDisk<T extends KubernetesObject, Original> extends Planned<T> {
 export type PlannedVolume = PlannedDisk<StorageVolume, LxdVolume>;
 export type PlannedInstance = PlannedDisk<Instance, LxdInstance> & {
   readonly volumes: readonly PlannedVolume[];
+  /** The folders of the host that its project is held to. */
+  readonly allowedPaths: readonly string[];
 };
 export type Disk = PlannedInstance | PlannedVolume;
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
 import { clusterGroups, clusters, members, storagePools } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { clusterName, defaultClusterGroup } from '../../api/names.ts';
+import { clusterName, defaultClusterGroup, defaultNamespace } from '../../api/names.ts';
 import { UsageError } from '../usage-error.ts';
 import { sourceLabel } from './marks.ts';
 import { formatOldName } from './names.ts';
@@ -30,6 +30,7 @@ export async function putShared(adoption: Adoption, planned: Iterable<Planned>):
     const isEarlier = stored.metadata.labels?.[sourceLabel] === inventory.server.id;
     const isMeant = isEarlier || usedAsFound.includes(resource.kind) || asked.has(formatOldName(one.old));
     if (!isMeant && !isDeepStrictEqual(specOf(stored), specOf(object))) throw nameTaken(one);
+    if (!isEarlier && object.metadata.name !== defaultNamespace) console.error(`uses ${what} as it is`);
   }
 }
 

@@ -15,8 +15,9 @@ import {
   waitUntilPrepared,
   waitUntilRunning,
   type PlaceFlags,
+  dropLimit,
 } from './new-side.ts';
-import { isStopped, park, readOriginal } from './old-side.ts';
+import { isStopped, park, readOriginal, unpark } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import type { Disk, PlannedInstance } from './plan.ts';
 import { keepSnapshot, listMissingSnapshots } from './snapshots.ts';
@@ -46,15 +47,21 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
     return;
   }
   const startMs = performance.now();
+  let isReleased = listDisks(rest).length < listDisks(group).length;
   try {
-    const isShared = await changeSides(adoption, rest, flags);
+    const { isShared, ran } = await stopAndCopy(adoption, rest, flags);
+    isReleased = true;
+    await release(adoption, rest, ran);
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
     console.error(
       `${sayGroup(group)}: taken over ${isShared ? 'without copying' : 'by a copy'}, after a stop of ${seconds} s`,
     );
   } catch (error) {
     console.error(`${sayGroup(group)}: ${describeError(error)}; going back`);
-    await giveBack({ ...adoption, signal: adoption.lasting }, group);
+    const lasting = { ...adoption, signal: adoption.lasting };
+    // The cluster may be what has failed, and is not needed while all of ours is held.
+    if (isReleased) await giveBack(lasting, group);
+    else for (const instance of group.instances) await unpark(lasting, instance);
     throw new Error(`${sayGroup(group)}: not taken over; the old side is as it was`);
   }
 }
@@ -78,7 +85,13 @@ async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Prom
       await buildHeld(adoption, disk, flags),
       adoption.signal,
     ));
-  await waitUntilPrepared(adoption, disk, made);
+  if (found !== undefined && flags.size === false) await dropLimit(adoption, disk, flags);
+  await waitUntilPrepared(adoption, disk, made).catch((error: unknown) => {
+    if (!describeError(error).includes('project quotas')) throw error;
+    throw new Error(
+      `${sayDisk(disk)} has a size, and its pool here has no quotas; say --no-size, or --map another pool`,
+    );
+  });
   if (stageOf(found) === 'undone') {
     const name = `undone-${Math.round(systemClock.now() / 1_000)}`;
     await keepSnapshot(adoption, disk, { name, description: 'As it was after "muster adopt undo".' });
@@ -97,7 +110,7 @@ async function bringSnapshots(adoption: Adoption, disk: Disk): Promise<void> {
   await (areReadable ? fillSnapshots : bringSnapshotsByExport)(adoption, disk, missing);
 }
 
-async function changeSides(adoption: Adoption, group: Group, { force = false }: TakeFlags): Promise<boolean> {
+async function stopAndCopy(adoption: Adoption, group: Group, { force = false }: TakeFlags) {
   const ran = new Set<PlannedInstance>();
   for (const instance of group.instances) if (await park(adoption, instance, force)) ran.add(instance);
   const before = await describeRest(adoption, group);
@@ -109,6 +122,10 @@ async function changeSides(adoption: Adoption, group: Group, { force = false }: 
   }
   if ((await describeRest(adoption, group)) !== before)
     throw new Error('somebody has started the original meanwhile');
+  return { isShared: shared.every(Boolean), ran };
+}
+
+async function release(adoption: Adoption, group: Group, ran: ReadonlySet<PlannedInstance>): Promise<void> {
   for (const volume of group.volumes) await setStage(adoption, volume, 'taken', { hold: null });
   const started = [];
   for (const instance of group.instances) {
@@ -116,7 +133,6 @@ async function changeSides(adoption: Adoption, group: Group, { force = false }: 
     if (ran.has(instance)) started.push(object);
   }
   for (const object of started) await waitUntilRunning(adoption, object, true);
-  return shared.every(Boolean);
 }
 
 /** Stays the same for as long as no original is started. */

@@ -16,6 +16,7 @@ import { findAdopted, requireNameFree, setStage, requireNoTwin } from '../adopt/
 import { keepServerId } from '../adopt/old-side.ts';
 import { withAdoption, type AdoptFlags, type Adoption } from '../adopt/open-adoption.ts';
 import { planAdoption, withNeeds } from '../adopt/plan-adoption.ts';
+import { planHostAccess } from '../adopt/plan-host-access.ts';
 import type { Disk, Planned } from '../adopt/plan.ts';
 import { grantHostAccess, joinGroups, putShared } from '../adopt/put-shared.ts';
 import { readInventory } from '../adopt/read-inventory.ts';
@@ -29,6 +30,7 @@ interface ChoiceFlags extends AdoptFlags {
 
 interface LossFlags {
   readonly acceptLosses?: boolean;
+  readonly grantHostAccess?: boolean;
 }
 
 const readMs = 600_000;
@@ -57,6 +59,7 @@ export function take(
       ...disks.flatMap(({ needs }) => needs),
     ]);
     requireAccepted([...needed, ...disks], flags);
+    requireGranted(groups, flags);
     // Of all, one that cannot be taken keeps no other from it.
     if (flags.all !== true) for (const group of groups) await requireTakeable(adoption, group);
     await keepServerId(adoption);
@@ -182,17 +185,39 @@ async function readStages(
 async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promise<readonly Group[]> {
   const untaken = [];
   for (const group of groups) {
-    if (listDisks(await findUntaken(adoption, group)).length > 0) untaken.push(group);
-    else console.error(`${sayGroup(group)}: taken over already`);
+    if (listDisks(await findUntaken(adoption, group)).length === 0)
+      console.error(`${sayGroup(group)}: taken over already`);
+    else if (await wasDeleted(adoption, group))
+      console.error(
+        `${sayGroup(group)}: was taken over, and is gone here; "muster adopt undo" frees the original, as old as it is`,
+      );
+    else untaken.push(group);
   }
   return untaken;
+}
+
+/** Ours is made before the original is stopped. */
+async function wasDeleted(adoption: Adoption, { instances }: Group): Promise<boolean> {
+  const parked = instances.filter(({ original }) => readKept(original) !== undefined);
+  for (const instance of parked) await requireNoTwin(adoption, instance);
+  return (await readStages(adoption, parked)).includes(undefined);
 }
 
 async function requireTakeable(adoption: Adoption, group: Group): Promise<void> {
   const obstacle = findObstacle(adoption, group);
   if (obstacle !== undefined) throw new UsageError(plainLine(obstacle));
-  for (const instance of group.instances) await requireNoTwin(adoption, instance);
   for (const disk of listDisks(group)) await requireNameFree(adoption, disk);
+}
+
+function requireGranted(groups: readonly Group[], { grantHostAccess: isGranted }: LossFlags): void {
+  const grants = groups.flatMap(({ instances }) => instances.flatMap((one) => planHostAccess(one) ?? []));
+  if (grants.length === 0 || isGranted === true) return;
+  console.error(
+    ['They have this of their host:', ...grants.map((grant) => `  ${plainLine(JSON.stringify(grant))}`)].join(
+      '\n',
+    ),
+  );
+  throw new UsageError('nothing was changed; --grant-host-access adds it to spec.hostAccess of the Cluster');
 }
 
 function requireAccepted(planned: Iterable<Planned>, { acceptLosses }: LossFlags): void {

@@ -1,10 +1,10 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { describeError } from '../../base/describe-error.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import type { Variables } from '../compose/interpolate.ts';
-import { translateCompose } from '../compose/translate-compose.ts';
+import { translateCompose, type Composition } from '../compose/translate-compose.ts';
 import { UsageError } from '../usage-error.ts';
 import { formatYaml, parseYaml } from '../yaml.ts';
 
@@ -24,8 +24,18 @@ export function printCompose(file: string, { storage }: { readonly storage: stri
     const { objects, notes } = translateCompose(parseYaml(readFileSync(file, 'utf8')), wishes);
     process.stdout.write(objects.map(formatYaml).join('---\n'));
     for (const note of notes) console.error(plainLine(note));
+    if (objects.some(needsHost))
+      console.error('Ports and folders work once spec.hostAccess of the Cluster allows them.');
+    const override = file.replace(/\.ya?ml$/, '.override$&');
+    if (override !== file && existsSync(override))
+      console.error(`${override} is not read; "docker compose config" makes one file of both`);
   } catch (error) {
     throw new UsageError(`${file}: ${describeError(error)}`);
   }
   return Promise.resolve();
+}
+
+function needsHost({ spec }: Composition['objects'][number]): boolean {
+  const devices = Object.values(('devices' in spec ? spec.devices : undefined) ?? {});
+  return devices.some(({ disk, proxy }) => proxy !== undefined || disk?.source?.startsWith('/') === true);
 }

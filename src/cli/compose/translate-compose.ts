@@ -76,6 +76,10 @@ function makeService(
     note('', 'is left out: it has no image');
     return [];
   }
+  if (fields['profiles'] !== undefined) {
+    note('', 'is left out: it runs only with a profile');
+    return [];
+  }
   const name = toName(
     toName(service)
       .replace(/^(?![a-z])/, 's-')

@@ -27,7 +27,8 @@ export const plainNaming: Naming = {
 const needless =
   /^(user\..*|size\.state=.*|gputype=physical|security\.(mac|ipv4|ipv6)_filtering=.*|[^=]*=)$/s;
 const ownDrives = ['agent:config', 'cloud-init:config'];
-const notOnBorrowed = ['security.acls', 'ipv4.routes', 'ipv6.routes'];
+const filters = ['security.ipv4_filtering', 'security.ipv6_filtering'];
+const notOnBorrowed = [...filters, 'security.acls', 'ipv4.routes', 'ipv6.routes'];
 
 export function translateDevices(
   devices: LxdDevices,
@@ -66,7 +67,15 @@ function translateOne(
   const spec = translateDevice({ type, ...served }, '') as InstanceDevice; // the API checks it
   if (spec.nic !== undefined && acls !== undefined)
     spec.nic.acls = acls.split(',').map((name) => naming.nameOf('acl', name.trim()));
-  return { spec, left: left.map(([key]) => key) };
+  const unfiltered = filters.filter((key) => lacking.includes(key) && device[key] === 'true');
+  return {
+    spec,
+    left: [...left.map(([key]) => key), ...unfiltered].map((key) =>
+      lacking.includes(key)
+        ? `${key} (not on the old bridge; it can be set after "muster adopt network")`
+        : key,
+    ),
+  };
 }
 
 function isServed(device: Values): boolean {

@@ -13,7 +13,10 @@ export function addAdoptCommands(program: Command): void {
     adopt
       .command(usage, { isDefault })
       .description(description)
-      .option('--from <socket|url>', 'its socket, or https://HOST:8443; by default the socket on this host')
+      .option(
+        '--from <socket|url>',
+        'its socket or its folder, or https://HOST:8443; by default the socket on this host',
+      )
       .option('--cert <file>', 'with an address: a client certificate that it trusts')
       .option('--key <file>', 'the key of that certificate')
       .option('--server-cert <file>', 'with an address: its own certificate')
@@ -33,6 +36,7 @@ export function addAdoptCommands(program: Command): void {
     .option('--all', 'all of this host, and the images, profiles and volumes that none uses')
     .option('--prepare', 'only copy, and stop nothing: a later run is short')
     .option('--accept-losses', lossesText)
+    .option('--grant-host-access', 'let them keep their folders, ports, devices and privileges of the host')
     .option('--no-snapshots', 'leave the snapshots with the originals')
     .option('--force', 'kill the originals instead of shutting them down')
     .option('--target <member>', 'with an address: the member that gets them')

@@ -65,7 +65,7 @@ export function describeWait({ clock, restarts }: PlanDeps, { observed, plan, re
     case 'BackingOff': {
       const restart = noteExit({ clock, restarts }, observed);
       const until = formatTimestamp(restart?.notBeforeMs ?? clock.now());
-      return `ended by itself ${restart?.exits ?? 1} times soon after its start; it is started again at ${until}`;
+      return `ended by itself ${restart?.exits ?? 1} times soon after its start, and its log may say why; it is started again at ${until}`;
     }
     case 'Stopping':
       return `was asked to ${observed?.spec?.keepsMemory === true ? 'save its memory' : 'shut down'}; killed after ${stopGraceOf(resolution) / 1_000} s`;

@@ -97,11 +97,17 @@ async function fillFiles(deps: FillDeps, work: Work, signal: AbortSignal): Promi
   const forgetIndex = (): Promise<string> =>
     files.run('rm', ['-f', '--', join(draft.folder, indexFile)], signal);
   await requireUsualIds(deps, filling, signal);
-  // Snapshots are compared by sizes and times alone, so that ours share what theirs have in common.
+  // Snapshots are compared by their content, and what is the same stays untouched, so that ours share what theirs have in common.
   if (filling.pass === 'snapshot') await forgetIndex();
   else await markChanged(sessions, { draft, source, isChanging }, signal);
   const isShared = await share(deps, work, shareFilesScript, signal);
-  const call = { kind: 'files', snapshot: undefined, isChanging, isInPlace: false } as const;
+  const call = {
+    kind: 'files',
+    snapshot: undefined,
+    isChanging,
+    isInPlace: false,
+    isCompared: filling.pass === 'snapshot',
+  } as const;
   await pullFiles(sessions, { draft, source }, call, signal);
   if (filling.pass === 'last') await forgetIndex();
   return isShared;

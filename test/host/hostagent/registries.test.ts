@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -200,6 +201,34 @@ describe('host: images of a registry', () => {
       await assert.rejects(bring('escape'), /unpacking .*escape/);
       assert.deepEqual(readdirSync(open), ['file']);
       assert.equal(readFileSync(join(open, 'file'), 'utf8'), 'of the host');
+    });
+
+    it('passes on an answer that no server of ours would write', async () => {
+      const digest = `sha256:${createHash('sha256').update('{}').digest('hex')}`;
+      const mediaType = 'application/vnd.oci.image.manifest.v1+json';
+      const config = { mediaType: 'application/vnd.oci.image.config.v1+json', digest, size: 2 };
+      const seen = { own: false };
+      // By this name it is not the loopback, for which skopeo asks no proxy.
+      const from = { ...registry, url: registry.url.replace('127.0.0.1', '0.0.0.0') };
+      registry.intervene = ({ url = '', socket }, response) => {
+        const manifest = {
+          schemaVersion: 2,
+          mediaType,
+          config: { ...config, urls: [`${from.url}/own`] },
+          layers: [],
+        };
+        if (url.includes('/manifests/'))
+          return Boolean(
+            response.writeHead(200, { 'content-type': mediaType }).end(JSON.stringify(manifest)),
+          );
+        seen.own ||= url === '/own';
+        return (
+          url === '/own' &&
+          Boolean(socket.end('HTTP/1.1 200 OK\r\nTrailer: x\r\nContent-Length: 2\r\n\r\n{}'))
+        );
+      };
+      await assert.rejects(bring('odd', { from }), /odd:latest/);
+      assert(seen.own);
     });
 
     it('refuses a layer that is not what its digest says', async () => {

@@ -6,7 +6,9 @@ import { createNames, parseMapFlags } from '../../../src/cli/adopt/names.ts';
 import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
 import { planHostAccess } from '../../../src/cli/adopt/plan-host-access.ts';
 import type { Inventory, OldProject } from '../../../src/cli/adopt/read-inventory.ts';
+import { recallNames } from '../../../src/cli/adopt/recall-names.ts';
 import type { LxdDevices, LxdInstance } from '../../../src/cli/lxd/lxd-objects.ts';
+import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 
 const server = { product: 'lxd', id: 'abc', name: 'n1', pid: 1, isClustered: true };
 const bridge = {
@@ -119,6 +121,33 @@ describe('cli: planning an adoption', () => {
     ]);
   });
 
+  it('believes a tenant of the old side in nothing that it could not set there', () => {
+    const config = { 'user.muster.kept': JSON.stringify({ config: { 'security.privileged': 'true' } }) };
+    const own = { ...instance('a', { src: { type: 'disk', source: '/share/link', path: '/src' } }), config };
+    const { instances } = plan({
+      config: { 'restricted.devices.disk.paths': '/home, /share/' },
+      instances: [own],
+    });
+    assert.deepEqual(instances.map(planHostAccess), [{ instances: ['default/a'], paths: ['/share'] }]);
+  });
+
+  it('believes the marks of a tenant only for its own kind and namespace', async () => {
+    const marked = (name: string, namespace: string, old: string) => ({
+      metadata: { name, namespace, annotations: { 'muster.dev/old-name': old } },
+    });
+    const stored: Record<string, object[]> = {
+      Profile: [marked('eve', 'eve', 'project/bank'), marked('zzz', 'bank', 'instance/bank/db')],
+      Instance: [marked('mine', 'eve', 'instance/bank/db'), marked('front', 'bank', 'instance/bank/web')],
+    };
+    const list = ({ kind }: { kind: string }) => Promise.resolve({ items: stored[kind] ?? [] });
+    const connection = { clusterApi: { list } as unknown as ClusterApi, signal: AbortSignal.abort() }; // it only lists
+    const inventory = { server, pools: [], groups: [], others: [], projects: [] };
+    assert.deepEqual(
+      [...(await recallNames(connection, inventory, new Map()))],
+      [['instance/bank/web', 'front']],
+    );
+  });
+
   it('knows where the files lie', () => {
     const { instances, volumes } = plan({
       name: 'shop',
@@ -162,8 +191,11 @@ describe('cli: planning an adoption', () => {
       ...config,
       ...keepAndChange({ config }, changes),
     });
-    const config = change(change({ a: '1' }, { a: '2' }), { a: '3', b: '4' });
-    assert.deepEqual(configAsItWas({ config }), { a: '1' });
+    const config = change(change({ 'raw.qemu': '1' }, { 'raw.qemu': '2' }), {
+      'raw.qemu': '3',
+      'boot.autostart': 'false',
+    });
+    assert.deepEqual(configAsItWas({ config }), { 'raw.qemu': '1' });
   });
 
   for (const [word, why] of [

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { chown, open } from 'node:fs/promises';
-import { createServer as createProxy, request, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createProxy, type IncomingMessage } from 'node:http';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { HostError } from '../../exec/host-error.ts';
@@ -58,7 +58,10 @@ export async function openGate({ folder, user, registry, named }: GateOrder): Pr
     far.once('error', note).once('connect', () => far.off('error', note));
     return keep(far).on('data', (chunk: Buffer) => (seen.bytes += chunk.length));
   };
-  const proxy = createProxy((asked, answer) => relay(asked, answer, dial(URL.parse(asked.url ?? ''))));
+  const proxy = createProxy((asked) => {
+    const url = URL.parse(asked.url ?? '');
+    relay(asked, url, dial(url));
+  });
   proxy.on('connect', ({ url = '' }: IncomingMessage, near: Duplex) => {
     join(near, dial(URL.parse(`https://${url}`)), 'HTTP/1.1 200 OK\r\n\r\n');
   });
@@ -109,22 +112,16 @@ function join(near: Duplex, far: Socket | undefined, greeting: string): void {
   near.once('close', () => far.destroy());
 }
 
-/** What is not encrypted comes as a request with the whole url. */
+/** What is not encrypted comes as a request with the whole url. The answer is anybody's, and passes as bytes that are never parsed here. */
 function relay(
-  { url = '', method, headers }: IncomingMessage,
-  answer: ServerResponse,
+  { method = '', headersDistinct, socket }: IncomingMessage,
+  url: URL | null,
   far: Socket | undefined,
 ): void {
-  if (far === undefined) return void answer.destroy();
-  answer.once('close', () => far.destroy());
-  try {
-    const asked = request(url, { method, headers, createConnection: () => far }, (got) => {
-      answer.statusCode = Math.max(200, got.statusCode ?? 0);
-      for (const [name, values] of Object.entries(got.headersDistinct)) answer.setHeader(name, values ?? []);
-      got.on('error', () => answer.destroy()).pipe(answer);
-    });
-    asked.on('error', () => answer.destroy()).end();
-  } catch {
-    answer.destroy(); // no url of http
-  }
+  if (url === null || far === undefined) return void socket.destroy();
+  const headers = Object.entries({ ...headersDistinct, connection: ['close'] });
+  const lines = headers.flatMap(([name, values]) => values.map((value) => `${name}: ${value}\r\n`));
+  far.write(`${method} ${url.pathname}${url.search} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1');
+  far.once('close', () => socket.end()).pipe(socket);
+  socket.once('close', () => far.destroy());
 }

@@ -42,7 +42,8 @@ void borrow(const char *pid, const char *folder)
 	int tree;
 	/* The kernel copies only mounts of the namespace that one is in. */
 	enter(open_view(pid));
-	tree = syscall(SYS_open_tree, AT_FDCWD, folder, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	/* An image can make a link of rootfs. That is not followed, and cannot be mounted on a folder. */
+	tree = syscall(SYS_open_tree, AT_FDCWD, folder, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_SYMLINK_NOFOLLOW);
 	if (tree < 0)
 		fail("opening", folder);
 	enter(own);

@@ -1,0 +1,62 @@
+import { namespaces } from '../../api/builtin.ts';
+import {
+  clusterGroups,
+  images,
+  instances,
+  networkACLs,
+  networks,
+  profiles,
+  storagePools,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Resource } from '../../api/resource.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import type { NamedKind } from '../lxd/map-name.ts';
+import { UsageError } from '../usage-error.ts';
+import { oldNameAnnotation, sourceLabel } from './marks.ts';
+import { createNames } from './names.ts';
+import { defaultProject, type Inventory } from './read-inventory.ts';
+
+/** Projects first: the others are believed only in the namespace of theirs. */
+const madeKinds = [
+  ['project', namespaces],
+  ['group', clusterGroups],
+  ['pool', storagePools],
+  ['network', networks],
+  ['acl', networkACLs],
+  ['image', images],
+  ['instance', instances],
+  ['profile', profiles],
+  ['volume', storageVolumes],
+] as readonly (readonly [NamedKind, Resource<KubernetesObject>])[]; // only their metadata is read
+
+/** What was adopted keeps the name that it got, so `--map` is said once. Any tenant can put our marks on objects of its own. */
+export async function recallNames(
+  { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  inventory: Inventory,
+  asked: ReadonlyMap<string, string>,
+): Promise<Map<string, string>> {
+  const chosen = new Map(asked);
+  const nameOf = createNames(inventory, chosen, false);
+  for (const [kind, resource] of madeKinds) {
+    const { items } = await clusterApi.list(
+      resource,
+      { labelSelector: `${sourceLabel}=${inventory.server.id}` },
+      signal,
+    );
+    for (const { annotations, name, namespace } of items.map(({ metadata }) => metadata)) {
+      const old = annotations?.[oldNameAnnotation] ?? '';
+      const [said, first = '', second] = old.split('/');
+      const project = second === undefined ? defaultProject : first;
+      const isAtHome = namespace === undefined || namespace === nameOf({ kind: 'project', name: project });
+      if (said !== kind || !isAtHome) continue;
+      if ((chosen.get(old) ?? name) !== name)
+        throw new UsageError(
+          `${old} has become ${resource.kind} ${name}, and cannot be ${chosen.get(old) ?? ''} too`,
+        );
+      chosen.set(old, name);
+    }
+  }
+  return chosen;
+}
