@@ -25,7 +25,7 @@ export async function removeDebianTree(tree: string): Promise<void> {
 
 export async function ensureIncusTree(): Promise<void> {
   const helpers = ['btrfs-progs', 'dnsmasq-base', 'nftables', 'iproute2'];
-  const compressors = ['xz-utils', 'zstd', 'bzip2', 'squashfs-tools-ng'];
+  const compressors = ['xz-utils', 'zstd', 'bzip2', 'e2fsprogs', 'squashfs-tools-ng'];
   await ensureTree(incusTree, 'trixie', ['incus-base', ...helpers, ...compressors]);
 }
 

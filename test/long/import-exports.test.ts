@@ -111,8 +111,8 @@ describe('long: what LXD and Incus export', function () {
           );
           await assertWhole('web');
           await muster('delete web --force');
-          await sh(`mkdir -p torn; tar -xf streams -C torn; truncate -s 9000 torn/backup/container.bin
-            tar -cf streams -C torn --transform=s,^./,, backup/index.yaml $(cd torn; find backup -type f ! -name index.yaml); rm -r torn`);
+          await sh(`mkdir parts; tar -xf streams -C parts; truncate -s 9000 parts/backup/container.bin
+            tar -cf streams -C parts --transform=s,^./,, backup/index.yaml $(cd parts; find backup -type f ! -name index.yaml); rm -r parts`);
           assert.match((await attempt('import ~/streams', '', env)).stderr, /cannot import .*ERROR/);
         });
       });

@@ -71,7 +71,7 @@ describe('long: importing dumps, root file systems and disks', function () {
 
   it('leaves nothing where the member fails', async () => {
     await sh('tar -cf alien.tar --owner=4000000000 -C root bin');
-    await fails('import ~/alien.tar', /muster: alien: .*; nothing of it is left/);
+    await fails('import ~/alien.tar', /muster: alien: .*; nothing of it is left/s);
   });
 
   describe('disks', () => {

@@ -1,3 +1,4 @@
+import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
   instances,
@@ -7,8 +8,9 @@ import {
   storageVolumes,
 } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
-import { judgeProgress } from '../../api/instance-progress.ts';
+import { judgeProgress, type Progress } from '../../api/instance-progress.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { readyCondition } from '../../api/report-condition.ts';
 import type { Resource } from '../../api/resource.ts';
 import { nameSnapshot } from '../../api/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
@@ -82,7 +84,7 @@ export async function importAnyInstance(
         { ...wanted, spec: { ...wanted.spec, image } },
         own.signal,
       );
-      return waitForInstance(own, created, { judge: judgeProgress, done: 'is made' });
+      return waitForInstance(own, created, { judge: judgeMaking, done: 'is made' });
     });
     if (made === undefined) throw new Error(`${name} was deleted meanwhile`);
     await bringSnapshots(
@@ -93,6 +95,13 @@ export async function importAnyInstance(
     );
   });
   console.error(`${name} is here with ${snapshots.length} snapshots; "muster start ${name}" starts it`);
+}
+
+/** A member tries for ever to unpack what it cannot. */
+function judgeMaking(instance: Instance): Progress {
+  const progress = judgeProgress(instance);
+  const hasFailed = findCondition(instance.status, readyCondition)?.reason === 'Failed';
+  return progress.kind === 'waiting' && hasFailed ? { ...progress, isStalled: true } : progress;
 }
 
 /** Whatever the cluster would refuse, it refuses before the file is read. */
