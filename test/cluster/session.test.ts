@@ -33,7 +33,10 @@ const session: readonly Typed[] = [
   { line: 'launch ours:small/amd64 near --target n1 --no-profiles -s local', prints: /near runs on n1\n$/ },
   { line: 'exec far -- cat /etc/passwd', prints: /^root:/ },
   { line: 'delete -f far near', prints: /^$/ },
-  { line: 'remote list', prints: /^NAME .*\ndocker +https:.* oci .*\nimages +https:.*\nours +http:.*\nubuntu / },
+  {
+    line: 'remote list',
+    prints: /^NAME .*\ndocker +https:.* oci .*\nimages +https:.*\nours +http:.*\nubuntu /,
+  },
   { line: 'image list ours: bare', prints: /^ALIAS .*\nbare +[0-9a-f]{12} +Busybox 1 default +amd64 .*\n$/ },
   { line: 'image copy ours:bare bare', prints: /image "bare" is here\n$/ },
   { line: 'image alias create naked bare', prints: /^$/ },

@@ -60,7 +60,8 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
     it(`takes host ${number} over, while the instances of the others and both APIs answer`, async () => {
       const over = new AbortController();
       const watching = (async () => {
-        for (; !over.signal.aborted; await delay(300)) {
+        while (!over.signal.aborted) {
+          await delay(300);
           for (const other of numbers.filter((one) => one !== number))
             assert.equal(await readPage(other), `page ${other}`);
           assert.equal((await on(3).lxc('list -c n -f csv')).split('\n').length, 3);

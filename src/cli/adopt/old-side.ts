@@ -99,7 +99,8 @@ export async function keepServerId({ api, inventory, signal }: Adoption): Promis
 async function setConfig({ api, signal }: OldSide, instance: PlannedInstance, config: Values): Promise<void> {
   for (let seconds = 0; ; seconds += 1) {
     try {
-      return await api.change('PATCH', pathOf(instance), { config }, signal);
+      await api.change('PATCH', pathOf(instance), { config }, signal);
+      return;
     } catch (error) {
       if (!describeError(error).includes('is busy') || seconds > 2 * shutdownSeconds) throw error;
     }

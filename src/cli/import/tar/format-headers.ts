@@ -64,7 +64,10 @@ function endHeader(header: Buffer): Buffer {
 
 /** Not as a record: GNU tar 1.34 would take that for the length of a sparse file with its holes. */
 function writeSize(header: Buffer, sizeBytes: number): void {
-  if (sizeBytes < 8 ** 11) return writeOctal(header, sizeBytes, 124, 11);
+  if (sizeBytes < 8 ** 11) {
+    writeOctal(header, sizeBytes, 124, 11);
+    return;
+  }
   header.writeUInt8(0x80, 124);
   header.writeBigUInt64BE(BigInt(sizeBytes), 128);
 }

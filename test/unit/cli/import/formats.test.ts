@@ -72,7 +72,11 @@ describe('the index of an export of LXD or Incus', () => {
   it('has ACLs that LXD writes as attributes under the key of their text', () => {
     const acl = '\x02\0\0\0\x02\0\x04\0,\0\0\0';
     const entry = { ...describeFile('a', 0, []), records: new Map([['SCHILY.acl.access', acl]]) };
-    const { records } = withAclsAsAttributes(entry, () => undefined, assert.fail);
+    const { records } = withAclsAsAttributes(
+      entry,
+      () => undefined,
+      (line) => assert.fail(line),
+    );
     assert.deepEqual([...records], [['SCHILY.xattr.system.posix_acl_access', acl]]);
   });
 
