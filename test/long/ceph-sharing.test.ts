@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { readdir, readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { nameDraft } from '../../src/hostagent/storage/mounted/disk-names.ts';
 import { useCephHosts } from '../support/ceph-hosts.ts';
 import { describeCapsInOsdPool } from '../support/ceph-users.ts';
 import { CutCommands } from '../support/cut-commands.ts';
@@ -33,6 +35,25 @@ describe('long: sharing a Ceph', () => {
       await on().apply({ action: 'createPool' }, create);
     });
     after(() => Promise.all([on('m1'), on('m2')].map((one) => one.apply({ action: 'closePool' }))));
+
+    it('is made although a tool that was lost still watches its draft', async () => {
+      const other = 'default_other_1';
+      const draft = nameDraft(on().pool, other);
+      await rbd(`create ${draft} --size 8M`);
+      const place = ['--pool', 'both', '--namespace', `muster-${on().pool.uid}`];
+      const watcher = spawn('rbd', ['--conf', open().ceph.configFile, 'watch', draft, ...place]);
+      try {
+        await eventually('a watcher', 30_000, async () =>
+          assert.match(await rbd(`status ${draft}`), /watcher=/),
+        );
+        await on().apply(
+          { ...create, volume: { ...create.volume, name: other } },
+          { ...remove, name: other },
+        );
+      } finally {
+        watcher.kill('SIGKILL');
+      }
+    }).timeout(240_000);
 
     it('goes to one of two who attach it at once', async () => {
       const results = await Promise.allSettled([on('m1').apply(attach), on('m2').apply(attach)]);

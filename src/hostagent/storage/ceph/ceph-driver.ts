@@ -4,14 +4,14 @@ import { tagReceiver } from '../../transfer/volume-transfer.ts';
 import type { BlockDevices, Disk, DiskListing, PoolStep } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
-import { nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
+import { nameDraft, nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
 import { doomedPrefix, draftPrefix } from '../tree-entries.ts';
 import { createCephTools, type CephTools } from './ceph-tools.ts';
 import { createPool, deletePool, listImages } from './osd-pool.ts';
 import { measurePool } from './measure-pool.ts';
 import { cloneImage, createImage, describeDisk, removeImage, renameImage } from './rbd-images.ts';
-import { vacate } from './rbd-lock.ts';
+import { evictClients, vacate } from './rbd-lock.ts';
 import { RbdMappings } from './rbd-mappings.ts';
 
 interface CephDriverDeps extends Omit<MountedTools, 'fileSystems'> {
@@ -90,7 +90,15 @@ async function rename(work: RbdWork, disk: Disk, image: string): Promise<void> {
 
 async function remove(work: RbdWork, disk: Disk): Promise<void> {
   // Nobody takes it for whole, and it may be too unfinished to be renamed.
-  if (disk.name.startsWith(draftPrefix)) return removeImage(work, disk.id);
+  if (disk.name.startsWith(draftPrefix)) {
+    return removeImage(work, disk.id).catch(async (error: unknown) => {
+      // Ceph may never forget it by itself (its bug 58120), and nothing of the volume can be made while this name is taken.
+      if (!isHostError(error, 'Busy') || disk.name !== nameDraft(work.pool, subjectOf(disk.name)))
+        throw error;
+      await evictClients(work, disk);
+      await removeImage(work, disk.id);
+    });
+  }
   const doomed = doomedPrefixOf(work.pool) + randomUUID();
   work.beingRemoved.add(doomed);
   try {

@@ -75,6 +75,12 @@ async function isForsaken(tools: CephTools, disk: Disk, { cookie }: Holder): Pro
   return !(await listClients(tools, disk)).some((client) => cookie.split(' ').includes(client));
 }
 
+/** Of a disk that nobody but this host opens, and this host has closed: who has it open is a tool that was killed. */
+export async function evictClients(tools: CephTools, disk: Disk): Promise<void> {
+  for (const address of await listClients(tools, disk))
+    await tools.ceph(['osd', 'blocklist', 'add', address, `${hourSeconds}`]);
+}
+
 async function listClients({ rbd }: CephTools, disk: Disk): Promise<readonly string[]> {
   const { watchers } = await askJson<{ watchers: { address: string }[] }>(rbd, ['status', disk.id]);
   return watchers.map(({ address }) => address);
