@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
-import { clusterGroups, clusters, members, storagePools } from '../../api/generated/resources.ts';
+import { clusterGroups, clusters, members, storagePools, networks } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName, defaultClusterGroup, defaultNamespace } from '../../api/names.ts';
 import { UsageError } from '../usage-error.ts';
@@ -59,6 +59,26 @@ export async function grantHostAccess(
   };
   await clusterApi.mergePatch(clusters, { name: clusterName }, patch, {}, signal);
   console.error(`added to spec.hostAccess of the Cluster: ${JSON.stringify(grant)}`);
+}
+
+/** An old bridge is open only to what came from there, and a project may be newer than its Network. */
+export async function admitToBridges(
+  { clusterApi, plan, signal }: Adoption,
+  { needs, object }: PlannedInstance,
+): Promise<void> {
+  const { namespace = defaultNamespace } = object.metadata;
+  for (const { borrowed } of plan.bridges.filter((bridge) => needs.includes(bridge.borrowed))) {
+    const { name } = borrowed.object.metadata;
+    const admitted = (await clusterApi.get(networks, { name }, signal))?.spec.namespaces;
+    if (admitted?.includes(namespace) === false)
+      await clusterApi.mergePatch(
+        networks,
+        { name },
+        { spec: { namespaces: [...admitted, namespace] } },
+        {},
+        signal,
+      );
+  }
 }
 
 /** This host's member joins the groups that the old one is in. */

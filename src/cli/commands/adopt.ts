@@ -18,7 +18,7 @@ import { withAdoption, type AdoptFlags, type Adoption } from '../adopt/open-adop
 import { planAdoption, withNeeds } from '../adopt/plan-adoption.ts';
 import { planHostAccess } from '../adopt/plan-host-access.ts';
 import type { Disk, Planned } from '../adopt/plan.ts';
-import { grantHostAccess, joinGroups, putShared } from '../adopt/put-shared.ts';
+import { admitToBridges, grantHostAccess, joinGroups, putShared } from '../adopt/put-shared.ts';
 import { readInventory } from '../adopt/read-inventory.ts';
 import { findUntaken, takeGroup, type TakeFlags } from '../adopt/take-group.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
@@ -69,6 +69,7 @@ export function take(
       ...groups.map((group) => async () => {
         await requireTakeable(adoption, group);
         for (const instance of group.instances) await grantHostAccess(adoption, instance);
+        for (const instance of group.instances) await admitToBridges(adoption, instance);
         await takeGroup(adoption, group, { ...flags, member });
       }),
       ...(flags.all === true ? plan.images : []).map((image) => () => bringImage(adoption, image)),
