@@ -19,7 +19,7 @@ export type OpenReceiver = (signal: AbortSignal) => Promise<Receiver>;
 interface Scripts {
   readonly packageName: string;
   readonly open: string;
-  /** Leaves the tree in /mnt/tree-$1. */
+  /** Leaves the tree in /media/tree-$1. */
   readonly receive: string;
 }
 
@@ -30,20 +30,20 @@ export const openBtrfs = openReceiver({
   packageName: 'btrfs-progs',
   open: `
     mkfs.btrfs --quiet --nodiscard --metadata single "$1" >/dev/null
-    mount -t btrfs -o loop,${harmless} "$1" /mnt`,
+    mount -t btrfs -o loop,${harmless} "$1" /media`,
   receive: `
-    btrfs --quiet receive --chroot /mnt
-    new=$(find /mnt -mindepth 1 -maxdepth 1 -type d ! -name 'tree-*')
-    mv -T "$new" "/mnt/tree-$1"`,
+    btrfs --quiet receive --chroot /media
+    new=$(find /media -mindepth 1 -maxdepth 1 -type d ! -name 'tree-*')
+    mv -T "$new" "/media/tree-$1"`,
 });
 
 // Whatever properties a stream brings, nothing of it is mounted or shared on this host.
 const zfs = {
   packageName: 'zfsutils-linux',
   open: `
-    zpool create -R /mnt/root -m none -O acltype=posixacl -O volmode=none "$0" "$1"
-    trap 'umount -R /mnt || :; zpool destroy -f "$0" || { sleep 3; zpool destroy -f "$0"; }' EXIT
-    mount -t tmpfs -o ${harmless} scratch /mnt`,
+    zpool create -R /media/root -m none -O acltype=posixacl -O volmode=none "$0" "$1"
+    trap 'umount -R /media || :; zpool destroy -f "$0" || { sleep 3; zpool destroy -f "$0"; }' EXIT
+    mount -t tmpfs -o ${harmless} scratch /media`,
 };
 
 const requireZfsType = (type: string): string => `
@@ -57,10 +57,10 @@ export const openZfsDatasets = openReceiver({
   receive: `
     zfs receive -u -F -x mountpoint -x sharenfs -x sharesmb "$0/disk"
     ${requireZfsType('filesystem')}
-    mkdir "/mnt/tree-$1"
+    mkdir "/media/tree-$1"
     newest=$(zfs list -H -t snapshot -o name -s createtxg "$0/disk" | tail -n 1)
-    mount -t zfs -o ro,${harmless} "$newest" "/mnt/tree-$1"
-    trap 'umount "/mnt/tree-$1"' EXIT`,
+    mount -t zfs -o ro,${harmless} "$newest" "/media/tree-$1"
+    trap 'umount "/media/tree-$1"' EXIT`,
 });
 
 // With volmode=dev the kernel does not look for partitions. The device comes a moment later, and udev need not be there.
@@ -76,17 +76,17 @@ export const openZfsVolumes = openReceiver({
       [ "$try" != 100 ] || { echo 'its ZFS volume has got no device'; exit 1; }
       sleep 0.2
     done
-    mkdir "/mnt/tree-$1"
+    mkdir "/media/tree-$1"
     zfs create -o mountpoint=legacy "$0/plain"
-    mount -t zfs -o ${harmless} "$0/plain" "/mnt/tree-$1"
-    trap 'umount "/mnt/tree-$1"; zfs destroy "$0/plain"' EXIT
-    dd if="$device" of="/mnt/tree-$1/${diskFile}" bs=1M iflag=direct conv=sparse status=none`,
+    mount -t zfs -o ${harmless} "$0/plain" "/media/tree-$1"
+    trap 'umount "/media/tree-$1"; zfs destroy "$0/plain"' EXIT
+    dd if="$device" of="/media/tree-$1/${diskFile}" bs=1M iflag=direct conv=sparse status=none`,
 });
 
 // A link in the place of the tree would have the files of this host packed.
 const pack = `
-  [ ! -L "/mnt/tree-$1" ] || { echo 'its stream has made a link of its root' >&2; exit 1; }
-  tar --create --file=- --numeric-owner --sparse --xattrs --xattrs-include='*' -C "/mnt/tree-$1" .`;
+  [ ! -L "/media/tree-$1" ] || { echo 'its stream has made a link of its root' >&2; exit 1; }
+  tar --create --file=- --numeric-owner --sparse --xattrs --xattrs-include='*' -C "/media/tree-$1" .`;
 
 function openReceiver({ packageName, open, receive }: Scripts): OpenReceiver {
   return async (signal) => {
