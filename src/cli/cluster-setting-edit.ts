@@ -1,7 +1,7 @@
 import { acmeSettings } from '../api/acme.ts';
 import { clusterSettings } from '../api/defaults.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
-import { clusterKeys, setByPath } from './init/key-tables.ts';
+import { clusterKeys, setByPath } from './lxd/key-tables.ts';
 import { nameKnown } from './name-known.ts';
 import { UsageError } from './usage-error.ts';
 

@@ -1,5 +1,5 @@
 import type { Network } from '../../api/generated/network.ts';
-import { list, networkKeys, readKey, setByPath } from '../init/key-tables.ts';
+import { list, networkKeys, readKey, setByPath } from '../lxd/key-tables.ts';
 import { nameKnown } from '../name-known.ts';
 import { UsageError } from '../usage-error.ts';
 

@@ -1,5 +1,5 @@
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { flag, readKey, setByPath, snapshotKeys, text } from '../init/key-tables.ts';
+import { flag, readKey, setByPath, snapshotKeys, text } from '../lxd/key-tables.ts';
 import { readKeyValues } from '../key-values.ts';
 import { nameKnown } from '../name-known.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,7 +1,7 @@
 import { explainConfig, instanceConfigPrefixes } from '../../api/config-keys.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { isRecord } from '../../base/is-record.ts';
-import { setByPath } from '../init/key-tables.ts';
+import { setByPath } from '../lxd/key-tables.ts';
 import {
   publishForm,
   readMount,

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Network } from '../../api/generated/network.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { UsageError } from '../usage-error.ts';
-import { integer } from './key-tables.ts';
+import { integer } from '../lxd/key-tables.ts';
 import type { Preseed, PreseedProfile } from './preseed.ts';
 
 type Values = Readonly<Record<string, string>>;

@@ -9,7 +9,7 @@ import {
   type PreseedNetwork,
   type PreseedPool,
 } from './preseed.ts';
-import { ipv4SubnetForm, readIPv4Subnet } from './read-ipv4-subnet.ts';
+import { ipv4SubnetForm, readIPv4Subnet } from '../lxd/read-ipv4-subnet.ts';
 
 /** One setting that a host may choose for itself when it joins. */
 export interface JoinQuestion extends PreseedMemberConfig {

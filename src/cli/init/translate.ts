@@ -12,10 +12,10 @@ import {
   readKey,
   setByPath,
   type KeyTable,
-} from './key-tables.ts';
+} from '../lxd/key-tables.ts';
 import type { Preseed, PreseedNetwork, PreseedPool, PreseedProfile, PreseedProject } from './preseed.ts';
 import { extractNetworks } from './extract-networks.ts';
-import { translateDevice } from './translate-device.ts';
+import { translateDevice } from '../lxd/translate-device.ts';
 
 export const trustPasswordKey = 'core.trust_password';
 

@@ -1,6 +1,6 @@
 import { fieldOfConfigKey, findConfigProblems, instanceConfigPrefixes } from '../../api/config-keys.ts';
 import type { ProfileSpec } from '../../api/generated/profile.ts';
-import { instanceKeys, profileKeys, readKey, setByPath } from '../init/key-tables.ts';
+import { instanceKeys, profileKeys, readKey, setByPath } from '../lxd/key-tables.ts';
 import { nameKnown } from '../name-known.ts';
 import { UsageError } from '../usage-error.ts';
 

@@ -1,4 +1,4 @@
-import { readKey, setByPath, type KeyTable } from '../init/key-tables.ts';
+import { readKey, setByPath, type KeyTable } from './key-tables.ts';
 import type { Described, Translation, Values } from './lxd-objects.ts';
 
 export interface ConfigRules {

@@ -1,5 +1,5 @@
 import type { InstanceDevice } from '../../api/generated/instance.ts';
-import { translateDevice } from '../init/translate-device.ts';
+import { translateDevice } from './translate-device.ts';
 import { UsageError } from '../usage-error.ts';
 import type { LxdDevices, Translation, Values } from './lxd-objects.ts';
 import { mapName } from './map-name.ts';

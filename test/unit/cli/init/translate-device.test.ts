@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { translateDevice } from '../../../../src/cli/init/translate-device.ts';
+import { translateDevice } from '../../../../src/cli/lxd/translate-device.ts';
 
 describe('cli/init/translate-device', () => {
   it('reads flags as LXD writes them', () => {
