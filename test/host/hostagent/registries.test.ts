@@ -221,6 +221,7 @@ describe('host: images of a registry', () => {
           return Boolean(
             response.writeHead(200, { 'content-type': mediaType }).end(JSON.stringify(manifest)),
           );
+        if (url === '/v2/') return Boolean(response.end());
         seen.own ||= url === '/own';
         return (
           url === '/own' &&
