@@ -26,7 +26,7 @@ const session: readonly Typed[] = [
   { line: 'list', prints: /^There is no instance in namespace default\.\n$/ },
   {
     line: 'launch debian:13 web',
-    prints: /^muster: remote "debian" does not exist; there are: images, ours, ubuntu.*\n$/,
+    prints: /^muster: remote "debian" does not exist; there are: docker, images, ours, ubuntu.*\n$/,
     code: 2,
   },
   { line: 'launch ours:small far', prints: /^Fetching ours:small\n(.*\n)*far runs on n\d at [\d.]+\n$/ },
