@@ -159,8 +159,8 @@ const session: readonly Typed[] = [
   { line: 'import ~/db.tar', prints: /^muster: instance "db" exists already; .*\n$/, code: 2 },
   { line: 'import ~/db.tar fifth', prints: /fifth is here with 2 snapshots; .*\n$/ },
   {
-    line: 'import ~/tree/served/root.tar.xz',
-    prints: /^muster: cannot read .*: it is not a tar archive/,
+    line: 'import /etc/passwd',
+    prints: /^muster: cannot import .*: it is neither a tar archive nor a disk/,
     code: 2,
   },
   { line: 'restore fifth before', prints: /fifth is as it was when fifth\/before was taken\n$/ },
