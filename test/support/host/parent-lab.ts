@@ -76,8 +76,8 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
       await storage.dir.apply(pool, { action: 'createVolume', volume: { name, from } }, signal);
       const { rootfs = '' } =
         (await storage.dir.observe(pool, signal)).volumes.find((one) => one.name === name) ?? {};
-      // Its cards come later and get addresses by hand, which a DHCP client that starts would take away.
-      if (cards.length === 0) execFileSync('sed', ['-i', '/udhcpc/d', join(rootfs, 'etc/inittab')]);
+      // Its cards get their addresses by hand, which a DHCP client that starts a moment later would take away.
+      execFileSync('sed', ['-i', '/udhcpc/d', join(rootfs, 'etc/inittab')]);
       const devices = cards.map(({ spec }) => spec);
       const spec = {
         name,
