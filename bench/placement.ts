@@ -128,7 +128,7 @@ other programs ran beside it, which lowers the figure by the clock and, by shari
 
 All controllers run as on a leader, with their caches, queues and Events, under virtual time (\`test/support/simulator.ts\`). A placement is the
 whole way from the new object to its member in the status. **The API is one in memory and members are simulated**: HTTPS, validation, Raft and
-the hosts are not in these figures. [What limits a real cluster](../placement.md#how-far-one-cluster-goes).
+the hosts are not in these figures. [What limits a real cluster](../how-to/placement.md#how-far-one-cluster-goes).
 
 Every instance reserves memory and belongs to one of ${applications} applications, among which its rule holds. Every decision looks at all members.
 The last two columns are half a minute each: with nothing to do, and while one member in a hundred goes offline.

@@ -1,4 +1,4 @@
-# What a linked cluster may do in a namespace, once a RoleBinding there gives it one of these: see docs/replication.md.
+# What a linked cluster may do in a namespace, once a RoleBinding there gives it one of these: see docs/how-to/replication.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,4 @@
-# Needs a Ceph with a file system, and its ceph.conf and keyring on every member: see docs/ceph.md.
+# Needs a Ceph with a file system, and its ceph.conf and keyring on every member: see docs/how-to/ceph.md.
 apiVersion: muster.dev/v1alpha1
 kind: StoragePool
 metadata:

@@ -1,4 +1,4 @@
-# Thin volumes on LVM: see docs/lvm.md.
+# Thin volumes on LVM: see docs/how-to/lvm.md.
 apiVersion: muster.dev/v1alpha1
 kind: StoragePool
 metadata:

@@ -1,4 +1,4 @@
-# An instance on a local disk that outlives its member, in a cluster with a healing threshold: see docs/healing.md.
+# An instance on a local disk that outlives its member, in a cluster with a healing threshold: see docs/how-to/healing.md.
 apiVersion: muster.dev/v1alpha1
 kind: Instance
 metadata:

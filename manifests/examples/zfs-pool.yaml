@@ -1,4 +1,4 @@
-# A zpool in a file on each member, and on n2 on a disk that holds nothing: see docs/zfs.md.
+# A zpool in a file on each member, and on n2 on a disk that holds nothing: see docs/how-to/zfs.md.
 apiVersion: muster.dev/v1alpha1
 kind: StoragePool
 metadata:

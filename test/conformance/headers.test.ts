@@ -6,7 +6,7 @@ import { type TestApiServer, startTestApiServer } from '../support/api-server.ts
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const zipped = { accept: 'application/yaml', 'accept-encoding': 'gzip' };
 
-/** Section 2.4 of docs/kubernetes-compatibility.md. */
+/** Section 2.4 of docs/reference/kubernetes-compatibility.md. */
 describe('headers of answers', () => {
   let server: TestApiServer;
   let api: TestClient;

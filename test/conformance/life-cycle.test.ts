@@ -7,7 +7,7 @@ const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
 const mergePatch = { 'content-type': 'application/merge-patch+json' };
 const kept = 'example.com/kept';
 
-/** Sections 2.5, 5 and 6 of docs/kubernetes-compatibility.md: what takes more than one request to see. */
+/** Sections 2.5, 5 and 6 of docs/reference/kubernetes-compatibility.md: what takes more than one request to see. */
 describe('the life of an object', () => {
   let server: TestApiServer;
   let api: TestClient;

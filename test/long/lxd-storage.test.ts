@@ -8,7 +8,7 @@ import { eventually } from '../support/eventually.ts';
 import { findTraces, prepareMoves } from '../support/moves.ts';
 import { usePrompt } from '../support/prompt.ts';
 
-/** Those of `docs/storage-cases.md` that no other test covers. */
+/** Those of `docs/cases/storage.md` that no other test covers. */
 describe('long: what LXD tests of storage', function () {
   this.timeout(300_000);
   const cluster = useTestCluster({ name: 'lxdstor', subnet: 213, members: 1, prepare: prepareMoves });

@@ -1,4 +1,4 @@
-/** What a user of Ceph may do with each kind of daemon. Those here are the ones of docs/ceph.md. */
+/** What a user of Ceph may do with each kind of daemon. Those here are the ones of docs/how-to/ceph.md. */
 export type Caps = Readonly<Partial<Record<'mds' | 'mon' | 'osd', string>>>;
 
 /** The users of pools in tests, by their driver. */

@@ -70,7 +70,7 @@ export function Banner() {
         The cluster has no quorum: instances run on, and nothing can be changed. {member} has to reach most of
         the voters
         {voters.length > 0 && ` (${voters.join(', ')})`}. If they are lost for good, see
-        docs/disaster-recovery.md.
+        docs/how-to/disaster-recovery.md.
       </p>
     );
   }

@@ -1,6 +1,6 @@
 /** One line of the Kubernetes API as it looks on the wire. */
 export interface WireRow {
-  /** Section of docs/kubernetes-compatibility.md. */
+  /** Section of docs/reference/kubernetes-compatibility.md. */
   readonly section: string;
   readonly name: string;
   readonly request: readonly [method: 'DELETE' | 'GET' | 'PATCH' | 'POST' | 'PUT', path: string];

@@ -21,14 +21,14 @@ describe('docs', () => {
   }
 
   for (const page of [
-    'docs/instance-tests.md',
-    'docs/maintenance.md',
-    'docs/network-cases.md',
-    'docs/storage-cases.md',
-    'docs/web-flows.md',
+    'docs/cases/instances.md',
+    'docs/how-to/maintenance.md',
+    'docs/cases/networks.md',
+    'docs/cases/storage.md',
+    'docs/cases/web.md',
   ]) {
     it(`${page} quotes tests that are there`, () => {
-      const quoted = [...read(page).matchAll(/\[([^\]]+)\]\(\.\.\/(test\/[^)]+)\)/g)];
+      const quoted = [...read(page).matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/(test\/[^)]+)\)/g)];
       const missing = quoted.filter(([, words = '', file = '']) => !read(file).includes(words));
       assert.notEqual(quoted.length, 0);
       assert.deepEqual(
@@ -38,8 +38,8 @@ describe('docs', () => {
     });
   }
 
-  it('docs/machine-cases.md quotes tests that are there', () => {
-    const rows = [...read('docs/machine-cases.md').matchAll(/`(\S+\.ts)` +\| (.+?) +\|$/gm)];
+  it('docs/cases/machines.md quotes tests that are there', () => {
+    const rows = [...read('docs/cases/machines.md').matchAll(/`(\S+\.ts)` +\| (.+?) +\|$/gm)];
     assert.notEqual(rows.length, 0);
     assert.deepEqual(
       rows.filter(([, file = '', words = '']) => !read(`test/${file}`).includes(words)).map(([row]) => row),

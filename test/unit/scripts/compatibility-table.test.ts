@@ -4,9 +4,9 @@ import path from 'node:path';
 
 const root = path.join(import.meta.dirname, '../../..');
 
-describe('docs/kubernetes-compatibility.md', () => {
+describe('docs/reference/kubernetes-compatibility.md', () => {
   it('names only tests that exist', () => {
-    const text = readFileSync(path.join(root, 'docs/kubernetes-compatibility.md'), 'utf8');
+    const text = readFileSync(path.join(root, 'docs/reference/kubernetes-compatibility.md'), 'utf8');
     const files = [...text.matchAll(/`(test\/[^`]+\.ts)`/gu)].map(([, file = '']) => file);
     assert.notEqual(files.length, 0);
     assert.deepEqual(

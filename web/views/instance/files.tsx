@@ -33,7 +33,7 @@ interface Entry {
 async function listFolder(address: string): Promise<readonly Entry[] | 'file'> {
   const response = await send(address);
   if (response.headers.get('muster-file-type') === 'directory') {
-    const { entries } = (await response.json()) as { entries: Entry[] }; // see docs/web-api.md
+    const { entries } = (await response.json()) as { entries: Entry[] }; // see docs/reference/web-api.md
     const rankOf = ({ type }: Entry): number => Number(type !== 'directory');
     // A guest names its entries, and a name that leads elsewhere would be deleted there.
     const plain = entries.filter(({ name }) => !/^\.{0,2}$|\//.test(name));
