@@ -6,7 +6,7 @@ import path from 'node:path';
 
 import { runCommand } from './run-command.ts';
 
-const treesFolder = path.join(import.meta.dirname, '..', '..', 'build', 'debian');
+export const treesFolder = path.join(import.meta.dirname, '..', '..', 'build', 'debian');
 /** Debian 13 with its Incus, which Debian 12 does not have. */
 export const incusTree = path.join(treesFolder, 'incus');
 const installMs = 20 * 60_000;
@@ -37,7 +37,9 @@ async function ensureTree(tree: string, suite: string, packages: readonly string
   await rm(unfinished, { recursive: true, force: true });
   await mkdir(unfinished, { recursive: true });
   await installDebian(suite, unfinished, ['ca-certificates']);
-  await copySettings(unfinished);
+  await copyNetworkSettings(unfinished);
+  const npmSettings = path.join(homedir(), '.npmrc');
+  if (existsSync(npmSettings)) await cp(npmSettings, path.join(unfinished, 'root', '.npmrc'));
   // No package starts its service.
   await writeFile(path.join(unfinished, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
   const get = `DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ${packages.join(' ')}`;
@@ -68,11 +70,9 @@ export async function findPackageSource(): Promise<string> {
 }
 
 /** How this machine reaches its package registries. */
-async function copySettings(tree: string): Promise<void> {
+export async function copyNetworkSettings(tree: string): Promise<void> {
   const files = ['/etc/resolv.conf', '/etc/hosts', '/etc/ssl/certs', '/usr/local/share/ca-certificates'];
   for (const file of files) {
     await cp(file, path.join(tree, file), { recursive: true, force: true, verbatimSymlinks: true });
   }
-  const npmSettings = path.join(homedir(), '.npmrc');
-  if (existsSync(npmSettings)) await cp(npmSettings, path.join(tree, 'root', '.npmrc'));
 }

@@ -4,9 +4,9 @@ import { connect } from 'node:net';
 import { makeFolder } from '../../base/make-folder.ts';
 import type { HostReading } from './judge-host.ts';
 
-/** Program, and the Debian package that has it. */
+/** Program or folder, and the Debian package that has it. */
 const programs: readonly (readonly [string, string])[] = [
-  ['lxc-start', 'lxc'],
+  ['/usr/share/lxc/config', 'liblxc-common'],
   ['newuidmap', 'uidmap'],
   ['ip', 'iproute2'],
   ['nft', 'nftables'],
@@ -47,7 +47,7 @@ async function findMissing(wanted: typeof programs): Promise<readonly string[]> 
   const folders = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin'];
   const missing: string[] = [];
   for (const [program, debianPackage] of wanted) {
-    const places = folders.map((folder) => path.join(folder, program));
+    const places = folders.map((folder) => path.resolve(folder, program));
     const found = await Promise.all(places.map((place) => canRead(place, constants.X_OK)));
     if (!found.includes(true)) missing.push(debianPackage);
   }

@@ -4,7 +4,7 @@ import { does, type GlobalFlags } from './flags.ts';
 type Shell = 'bash' | 'fish' | 'zsh';
 
 /** The script a shell loads. All it knows is how to ask `muster __complete`, so that it never goes stale. */
-const completionScripts: Readonly<Record<Shell, string>> = {
+export const completionScripts: Readonly<Record<Shell, string>> = {
   bash: `# bash completion for muster; load it with: source <(muster completion bash)
 _muster() {
   local line
@@ -25,7 +25,8 @@ _muster() {
   done < <(muster __complete -- "\${(@)words[2,CURRENT]}" 2>/dev/null)
   _describe muster candidates
 }
-compdef _muster muster
+# As a file of fpath this is run in place of the first completion.
+if [[ $funcstack[1] == _muster ]]; then _muster "$@"; else compdef _muster muster; fi
 `,
   fish: `# fish completion for muster; load it with: muster completion fish | source
 complete -c muster -f -a '(muster __complete -- (commandline -opc)[2..] (commandline -ct) 2>/dev/null)'

@@ -1,0 +1,114 @@
+import { chmod, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
+import path from 'node:path';
+
+import { runCommand } from '../lab/run-command.ts';
+import { buildPrograms } from './build-programs.ts';
+import { formatCopyright, ownCopyright } from './format-copyright.ts';
+import { cloudPrograms, listRecommended, memberPrograms, suggested } from './relations.ts';
+import { stageHelp, stageNotices, type Edition } from './stage-documents.ts';
+import { readVersionOf, stageRelease } from './stage-release.ts';
+import { checkout, packagesFolder, type Target } from './target.ts';
+import { writePackage } from './write-package.ts';
+
+export interface Packages {
+  readonly muster: string;
+  readonly cloud: string;
+}
+
+interface Build {
+  readonly tree: string;
+  readonly target: Target;
+  readonly edition: Omit<Edition, 'name'>;
+  /** Where the package goes, and where it is put together. */
+  readonly folder: string;
+  readonly stage: string;
+}
+
+const musterDescription = `containers and virtual machines on a cluster of hosts
+Muster runs system containers, application containers and virtual machines
+on one or many Linux hosts, described by YAML, behind a Kubernetes API.
+.
+This package has the daemon, the command line and the web page.
+"muster init" makes the host a member of a cluster.`;
+
+const cloudDescription = `Ceph and OVN for a Muster cluster
+This metapackage brings the programs with which "muster cloud init" gives a
+cluster shared storage and networks that span its hosts.`;
+
+/** Packs the programs of `tree`, which is set up, with the packaging of this checkout. */
+export async function buildPackages(
+  target: Target,
+  tree = checkout,
+  folder = packagesFolder,
+): Promise<Packages> {
+  const edition = {
+    version: `${await readVersionOf(tree)}~${target.suite}`,
+    suite: target.suite,
+    ...(await readOrigin()),
+  };
+  await mkdir(folder, { recursive: true });
+  const work = await mkdtemp(path.join(folder, '.stage-'));
+  const build = { tree, target, edition, folder };
+  try {
+    const muster = await packMuster({ ...build, stage: path.join(work, 'muster') });
+    return { muster, cloud: await packCloud({ ...build, stage: path.join(work, 'cloud') }) };
+  } finally {
+    await rm(work, { recursive: true, force: true });
+  }
+}
+
+async function packMuster({ tree, target, edition, folder, stage }: Build): Promise<string> {
+  const programs = await buildPrograms(tree, target);
+  const release = path.join(stage, 'usr/lib/muster');
+  await stageRelease(tree, programs.folder, release);
+  await stageSystem(stage);
+  await stageHelp(stage, edition.version);
+  await stageNotices(stage, { ...edition, name: 'muster' }, await formatCopyright(tree, release));
+  const fields = {
+    ...{ Package: 'muster', Version: edition.version, Architecture: target.architecture },
+    ...{ Maintainer: edition.maintainer, Section: 'admin', Priority: 'optional' },
+    Depends: [programs.libraries, ...memberPrograms].join(', '),
+    Recommends: listRecommended(target.suite, target.architecture).join(', '),
+    Suggests: suggested.join(', '),
+    'Built-Using': programs.builtUsing,
+    Description: musterDescription,
+  };
+  return writePackage(stage, fields, folder);
+}
+
+async function packCloud({ edition, folder, stage }: Build): Promise<string> {
+  await stageNotices(stage, { ...edition, name: 'muster-cloud' }, ownCopyright);
+  const fields = {
+    ...{ Package: 'muster-cloud', Version: edition.version, Architecture: 'all' },
+    ...{ Maintainer: edition.maintainer, Section: 'metapackages', Priority: 'optional' },
+    Depends: [`muster (>= ${edition.version})`, ...cloudPrograms].join(', '),
+    Description: cloudDescription,
+  };
+  return writePackage(stage, fields, folder);
+}
+
+/** What ties the release into the system. */
+async function stageSystem(stage: string): Promise<void> {
+  const packaging = path.join(checkout, 'packaging');
+  await cp(path.join(packaging, 'muster.service'), path.join(stage, 'usr/lib/systemd/system/muster.service'));
+  for (const script of [
+    'DEBIAN/postinst',
+    'DEBIAN/prerm',
+    'DEBIAN/postrm',
+    'usr/lib/muster/take-up-release',
+  ]) {
+    await cp(path.join(packaging, path.basename(script)), path.join(stage, script));
+    await chmod(path.join(stage, script), 0o755);
+  }
+  await mkdir(path.join(stage, 'usr/bin'));
+  for (const name of ['muster', 'musterd'])
+    await symlink(`../lib/muster/build/bin/${name}`, path.join(stage, 'usr/bin', name));
+}
+
+/** Who answers for the package: as for Debian's own tools, and else the author of the last commit. */
+async function readOrigin(): Promise<Pick<Edition, 'maintainer' | 'date'>> {
+  const last = await runCommand('git', ['-C', checkout, 'log', '-1', '--format=%an%n%ae%n%cI']);
+  const [author = '', address = '', date = ''] = last.split('\n');
+  const { DEBFULLNAME: name = author, DEBEMAIL: email = address } = process.env;
+  return { maintainer: `${name} <${email}>`, date: new Date(date) };
+}

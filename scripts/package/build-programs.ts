@@ -1,0 +1,81 @@
+// What differs from one target to the next: the helpers, compiled against the libraries of the suite, and Node.
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { ensureBase, ensureLayer, runOnStack } from '../lab/debian-layers.ts';
+import { runCommand } from '../lab/run-command.ts';
+import { checkout, describeArchitecture, type Target } from './target.ts';
+
+export interface Programs {
+  /** Has `node` and `muster-*`. */
+  readonly folder: string;
+  /** The packages of the libraries that they load, for `Depends`. */
+  readonly libraries: string;
+  /** The source of the C library that some of them contain, for `Built-Using`. */
+  readonly builtUsing: string;
+}
+
+const libraries = ['libc6-dev', 'libdqlite-dev', 'libssl-dev', 'libmnl-dev', 'lxc-dev'];
+
+// Without -Werror: what a newer compiler has to say should not keep its suite from having a package.
+const buildScript = `
+  folder=$1
+  export DEB_HOST_ARCH=$2 DEB_BUILD_MAINT_OPTIONS=hardening=+all
+  flags=$(for name in CPPFLAGS CFLAGS LDFLAGS; do dpkg-buildflags --get $name; done)
+  sh scripts/compile-helpers "$folder" "$3-gcc" $flags -s
+  cd "$folder"
+  [ ! -s libraries ] || [ -n "$(find node muster-* -newer libraries)" ] || exit 0
+  mkdir -p debian
+  : >debian/control
+  dpkg-query -W -f '\${source:Package} (= \${source:Version})' "libc6-dev:$2" >built-using
+  dpkg-shlibdeps -O node muster-* >libraries`;
+
+/** Does only what has not been done since the sources in `tree` changed. */
+export async function buildPrograms(tree: string, target: Target): Promise<Programs> {
+  const { suite, architecture, mirror } = target;
+  const { triplet, isOwn } = describeArchitecture(target);
+  const relative = path.join('build', 'targets', `${suite}-${architecture}`);
+  const folder = path.join(tree, relative);
+  await mkdir(folder, { recursive: true });
+  await placeNode(target, folder);
+
+  const foreign = [...libraries, 'libstdc++6'].map((name) => `${name}:${architecture}`);
+  const tools = isOwn ? ['gcc', ...libraries] : [`gcc-${triplet.replace('_', '-')}`, ...foreign];
+  const stack = await ensureLayer(await ensureBase(suite, mirror), [...tools, 'dpkg-dev']);
+  await runOnStack(stack, buildScript, { shared: tree, args: [relative, architecture, triplet] });
+
+  const read = async (name: string) => (await readFile(path.join(folder, name), 'utf8')).trim();
+  const found = (await read('libraries')).replace('shlibs:Depends=', '');
+  return { folder, libraries: found, builtUsing: await read('built-using') };
+}
+
+/** The one that package-lock.json names: npm installs only that of this machine. */
+async function placeNode(target: Target, folder: string): Promise<void> {
+  const { node, isOwn } = describeArchitecture(target);
+  const name = `node-linux-${node}`;
+  const lock = JSON.parse(await readFile(path.join(checkout, 'package-lock.json'), 'utf8')) as Lock; // npm's own file
+  const { version = '', integrity = '' } = lock.packages[`node_modules/${name}`] ?? {};
+  const stamp = path.join(folder, 'node-version');
+  if (existsSync(stamp) && (await readFile(stamp, 'utf8')) === version) return;
+
+  if (isOwn) await runCommand('cp', [path.join(checkout, 'node_modules', name, 'bin', 'node'), folder]);
+  else {
+    const words = ['pack', '--json', '--pack-destination', folder, `${name}@${version}`];
+    const [packed] = JSON.parse(await runCommand('npm', words, { timeoutMs: 600_000 })) as Packed[]; // as npm documents it
+    if (packed?.integrity !== integrity) throw new Error(`${name} is not what package-lock.json says`);
+    const archive = path.join(folder, packed.filename);
+    await runCommand('tar', ['-xmzf', archive, '-C', folder, '--strip-components=2', 'package/bin/node']);
+    await rm(archive);
+  }
+  await writeFile(stamp, version);
+}
+
+interface Lock {
+  readonly packages: Readonly<Record<string, { readonly version?: string; readonly integrity?: string }>>;
+}
+
+interface Packed {
+  readonly filename: string;
+  readonly integrity: string;
+}

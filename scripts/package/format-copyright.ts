@@ -1,0 +1,74 @@
+// Whose work is in the package, with the licence of each in its own words.
+import { existsSync } from 'node:fs';
+import { glob, readdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { checkout } from './target.ts';
+
+interface Manifest {
+  readonly name: string;
+  readonly version: string;
+  readonly license?: string;
+  readonly dependencies?: Readonly<Record<string, string>>;
+}
+
+export const ownCopyright = `Muster
+Copyright: the authors of Muster
+License: Apache-2.0, whose text is in /usr/share/common-licenses/Apache-2.0
+`;
+
+const preface = `${ownCopyright}
+muster-guest and muster-launch contain the GNU C Library, copyright the Free Software Foundation, Inc., under the licence in
+/usr/share/common-licenses/LGPL-2.1. The field Built-Using of this package names its source.
+
+The programs and the web page contain what follows.
+`;
+
+export async function formatCopyright(tree: string, release: string): Promise<string> {
+  const node = path.join(checkout, 'node_modules', `node-linux-${process.arch}`);
+  const folders = new Set([node, ...(await listInPrograms(tree, release)), ...(await listInPage(tree))]);
+  const notices = await Promise.all([...folders].toSorted().map(formatNotice));
+  return [preface, ...new Set(notices)].join(`\n${'-'.repeat(78)}\n`);
+}
+
+/** esbuild writes the name of each source above its code. */
+async function listInPrograms(tree: string, release: string): Promise<readonly string[]> {
+  const folders: string[] = [];
+  for await (const file of glob(path.join(release, 'build/app/*.js'))) {
+    const sources = (await readFile(file, 'utf8')).matchAll(
+      /^\/\/ (\S*node_modules\/(?:@[^/]+\/)?[^/]+)\//gm,
+    );
+    for (const [, folder = ''] of sources) folders.push(path.join(tree, folder));
+  }
+  return folders;
+}
+
+/** Its bundle has no comments: what its sources import, and all that those depend on. */
+async function listInPage(tree: string): Promise<readonly string[]> {
+  const names = new Set<string>();
+  for await (const file of glob(path.join(tree, 'web/**/*.{ts,tsx}'))) {
+    const imports = (await readFile(file, 'utf8')).matchAll(
+      /(?:from |import\(?\s?)'((?:@[\w-]+\/)?\w[\w-]*)['/]/g,
+    );
+    for (const [, name = ''] of imports) names.add(name);
+  }
+  const folderOf = (name: string) => path.join(tree, 'node_modules', name);
+  for (const name of names) {
+    if (!existsSync(folderOf(name))) names.delete(name);
+    else
+      for (const next of Object.keys((await readManifest(folderOf(name))).dependencies ?? {}))
+        names.add(next);
+  }
+  return [...names].map(folderOf);
+}
+
+async function formatNotice(folder: string): Promise<string> {
+  const { name, version, license = 'see below' } = await readManifest(folder);
+  const files = (await readdir(folder)).filter((file) => /^(licen[sc]e|copying|notice)/i.test(file));
+  const texts = await Promise.all(files.map((file) => readFile(path.join(folder, file), 'utf8')));
+  return [`${name} ${version}\nLicense: ${license}\n`, ...texts].join('\n').replaceAll('\r', '');
+}
+
+async function readManifest(folder: string): Promise<Manifest> {
+  return JSON.parse(await readFile(path.join(folder, 'package.json'), 'utf8')) as Manifest; // npm has checked it
+}

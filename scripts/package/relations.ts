@@ -1,0 +1,38 @@
+// What the packages ask of a host, besides the libraries that dpkg-shlibdeps finds.
+
+/** What every member calls. Not `lxc`: none of its programs is used, and it would start a bridge of its own with NAT. */
+export const memberPrograms = [
+  ...[
+    'liblxc-common',
+    'uidmap',
+    'iproute2',
+    'nftables',
+    'dnsmasq-base',
+    'dnsmasq-utils',
+    'conntrack',
+    'kmod',
+  ],
+  ...['rsync', 'tar', 'xz-utils', 'zstd', 'bzip2', 'squashfs-tools', 'e2fsprogs', 'mount', 'procps', 'attr'],
+  ...['ca-certificates', 'passwd'],
+];
+
+/** What a member does without, until somebody asks for it: btrfs, Git, images of registries, virtual machines. */
+export function listRecommended(suite: string, architecture: string): readonly string[] {
+  const general = ['apparmor', 'btrfs-progs', 'git', 'skopeo', 'umoci', 'busybox-static'];
+  if (architecture !== 'amd64') return general;
+  // Debian 12 has virtiofsd within QEMU.
+  const folders = suite === 'bookworm' ? [] : ['virtiofsd'];
+  return [...general, 'qemu-system-x86', 'qemu-utils', 'ovmf', 'genisoimage', 'swtpm', ...folders];
+}
+
+export const suggested = [
+  ...['muster-cloud', 'bash-completion', 'lvm2', 'thin-provisioning-tools', 'zfsutils-linux'],
+  ...['smartmontools', 'keepalived', 'frr', 'knot', 'fence-agents', 'debootstrap'],
+];
+
+/** What `muster-cloud` brings. */
+export const cloudPrograms = [
+  ...['ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph-mds', 'ceph-common', 'ceph-fuse'],
+  ...['qemu-block-extra', 'qemu-system-common', 'qemu-utils', 'bindfs'],
+  ...['openvswitch-switch', 'ovn-host', 'ovn-central', 'btrfs-progs'],
+];

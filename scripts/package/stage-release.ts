@@ -1,0 +1,50 @@
+// A release has the layout of a checkout, so that programs find their files in one way: `src/base/release-root.ts`.
+import { cp, link, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+
+/** Fills `release` from a tree that is set up, and from the folder of `buildPrograms`. */
+export async function stageRelease(tree: string, programs: string, release: string): Promise<void> {
+  const app = await listReached(
+    path.join(tree, 'build/app'),
+    ['build/app/musterd.js', 'build/app/muster.js'].map((file) => path.join(tree, file)),
+  );
+  const page = await listReached(path.join(tree, 'build/web/assets'), [
+    path.join(tree, 'build/web/index.html'),
+  ]);
+  const whole = ['crds', 'manifests/default'].map((folder) => path.join(tree, folder));
+  for (const file of [...app, ...page, ...whole])
+    await cp(file, path.join(release, path.relative(tree, file)), { recursive: true });
+
+  await link(path.join(programs, 'node'), path.join(release, 'node'));
+  for (const name of await readdir(programs))
+    if (/^muster-[a-z]+$/.test(name))
+      await link(path.join(programs, name), path.join(release, 'build', name));
+
+  await mkdir(path.join(release, 'build/bin'));
+  for (const launcher of ['build/bin/muster', 'build/bin/musterd']) {
+    const text = await readFile(path.join(tree, launcher), 'utf8');
+    await writeFile(path.join(release, launcher), text.replace('node_modules/.bin/node', 'node'), {
+      mode: 0o755,
+    });
+  }
+  const manifest = { name: 'muster', version: await readVersionOf(tree), type: 'module' };
+  await writeFile(path.join(release, 'package.json'), `${JSON.stringify(manifest)}\n`);
+}
+
+export async function readVersionOf(tree: string): Promise<string> {
+  const text = await readFile(path.join(tree, 'package.json'), 'utf8');
+  return (JSON.parse(text) as { readonly version: string }).version; // our own file
+}
+
+/** The entries, and the files of the folder that they name, at once or by way of others: it also has those of earlier builds. */
+async function listReached(folder: string, entries: readonly string[]): Promise<readonly string[]> {
+  const names = new Set(await readdir(folder));
+  const reached = new Set(entries);
+  for (const file of reached) {
+    if (!/\.(js|css|html)$/.test(file)) continue;
+    const named = (await readFile(file, 'utf8')).match(/(?<![\w.-])[\w.-]+\.(?:js|css|txt)\b/g) ?? [];
+    for (const name of named.flatMap((one) => [one, `${one}.gz`, `${one}.br`]))
+      if (names.has(name)) reached.add(path.join(folder, name));
+  }
+  return [...reached];
+}

@@ -1,0 +1,33 @@
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { runCommand } from '../lab/run-command.ts';
+
+export type Fields = Readonly<Record<string, string>> & {
+  readonly Package: string;
+  readonly Version: string;
+  readonly Architecture: string;
+};
+
+const sumsScript = `
+  cd "$1"
+  chmod -R u+w,go-w,a+rX .
+  find usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums
+  du -sk --apparent-size usr | cut -f1`;
+const packMs = 600_000;
+
+/** Packs what is below `stage`, with its `DEBIAN` scripts, into `folder`; answers the file. */
+export async function writePackage(stage: string, fields: Fields, folder: string): Promise<string> {
+  await mkdir(path.join(stage, 'DEBIAN'), { recursive: true });
+  const size = await runCommand('sh', ['-euc', sumsScript, 'sums', stage], { timeoutMs: packMs });
+  const lines = Object.entries({ ...fields, 'Installed-Size': size.trim() }).map(
+    ([name, value]) => `${name}: ${value.replaceAll('\n', '\n ')}\n`,
+  );
+  await writeFile(path.join(stage, 'DEBIAN', 'control'), lines.join(''));
+  // A second, where xz takes a minute to make the package a quarter smaller.
+  const flags = ['--root-owner-group', '-Zzstd', '-z3'];
+  await runCommand('dpkg-deb', [...flags, '--build', stage, `${stage}.deb`], { timeoutMs: packMs });
+  const file = path.join(folder, `${fields.Package}_${fields.Version}_${fields.Architecture}.deb`);
+  await rename(`${stage}.deb`, file);
+  return file;
+}
