@@ -1,4 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { isRecord } from '../base/is-record.ts';
 import type { LogLevel } from '../base/logger.ts';
 import { readVersion } from '../base/release-root.ts';
 import { parseAddress } from '../membership/client/address.ts';
@@ -99,6 +100,11 @@ export function buildProgram(): Command {
       '--pool-source <dir>',
       'where the pool "local" keeps its disks; else in the data directory',
       checkPath,
+    )
+    .option(
+      '--pool-spec <json>',
+      'the spec of the pool "local", where that is to be no plain folder',
+      readPoolSpec,
     )
     .action(async (flags: Preparing<InitFlags>) => {
       const { initMember } = await import('./commands/init.ts');
@@ -213,6 +219,17 @@ function checkAddress(value: string): string {
   const problem = parseAddress(value).problem;
   if (problem !== undefined) throw new InvalidArgumentError(problem);
   return value;
+}
+
+/** The rest is judged by the API, once there is one. */
+function readPoolSpec(text: string): object {
+  try {
+    const spec: unknown = JSON.parse(text);
+    if (isRecord(spec) && typeof spec['driver'] === 'string') return spec;
+  } catch {
+    // Answered below, like all else that is no spec.
+  }
+  throw new InvalidArgumentError('write it like {"driver": "btrfs", "size": "20GiB"}');
 }
 
 function checkPath(value: string): string {

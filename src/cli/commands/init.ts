@@ -21,6 +21,7 @@ import { parsePreseed } from '../init/parse-preseed.ts';
 import { planInit, type BootstrapPlan } from '../init/plan.ts';
 import type { Preseed } from '../init/preseed.ts';
 import { readHeldMember } from '../init/read-held-member.ts';
+import { surveyHost } from '../init/survey-host.ts';
 import { openTerminalAsker } from '../init/terminal-asker.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -82,6 +83,7 @@ async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
   }
   using asker = openTerminalAsker();
   const answers = await interview({
+    survey: await surveyHost(dataDir),
     ...{ asker, host: detectHost(), findListeningProblem, ways: describeWays(asker) },
     lookUpQuestions: (token, address) =>
       lookUpQuestions(

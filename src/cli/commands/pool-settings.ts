@@ -26,6 +26,10 @@ const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
   ['source.take_over', ['takeOver', readSwitch]],
 ]);
 
+export function isPoolSetting(key: string): boolean {
+  return keys.has(key);
+}
+
 /** A part of a StoragePool's spec. */
 export function readPoolSettings(settings: Readonly<Record<string, string>>): object {
   const plain: Record<string, unknown> = {};

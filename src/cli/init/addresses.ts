@@ -5,6 +5,8 @@ export interface HostDefaults {
   readonly name: string;
   /** Of the interface with the default route. */
   readonly address: string;
+  /** Of all its interfaces. */
+  readonly addresses?: readonly string[];
 }
 
 const defaultPort = 8443;

@@ -10,6 +10,7 @@ export interface Asker {
 }
 
 export interface TextOptions {
+  /** An empty one allows an empty answer. */
   readonly byDefault?: string;
   /** What is wrong with the answer, and what would be right; undefined when it will do. */
   readonly check?: (answer: string) => string | undefined | Promise<string | undefined>;

@@ -10,6 +10,7 @@ import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { fetchToken } from '../../membership/client/fetch-token.ts';
 import { withCluster } from '../cluster-connection.ts';
+import { maasMachineAnnotation, storeMaasServer } from '../hosts/maas/maas-server.ts';
 import { storeTrustPassword } from '../store-trust-password.ts';
 import { findListeningProblem } from './find-listening-problem.ts';
 import { putObject } from './put-object.ts';
@@ -61,13 +62,12 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
   tell(`For a further member: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster add NAME`);
 }
 
-/** The pool "local" is in every new cluster, and stays where it is first made: the member has to know the place before. */
+/** The pool "local" is in every new cluster, and stays what and where it is first made: the member has to know that before. */
 function describeFirst({ name, objects }: BootstrapPlan): readonly string[] {
   const isLocal = ({ kind, metadata }: KubernetesObject): boolean =>
     kind === storagePools.kind && metadata.name === 'local';
   const local = objects.find(isLocal) as StoragePool | undefined; // by its kind
-  const source = local?.spec.members?.[0]?.source;
-  return ['--name', name, ...(source === undefined ? [] : ['--pool-source', source])];
+  return ['--name', name, ...(local === undefined ? [] : ['--pool-spec', JSON.stringify(local.spec)])];
 }
 
 function describeOwnParts({ memberConfig }: JoinPlan): readonly string[] {
@@ -126,7 +126,7 @@ async function waitUntilOnline(name: string, { dataDir, tell }: CarryOutDeps): P
 }
 
 async function putObjects(
-  { objects, trustPassword }: Pick<BootstrapPlan, 'objects' | 'trustPassword'>,
+  { name, objects, trustPassword, maasServer, maasMachine }: BootstrapPlan,
   { dataDir, tell }: CarryOutDeps,
 ): Promise<void> {
   await withCluster(kubeconfigOf(dataDir), async ({ clusterApi, signal }) => {
@@ -136,5 +136,13 @@ async function putObjects(
     }
     if (trustPassword !== undefined)
       tell(`Trust password: ${await storeTrustPassword(clusterApi, trustPassword, signal)}`);
+    if (maasServer !== undefined) {
+      await storeMaasServer(clusterApi, maasServer, signal);
+      tell(`MAAS server: ${maasServer.url}`);
+    }
+    if (maasMachine !== undefined) {
+      const patch = { metadata: { annotations: { [maasMachineAnnotation]: maasMachine } } };
+      await clusterApi.mergePatch(members, { name }, patch, {}, signal);
+    }
   });
 }

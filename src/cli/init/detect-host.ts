@@ -5,7 +5,10 @@ import type { HostDefaults } from './addresses.ts';
 /** What the questions suggest for this host. */
 export function detectHost(): HostDefaults {
   const name = hostname().split('.')[0]?.toLowerCase() ?? 'member';
-  return { name, address: findPrimaryAddress() };
+  const addresses = Object.values(networkInterfaces()).flatMap((found = []) =>
+    found.map(({ address }) => address),
+  );
+  return { name, address: findPrimaryAddress(), addresses };
 }
 
 /** The address of the interface with the default route; without one, the first that is not loopback. */

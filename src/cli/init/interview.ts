@@ -1,15 +1,14 @@
 import { findNameProblem } from '../../api/member-name.ts';
+import { findPasswordProblem } from '../../membership/client/trust-password.ts';
+import { findMaasKeyProblem, findMaasUrlProblem } from '../hosts/maas/maas-server.ts';
+import { UsageError } from '../usage-error.ts';
 import { checkAddress, withPort, type HostDefaults } from './addresses.ts';
+import { askForNetwork } from './ask-for-network.ts';
+import { askForPools } from './ask-for-pools.ts';
 import type { Asker } from './asker.ts';
 import { askForJoinToken, type JoinWays } from './join-ways.ts';
-import {
-  emptyPreseed,
-  type Preseed,
-  type PreseedMemberConfig,
-  type PreseedNetwork,
-  type PreseedPool,
-} from './preseed.ts';
-import { ipv4SubnetForm, readIPv4Subnet } from '../lxd/read-ipv4-subnet.ts';
+import { emptyPreseed, type Preseed, type PreseedMemberConfig, type PreseedProfile } from './preseed.ts';
+import type { HostSurvey } from './survey-host.ts';
 
 /** One setting that a host may choose for itself when it joins. */
 export interface JoinQuestion extends PreseedMemberConfig {
@@ -19,6 +18,7 @@ export interface JoinQuestion extends PreseedMemberConfig {
 export interface InterviewDeps {
   readonly asker: Asker;
   readonly host: HostDefaults;
+  readonly survey: HostSurvey;
   /** Why no member of this host can be reached at `host:port`. */
   readonly findListeningProblem: (address: string) => Promise<string | undefined>;
   /** Asks the cluster of the token what this host has to decide; nothing is changed by it. */
@@ -26,12 +26,18 @@ export interface InterviewDeps {
   readonly ways: JoinWays;
 }
 
+type Values = Preseed['config'];
+
+const mostAttempts = 3;
+/** What is so on another host says nothing about this one: a disk of the same name may hold anything. */
+const unguessed = ['source', 'bridge.tunnel.address'];
+
 /**
- * Asks LXD's questions about a cluster, as far as there is something to decide here; the answers are a preseed. A pool, a
+ * Asks LXD's questions about a cluster, in its order and with its defaults; the answers are a preseed. A pool, a
  * network and a profile that uses both are in every new cluster: the questions are how they are made on this host.
  */
 export async function interview(deps: InterviewDeps): Promise<Preseed> {
-  const { asker, host } = deps;
+  const { asker, host, survey } = deps;
   const answer = await asker.text('What IP address or DNS name should be used to reach this server?', {
     byDefault: host.address,
     check: async (text) =>
@@ -45,40 +51,68 @@ export async function interview(deps: InterviewDeps): Promise<Preseed> {
     'What member name should be used to identify this server in the cluster?',
     { byDefault: host.name, check: findNameProblem },
   );
+  const password = await askForPassword(asker);
+  const storagePools = await askForPools(asker, survey);
+  const maas = await askForMaas(asker, serverName);
+  const { networks, card } = await askForNetwork(asker, survey, host);
+  const updates = await asker.yesNo('Would you like stale cached images to be updated automatically?', true);
+  // The first pool holds the root disks, if it can.
+  const [first] = storagePools;
+  const root = first?.driver === 'ceph' ? { type: 'disk', path: '/', pool: first.name } : undefined;
   return {
     ...emptyPreseed,
-    config: { 'cluster.https_address': address },
+    config: {
+      'cluster.https_address': address,
+      ...password,
+      ...maas,
+      ...(!updates && { 'images.auto_update_interval': '0' }),
+    },
     cluster: { enabled: true, serverName, memberConfig: [] },
-    storagePools: [await askForPool(asker)],
-    networks: [await askForNetwork(asker)],
+    storagePools,
+    networks,
+    profiles: changeProfile({ ...(root && { root }), ...(card && { eth0: card }) }),
   };
 }
 
-async function askForPool(asker: Asker): Promise<PreseedPool> {
-  const driver = await asker.text('Name of the storage backend to use for the pool "local" (dir)', {
-    byDefault: 'dir',
-    check: (name) =>
-      name === 'dir'
-        ? undefined
-        : `the first pool is in a folder ("dir"); others, also on btrfs, are made with "kubectl apply" once the cluster runs`,
-  });
-  const source = await asker.text('Directory for the pool ("own" keeps it with the rest of the data)', {
-    byDefault: 'own',
-    check: (path) =>
-      path === 'own' || path.startsWith('/') ? undefined : 'name it from the root, such as /srv/muster',
-  });
-  return { name: 'local', driver, config: source === 'own' ? {} : { source } };
+function changeProfile(devices: PreseedProfile['devices']): readonly PreseedProfile[] {
+  if (Object.keys(devices).length === 0) return [];
+  return [{ name: 'default', description: 'A root disk and a network card', config: {}, devices }];
 }
 
-async function askForNetwork(asker: Asker): Promise<PreseedNetwork> {
-  const address = await asker.text(
-    'What IPv4 subnet should the bridge "musterbr0" have (CIDR of the gateway, "auto" or "none")?',
-    {
-      byDefault: 'auto',
-      check: (text) => (readIPv4Subnet(text) === undefined ? `write ${ipv4SubnetForm}` : undefined),
-    },
+async function askForPassword(asker: Asker): Promise<Values> {
+  if (!(await asker.yesNo('Setup password authentication on the cluster?', false))) return {};
+  const password = await askForSecret(
+    asker,
+    'Trust password for new members',
+    async (text) =>
+      findPasswordProblem(text) ??
+      ((await asker.secret('Again')) === text ? undefined : 'the two are not the same'),
   );
-  return { name: 'musterbr0', type: 'bridge', config: { 'ipv4.address': address } };
+  return { 'core.trust_password': password };
+}
+
+async function askForMaas(asker: Asker, serverName: string): Promise<Values> {
+  if (!(await asker.yesNo('Would you like to connect to a MAAS server?', false))) return {};
+  return {
+    'maas.machine': await asker.text("What's the name of this host in MAAS?", { byDefault: serverName }),
+    'maas.api.url': await asker.text('URL of your MAAS server', { check: findMaasUrlProblem }),
+    'maas.api.key': await askForSecret(asker, 'API key for your MAAS server', findMaasKeyProblem),
+  };
+}
+
+/** Not for ever: an input that has ended is read as an empty secret. */
+async function askForSecret(
+  asker: Asker,
+  question: string,
+  check: (text: string) => string | undefined | Promise<string | undefined>,
+): Promise<string> {
+  for (let attempt = 0; attempt < mostAttempts; attempt += 1) {
+    const secret = await asker.secret(question);
+    const problem = await check(secret);
+    if (problem === undefined) return secret;
+    asker.tell(`That does not work: ${problem}`);
+  }
+  throw new UsageError(`none of ${mostAttempts} answers would do; nothing was changed`);
 }
 
 async function interviewJoiner(deps: InterviewDeps, serverAddress: string): Promise<Preseed> {
@@ -87,8 +121,14 @@ async function interviewJoiner(deps: InterviewDeps, serverAddress: string): Prom
   const memberConfig: PreseedMemberConfig[] = [];
   for (const question of await lookUpQuestions(clusterToken, serverAddress)) {
     const { description, ...entry } = question;
-    const value = await asker.text(`Choose ${description}`, { byDefault: question.value });
-    memberConfig.push({ ...entry, value });
+    const isGuessed = !unguessed.includes(entry.key);
+    const hint = isGuessed
+      ? ''
+      : ` (${entry.value === '' ? '' : `another member has ${entry.value}; `}empty for the default)`;
+    const value = await asker.text(`Choose ${description}${hint}`, {
+      byDefault: isGuessed ? entry.value : '',
+    });
+    if (value !== '') memberConfig.push({ ...entry, value });
   }
   return { ...emptyPreseed, cluster: { enabled: true, serverAddress, clusterToken, memberConfig } };
 }

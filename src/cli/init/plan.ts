@@ -2,9 +2,11 @@ import { X509Certificate } from 'node:crypto';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { FetchTokenOptions } from '../../membership/client/fetch-token.ts';
 import { findPasswordProblem } from '../../membership/client/trust-password.ts';
+import { findMaasKeyProblem, findMaasUrlProblem, type MaasServer } from '../hosts/maas/maas-server.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Preseed, PreseedCluster, PreseedMemberConfig } from './preseed.ts';
 import { readAddresses, readClientAddresses, withPort, type HostDefaults } from './addresses.ts';
+import { replaceFanKeys } from './fan-keys.ts';
 import { translateObjects, trustPasswordKey } from './translate.ts';
 
 /** What `muster init` will do to this host. */
@@ -19,6 +21,10 @@ export interface BootstrapPlan {
   readonly clientAddresses: readonly string[];
   /** With which further hosts can join; an empty one ends that. */
   readonly trustPassword?: string;
+  /** From which further hosts are taken. */
+  readonly maasServer?: MaasServer;
+  /** What that calls this host. */
+  readonly maasMachine?: string;
   /** To be made or changed once the cluster answers, in this order. */
   readonly objects: readonly KubernetesObject[];
 }
@@ -38,8 +44,16 @@ export function planInit(preseed: Preseed, host: HostDefaults): InitPlan {
   if (cluster !== undefined) checkBootstrap(cluster);
   const { address, clientAddresses } = readAddresses(preseed.config, host);
   const name = cluster?.serverName ?? host.name;
-  const objects = translateObjects(preseed, name);
-  const plan = { kind: 'bootstrap' as const, name, address, clientAddresses, objects };
+  const networks = preseed.networks.map((network) => replaceFanKeys(network, host));
+  const objects = translateObjects({ ...preseed, networks }, name);
+  const plan = {
+    kind: 'bootstrap' as const,
+    name,
+    address,
+    clientAddresses,
+    objects,
+    ...readMaas(preseed.config),
+  };
   const trustPassword = readTrustPassword(preseed.config);
   return trustPassword === undefined ? plan : { ...plan, trustPassword };
 }
@@ -50,13 +64,25 @@ function readTrustPassword({ [trustPasswordKey]: password }: Preseed['config']):
   return password;
 }
 
+function readMaas(config: Preseed['config']): Pick<BootstrapPlan, 'maasMachine' | 'maasServer'> {
+  const { 'maas.api.url': url = '', 'maas.api.key': key = '', 'maas.machine': maasMachine = '' } = config;
+  const own = maasMachine === '' ? {} : { maasMachine };
+  if (url === '' && key === '') return own;
+  const problem = findMaasUrlProblem(url) ?? findMaasKeyProblem(key);
+  if (problem !== undefined)
+    throw new UsageError(`preseed: config: maas.api.url and maas.api.key: ${problem}`);
+  return { ...own, maasServer: { url, key } };
+}
+
 function isJoin({ clusterToken, clusterAddress, clusterPassword }: PreseedCluster): boolean {
   return [clusterToken, clusterAddress, clusterPassword].some((given) => given !== undefined);
 }
 
 /** As in LXD, the other sections do not count; but where this host serves clients is its own to say. */
 function planJoin(cluster: PreseedCluster, host: HostDefaults, clientAddresses: readonly string[]): JoinPlan {
-  const { enabled, clusterToken, clusterPassword, serverAddress, memberConfig } = cluster;
+  const { enabled, clusterToken, clusterPassword, serverAddress } = cluster;
+  // LXD writes an empty value for what is left to the default.
+  const memberConfig = cluster.memberConfig.filter(({ value }) => value !== '');
   if (!enabled) throw new UsageError('preseed: cluster.enabled has to be true for joining a cluster');
   const address = withPort(serverAddress ?? host.address, 'cluster.server_address');
   if (clusterToken !== undefined && clusterPassword !== undefined) {

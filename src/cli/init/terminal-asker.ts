@@ -36,9 +36,9 @@ export function openTerminalAsker(): Asker & Disposable {
 
   async function text(question: string, { byDefault, check }: TextOptions = {}): Promise<string> {
     for (;;) {
-      const hint = byDefault === undefined ? '' : ` [default=${byDefault}]`;
+      const hint = byDefault === undefined || byDefault === '' ? '' : ` [default=${byDefault}]`;
       const answer = (await ask(`${question}${hint}: `)) || (byDefault ?? '');
-      const problem = answer === '' ? 'an answer is needed' : await check?.(answer);
+      const problem = answer === '' && byDefault !== '' ? 'an answer is needed' : await check?.(answer);
       if (problem === undefined) return answer;
       console.error(`That does not work: ${problem}`);
     }

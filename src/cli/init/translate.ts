@@ -7,7 +7,6 @@ import { UsageError } from '../usage-error.ts';
 import {
   clusterKeys,
   networkKeys,
-  poolKeys,
   profileKeys,
   readKey,
   setByPath,
@@ -15,9 +14,11 @@ import {
 } from '../lxd/key-tables.ts';
 import type { Preseed, PreseedNetwork, PreseedPool, PreseedProfile, PreseedProject } from './preseed.ts';
 import { extractNetworks } from './extract-networks.ts';
+import { translatePoolConfig } from './translate-pool-config.ts';
 import { translateDevice } from '../lxd/translate-device.ts';
 
 export const trustPasswordKey = 'core.trust_password';
+const maasKeys = ['maas.api.url', 'maas.api.key', 'maas.machine'];
 
 type Values = Readonly<Record<string, string>>;
 
@@ -38,16 +39,20 @@ export function translateObjects(preseed: Preseed, member: string): readonly Kub
 }
 
 function clusterObject(config: Values): KubernetesObject {
-  // What is no part of the Cluster is read by who plans: addresses are the member's, and the password is a secret.
+  // What is no part of the Cluster is read by who plans: addresses are the member's, and the password and MAAS are secrets.
   const rest = Object.entries(config).filter(
-    ([key]) => !key.endsWith('.https_address') && key !== trustPasswordKey,
+    ([key]) => !key.endsWith('.https_address') && key !== trustPasswordKey && !maasKeys.includes(key),
   );
   return build(clusters, clusterName, translate(Object.fromEntries(rest), clusterKeys, 'config'));
 }
 
-function poolObject({ name, driver, description, config }: PreseedPool, member: string): KubernetesObject {
-  const { member: own, ...spec } = translate(config, poolKeys, `storage_pools: ${name}: config`);
-  return build(storagePools, name, { driver, ...describe(description), ...spec, ...ownPart(member, own) });
+function poolObject(pool: PreseedPool, member: string): KubernetesObject {
+  const { name, driver, description } = pool;
+  return build(storagePools, name, {
+    driver,
+    ...describe(description),
+    ...translatePoolConfig(pool, member),
+  });
 }
 
 function networkObject(

@@ -72,8 +72,6 @@ export const clusterKeys: KeyTable = {
   },
 };
 
-export const poolKeys: KeyTable = { takesUserKeys: true, keys: { source: text('member', 'source') } };
-
 const leaseUnits: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 };
 
 /** As dnsmasq has it, in seconds. */

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { requireAddress } from '../../membership/client/address.ts';
@@ -14,6 +15,7 @@ export interface InitFlags extends PrepareFlags {
   readonly name: string;
   /** Where the disks of the pool "local" go, if not into the data directory. */
   readonly poolSource?: string;
+  readonly poolSpec?: StoragePoolSpec;
 }
 
 // The member that bootstraps a dqlite cluster always has this id.
@@ -27,7 +29,7 @@ export async function initMember(flags: InitFlags): Promise<void> {
 }
 
 async function createFirstMember(dataDir: DataDir, flags: InitFlags): Promise<void> {
-  const { name, address, poolSource } = flags;
+  const { name, address, poolSource, poolSpec } = flags;
   const clusterId = randomUUID();
   const nowMs = systemClock.now();
   const authorityKey = createPrivateKeyPem();
@@ -39,6 +41,7 @@ async function createFirstMember(dataDir: DataDir, flags: InitFlags): Promise<vo
     ...{ clusterId, id: firstNodeId, name, address, isNewCluster: true as const },
     ...describeListening(flags),
     ...(poolSource === undefined ? {} : { poolSource }),
+    ...(poolSpec === undefined ? {} : { poolSpec }),
   };
   await writeMember(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);
   tell(`created cluster ${clusterId} with the member ${name} in ${dataDir.root}`);

@@ -60,7 +60,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       syncCrds(await readCrds(paths.crds), until);
     await syncDefinitions(signal);
     await createEssentialObjects(clusterApi, peers, signal);
-    await createGivenPool(clusterApi, dataDir, signal);
+    await createGivenPool(clusterApi, { dataDir, logger: context.logger }, signal);
     // Those of an earlier term still run, and a second start changes nothing.
     for (const informer of Object.values<Startable>({ ...informers })) informer.start(deps.signal);
 

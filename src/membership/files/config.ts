@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { DataDir } from './data-dir.ts';
+import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { writeFileAtomically } from './write-file.ts';
 
@@ -17,6 +18,8 @@ export interface MemberConfig {
   readonly clientAddresses?: readonly string[];
   /** The folder of the pool "local" here, as init was told; taken away once the cluster has that pool. */
   readonly poolSource?: string;
+  /** The same for all else that is said of that pool. */
+  readonly poolSpec?: StoragePoolSpec;
   /** The address was edited while nothing ran; the Member object follows at the next start. */
   readonly isMoved?: true;
   /** How often the cluster was founded anew before this member joined it; 1 when it is not there. */

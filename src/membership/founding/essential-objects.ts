@@ -4,6 +4,7 @@ import { clusters, members, storagePools } from '../../api/generated/resources.t
 import { musterApiVersion, type KubernetesObject } from '../../api/meta.ts';
 import { clusterName, defaultNamespace, systemNamespace } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { changeConfig, requireConfig } from '../files/config.ts';
@@ -45,18 +46,33 @@ async function createMissingMembers(
   for (const peer of missing) await ensureMember(clusterApi, peer, signal);
 }
 
-/** Makes the pool "local" where `musterd init` was told. The default manifests come later, and leave it there. */
+/** Makes the pool "local" as `musterd init` was told. The default manifests come later, and leave it there. */
 export async function createGivenPool(
   clusterApi: Pick<ClusterApi, 'create' | 'get'>,
-  dataDir: DataDir,
+  { dataDir, logger }: { readonly dataDir: DataDir; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
-  const { name, poolSource: source } = await requireConfig(dataDir);
-  if (source === undefined) return;
+  const { name, poolSource: source, poolSpec } = await requireConfig(dataDir);
+  if (source === undefined && poolSpec === undefined) return;
   const { apiVersion, kind } = storagePools;
-  const spec = { driver: 'dir' as const, members: [{ name, source }] };
-  await ensure(clusterApi, storagePools, { apiVersion, kind, metadata: { name: 'local' }, spec }, signal);
-  await changeConfig(dataDir, ({ poolSource: _made, ...settled }) => settled);
+  const driver = poolSpec?.driver ?? 'dir';
+  const spec = {
+    // Otherwise the default manifest says that it is a folder.
+    ...(driver !== 'dir' && { description: `A pool of the driver ${driver}` }),
+    ...{ ...poolSpec, driver },
+    ...(source !== undefined && { members: [{ name, source }] }),
+  };
+  try {
+    await ensure(clusterApi, storagePools, { apiVersion, kind, metadata: { name: 'local' }, spec }, signal);
+  } catch (error) {
+    // It would be refused at each start, and nobody would ever lead.
+    if (!isApiError(error, 'Invalid') && !isApiError(error, 'BadRequest')) throw error;
+    logger.error(
+      { problem: error.message },
+      'the pool "local" cannot be as init was told, and becomes a folder',
+    );
+  }
+  await changeConfig(dataDir, ({ poolSource: _made, poolSpec: _too, ...settled }) => settled);
 }
 
 /** Creates an object unless one of its name is there. */

@@ -15,6 +15,7 @@ const poolKeys: ReadonlyMap<string, (member: PoolMember) => string | undefined> 
 ]);
 const networkKeys: ReadonlyMap<string, (member: NetworkMember) => string | undefined> = new Map([
   ['bridge.external_interfaces', ({ externalInterfaces }: NetworkMember) => externalInterfaces?.join(',')],
+  ['bridge.tunnel.address', ({ tunnelAddress }: NetworkMember) => tunnelAddress],
   ['parent', ({ parent }: NetworkMember) => parent],
 ]);
 
@@ -24,10 +25,15 @@ export function listQuestions(
   member: string,
 ): readonly MemberConfigQuestion[] {
   const ofPools = pools.flatMap((pool) =>
-    questionsOf('storage-pool', pool.metadata.name, findEntry(pool.spec.members, member), poolKeys),
+    questionsOf('storage-pool', pool.metadata.name, describePoolPart(pool, member), poolKeys),
   );
   const ofNetworks = networks.flatMap((network) =>
-    questionsOf('network', network.metadata.name, findEntry(network.spec.members, member), networkKeys),
+    questionsOf(
+      'network',
+      network.metadata.name,
+      { name: member, parent: network.spec.parent, ...findEntry(network.spec.members, member) },
+      networkKeys,
+    ),
   );
   const sortKey = ({ entity, name, key }: MemberConfigEntry): string => `${entity}\n${name}\n${key}`;
   return [...ofPools, ...ofNetworks].toSorted((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
@@ -76,12 +82,20 @@ export function networkMembersWith(
   if (wanted.size === 0) return undefined;
   const external = wanted.get('bridge.external_interfaces');
   const parent = wanted.get('parent');
+  const tunnelAddress = wanted.get('bridge.tunnel.address');
   return replaceEntry(spec.members, {
     ...findEntry(spec.members, member),
     name: member,
     ...(parent === undefined ? {} : { parent }),
+    ...(tunnelAddress === undefined ? {} : { tunnelAddress }),
     ...(external === undefined ? {} : { externalInterfaces: external.split(',').map((name) => name.trim()) }),
   });
+}
+
+/** Where the answering member keeps a pool in a file, the next one may well have a disk for it. */
+function describePoolPart({ spec }: StoragePool, member: string): PoolMember | undefined {
+  const part = findEntry(spec.members, member);
+  return ['btrfs', 'lvm', 'zfs'].includes(spec.driver) ? { name: member, source: '', ...part } : part;
 }
 
 function questionsOf<T>(

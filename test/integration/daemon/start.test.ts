@@ -64,6 +64,16 @@ describe('daemon: starts that meet trouble', function () {
     assert.equal((await cluster.config('n2')).poolSource, undefined);
   });
 
+  it('starts although the pool that init was told is refused', async () => {
+    assert.equal((await cluster.init('n3', ['--pool-spec', '{"driver": "btrfs", "size": "big"}'])).code, 0);
+    await cluster.start('n3');
+    const clusterApi = cluster.api('n3');
+    await eventually('n3 is online', async () =>
+      (await clusterApi.get(members, { name: 'n3' }, signal))?.status?.state === 'Online' ? true : undefined,
+    );
+    assert.equal(await clusterApi.get(storagePools, { name: 'local' }, signal), undefined);
+  });
+
   it('does not found a second cluster when its database is lost', async () => {
     await cluster.start('n1');
     await cluster.stop('n1');

@@ -5,8 +5,28 @@ import { formatPreseed } from '../../../../src/cli/init/format-preseed.ts';
 import { interview, type JoinQuestion } from '../../../../src/cli/init/interview.ts';
 import type { JoinWays } from '../../../../src/cli/init/join-ways.ts';
 import { parsePreseed } from '../../../../src/cli/init/parse-preseed.ts';
+import { planInit } from '../../../../src/cli/init/plan.ts';
+import type { HostSurvey } from '../../../../src/cli/init/survey-host.ts';
 
-const host = { name: 'here', address: '192.0.2.9' };
+type Answers = Readonly<Record<string, string>>;
+
+const host = { name: 'here', address: '192.0.2.9', addresses: ['10.20.3.7'] };
+const bareHost: HostSurvey = {
+  ...{
+    drivers: ['dir'],
+    btrfsFolder: undefined,
+    hasRootZpool: false,
+    hasThinTools: true,
+    hasFanKernel: false,
+  },
+  freeBytes: 60 * 1024 ** 3,
+  interfaces: new Map([
+    ['br0', 'bridge'],
+    ['eth0', 'other'],
+  ]),
+  isBlockDevice: (file) => file === '/dev/sdb',
+};
+const allDrivers = { drivers: ['btrfs', 'ceph', 'cephfs', 'dir', 'lvm', 'zfs'] };
 const token = encodeJoinToken({
   serverName: 'n2',
   fingerprint: 'ab'.repeat(32),
@@ -46,6 +66,7 @@ async function ask(
   answers: Readonly<Record<string, string>>,
   questions: readonly JoinQuestion[] = [],
   ways: Partial<JoinWays> = {},
+  survey: Partial<HostSurvey> = {},
 ) {
   const { asker, problems, told } = scriptedAsker(answers);
   const lookUpQuestions = () => Promise.resolve(questions);
@@ -53,6 +74,7 @@ async function ask(
     Promise.resolve(address === '192.0.2.9:8443' ? undefined : `this host has no address ${address}`);
   const preseed = await interview({
     ...{ asker, host, lookUpQuestions, findListeningProblem },
+    survey: { ...bareHost, ...survey },
     ways: { ...noWays, ...ways },
   });
   return { preseed, problems, told };
@@ -82,6 +104,167 @@ describe('cli/init/interview', () => {
       clusterToken: token,
       memberConfig: [{ ...question, value: '/b' }],
     });
+  });
+
+  it('takes no disk on a joining host because another member has one of that name', async () => {
+    const source = { entity: 'storage-pool', name: 'local', key: 'source', value: '/dev/sdb' };
+    const parent = { entity: 'network', name: 'lan', key: 'parent', value: 'br0' };
+    const questions = [source, parent].map((entry) => ({ ...entry, description: entry.key }));
+    const { preseed } = await ask({ joining: 'yes', 'join token': token }, questions);
+    assert.deepEqual(preseed.cluster?.memberConfig, [parent]);
+  });
+
+  const withMaas = { 'connect to a MAAS': 'yes', 'URL of': 'https://maas.example/MAAS', 'API key': 'a:b:c' };
+  const local = (spec: object) => ({ 'StoragePool local': spec });
+  const on = (source: string) => ({ members: [{ name: 'here', source }] });
+  const profile = (devices: object) => ({
+    'Profile default': { description: 'A root disk and a network card', devices },
+  });
+  const card = (network: string) => profile({ eth0: { type: 'nic', nic: { name: 'eth0', network } } });
+  const remote = { 'local storage': 'no', 'remote storage': 'yes' };
+  const configFile = '/etc/ceph/ceph.conf';
+  const fan = { type: 'bridge', bridge: { mode: 'fan' } };
+  const outcomes: readonly [
+    string,
+    Partial<HostSurvey>,
+    Answers,
+    Readonly<Record<string, object | undefined>>,
+  ][] = [
+    ['zfs in a fifth of what is free', allDrivers, {}, local({ driver: 'zfs', size: '12GiB' })],
+    [
+      'btrfs without zfs, of 5 GiB at least',
+      { drivers: ['btrfs', 'dir', 'lvm'], freeBytes: 1 },
+      {},
+      local({ driver: 'btrfs', size: '5GiB' }),
+    ],
+    ['30 GiB at most', { ...allDrivers, freeBytes: 2 ** 50 }, {}, local({ driver: 'zfs', size: '30GiB' })],
+    [
+      'a subvolume on btrfs',
+      { ...allDrivers, btrfsFolder: '/srv/m' },
+      {},
+      local({ driver: 'btrfs', ...on('/srv/m') }),
+    ],
+    [
+      'a dataset of rpool',
+      { ...allDrivers, hasRootZpool: true },
+      {},
+      local({ driver: 'zfs', takeOver: true, ...on('rpool') }),
+    ],
+    [
+      'a disk',
+      allDrivers,
+      { 'empty block': 'yes', 'Path to': '/dev/sdb' },
+      local({ driver: 'zfs', ...on('/dev/sdb') }),
+    ],
+    [
+      'a volume group that is there',
+      allDrivers,
+      { backend: 'lvm', 'Create a new': 'no', 'existing LVM': 'vg0' },
+      local({ driver: 'lvm', takeOver: true, ...on('vg0') }),
+    ],
+    [
+      'thick LVM without the tools',
+      { ...allDrivers, hasThinTools: false },
+      { backend: 'lvm', 'Size in': '8' },
+      local({ driver: 'lvm', size: '8GiB', lvm: { provisioning: 'Thick' } }),
+    ],
+    [
+      'root disks in Ceph where that is the only pool',
+      allDrivers,
+      remote,
+      {
+        'StoragePool local': undefined,
+        'StoragePool remote': {
+          driver: 'ceph',
+          ceph: { configFile, osdPool: 'muster', placementGroups: 32 },
+        },
+        ...profile({ root: { type: 'disk', disk: { path: '/', pool: 'remote' } } }),
+      },
+    ],
+    [
+      'an OSD pool that is there',
+      allDrivers,
+      { ...remote, 'Create a new CEPH': 'no', 'existing OSD': 'rbd' },
+      { 'StoragePool remote': { driver: 'ceph', takeOver: true, ceph: { configFile, osdPool: 'rbd' } } },
+    ],
+    [
+      'CephFS, without root disks',
+      allDrivers,
+      { ...remote, backend: 'cephfs', 'CEPHFS volume': 'fs/lab' },
+      {
+        'StoragePool remote': { driver: 'cephfs', cephfs: { configFile, fileSystem: 'fs', path: '/lab' } },
+        'Profile default': undefined,
+      },
+    ],
+    ['no remote pool without its tools', {}, remote, { 'StoragePool remote': undefined }],
+    [
+      'cards on a bridge',
+      {},
+      { 'use an existing bridge': 'yes', 'Name of the existing bridge': 'br0' },
+      { 'Network bridged-br0': { type: 'host-bridge', parent: 'br0' }, ...card('bridged-br0') },
+    ],
+    [
+      'macvlan on another interface',
+      {},
+      { 'use an existing bridge': 'yes', 'Name of the existing bridge': 'eth0' },
+      { 'Network macvlan-eth0': { type: 'macvlan', parent: 'eth0' }, ...card('macvlan-eth0') },
+    ],
+    [
+      'a fan on a kernel of Ubuntu',
+      { hasFanKernel: true },
+      {},
+      { 'Network musterfan0': fan, ...card('musterfan0') },
+    ],
+    [
+      'a fan over a second network',
+      {},
+      { 'Fan overlay': 'yes', underlay: '10.20.0.0/16' },
+      { 'Network musterfan0': { ...fan, members: [{ name: 'here', tunnelAddress: '10.20.3.7' }] } },
+    ],
+    [
+      'no updates of images',
+      {},
+      { 'cached images': 'no' },
+      { 'Cluster cluster': { imagesAutoUpdateHours: 0 } },
+    ],
+  ];
+  for (const [title, survey, answers, wanted] of outcomes) {
+    it(`plans ${title}, also from the printed answers`, async () => {
+      const { preseed, problems } = await ask(answers, [], {}, survey);
+      assert.deepEqual(problems, []);
+      const plan = planInit(parsePreseed(formatPreseed(preseed)), host);
+      assert(plan.kind === 'bootstrap');
+      const specs = new Map(
+        plan.objects.map((one) => [`${one.kind} ${one.metadata.name}`, 'spec' in one && one.spec]),
+      );
+      for (const [name, spec] of Object.entries(wanted)) assert.deepEqual(specs.get(name), spec, name);
+    });
+  }
+
+  it('keeps the key of MAAS and the trust password out of every object', async () => {
+    const password = {
+      'password authentication': 'yes',
+      'Trust password': 'open sesame',
+      Again: 'open sesame',
+    };
+    const plan = planInit((await ask({ ...withMaas, ...password })).preseed, host);
+    assert(plan.kind === 'bootstrap');
+    assert.deepEqual(
+      [plan.maasServer, plan.maasMachine, plan.trustPassword],
+      [{ url: 'https://maas.example/MAAS', key: 'a:b:c' }, 'here', 'open sesame'],
+    );
+    assert.doesNotMatch(JSON.stringify(plan.objects), /a:b:c|sesame/);
+  });
+
+  it('gives up where an answer leaves no way on', async () => {
+    await assert.rejects(ask({ ...withMaas, 'API key': 'half' }), /none of 3 answers would do/);
+    const thin = ask(
+      { backend: 'lvm', 'without thin': 'no' },
+      [],
+      {},
+      { ...allDrivers, hasThinTools: false },
+    );
+    await assert.rejects(thin, /install thin-provisioning-tools/);
   });
 
   const withPassword = {
@@ -135,8 +318,15 @@ describe('cli/init/interview', () => {
     [{ 'IP address': '0.0.0.0' }, /nobody can reach a server at a wildcard address/],
     [{ 'IP address': '192.0.2.8' }, /this host has no address 192\.0\.2\.8:8443/],
     [{ 'member name': 'Not_a_name' }, /is no name for a member/],
-    [{ backend: 'zfs' }, /the first pool is in a folder/],
-    [{ Directory: 'relative' }, /name it from the root/],
+    [{ backend: 'tape' }, /take one of btrfs, dir, lvm, zfs;/],
+    [{ 'empty block': 'yes', 'Path to': '/dev/sdz' }, /\/dev\/sdz is no block device/],
+    [{ 'Size in': '0.5' }, /write something like 20GiB/],
+    [{ backend: 'btrfs', 'Create a new': 'no', 'existing BTRFS': 'tank' }, /name it from the root/],
+    [{ 'use an existing bridge': 'yes', 'Name of the existing bridge': 'br9' }, /has no br9, but br0, eth0/],
+    [{ 'Fan overlay': 'yes', underlay: '10.20.0.0/20' }, /a \/16 or \/24/],
+    [{ 'Fan overlay': 'yes', underlay: '10.21.0.0/16' }, /no address in 10\.21\.0\.0/],
+    [{ ...withMaas, 'URL of': 'maas.example' }, /the URL of a MAAS server is like/],
+    [{ backend: 'dir', Directory: 'relative' }, /name it from the root/],
     [{ subnet: 'big' }, /write the gateway with a prefix/],
     [{ subnet: '10.20.30.1/33' }, /write the gateway with a prefix from 8 to 30/],
     [{ joining: 'yes', 'join token': 'rubbish' }, /this is not a join token; .* "muster cluster add NAME"/],
@@ -146,7 +336,7 @@ describe('cli/init/interview', () => {
   ];
   for (const [answers, message] of wrong) {
     it(`explains ${JSON.stringify(answers)}`, async () => {
-      const { problems } = await ask(answers, [], { fetchToken: () => Promise.resolve(token) });
+      const { problems } = await ask(answers, [], { fetchToken: () => Promise.resolve(token) }, allDrivers);
       assert.match(problems.join(), message);
     });
   }

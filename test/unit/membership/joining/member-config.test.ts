@@ -42,6 +42,15 @@ describe('daemon/join/member-config', () => {
     assert.deepEqual(listQuestions(targets, 'n2'), []);
   });
 
+  it('asks for the source of a pool in a file, and for a parent that all have so far', () => {
+    const inFile = buildPool('fast', { spec: { driver: 'btrfs' } });
+    const lan = buildNetwork('lan', { spec: { type: 'host-bridge', parent: 'br0' } });
+    assert.deepEqual(
+      listQuestions({ pools: [inFile], networks: [lan] }, 'n1').map(({ key, value }) => `${key}=${value}`),
+      ['parent=br0', 'source='],
+    );
+  });
+
   const problems: readonly [string, MemberConfigEntry, RegExp | undefined][] = [
     ['an entry that fits', entry(), undefined],
     ['an unknown pool', entry({ name: 'fast' }), /no storage pool "fast"; there are local, plain/],

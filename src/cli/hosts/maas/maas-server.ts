@@ -1,0 +1,49 @@
+import { secrets } from '../../../api/builtin.ts';
+import { systemNamespace } from '../../../api/names.ts';
+import { decodeSecretText, encodeSecretText } from '../../../api/secret-text.ts';
+import type { ClusterApi } from '../../../runtime/cluster-api.ts';
+
+export interface MaasServer {
+  /** Such as `https://maas.example:5443/MAAS`. */
+  readonly url: string;
+  /** `consumer:token:secret`. */
+  readonly key: string;
+}
+
+/** On a Member: what MAAS calls its host. LXD: maas.machine. */
+export const maasMachineAnnotation = 'muster.dev/maas-machine';
+
+const place = { namespace: systemNamespace, name: 'maas' };
+
+/** Like that of the key, the complaint does not repeat what was given: the two are easily mixed up. */
+export function findMaasUrlProblem(text: string): string | undefined {
+  const url = URL.parse(text);
+  const isPlain = url !== null && url.username + url.password + url.search + url.hash === '';
+  return isPlain && ['http:', 'https:'].includes(url.protocol)
+    ? undefined
+    : 'the URL of a MAAS server is like https://maas.example:5443/MAAS';
+}
+
+export function findMaasKeyProblem(key: string): string | undefined {
+  return /^[\w-]+:[\w-]+:[\w-]+$/.test(key)
+    ? undefined
+    : 'an API key of MAAS has three parts with colons between them; "maas apikey --username NAME" prints one';
+}
+
+export async function storeMaasServer(
+  clusterApi: Pick<ClusterApi, 'apply'>,
+  { url, key }: MaasServer,
+  signal: AbortSignal,
+): Promise<void> {
+  const data = { url: encodeSecretText(url), key: encodeSecretText(key) };
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: place, data };
+  await clusterApi.apply(secrets, secret, { fieldManager: 'muster', isForced: true }, signal);
+}
+
+export async function readMaasServer(
+  clusterApi: Pick<ClusterApi, 'get'>,
+  signal: AbortSignal,
+): Promise<MaasServer | undefined> {
+  const data = (await clusterApi.get(secrets, place, signal))?.data;
+  return data && { url: decodeSecretText(data['url']), key: decodeSecretText(data['key']) };
+}

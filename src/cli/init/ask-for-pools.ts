@@ -1,0 +1,137 @@
+import { UsageError } from '../usage-error.ts';
+import type { Asker } from './asker.ts';
+import type { PreseedPool } from './preseed.ts';
+import type { HostSurvey } from './survey-host.ts';
+
+type Values = PreseedPool['config'];
+
+const remoteDrivers = ['ceph', 'cephfs'];
+const gibibyte = 1024 ** 3;
+
+/** LXD's questions for the pools "local" and "remote". */
+export async function askForPools(asker: Asker, survey: HostSurvey): Promise<readonly PreseedPool[]> {
+  const pools: PreseedPool[] = [];
+  if (await asker.yesNo('Do you want to configure a new local storage pool?', true))
+    pools.push(await askForLocal(asker, survey));
+  else asker.tell('The pool "local" is a folder in the data directory then.');
+  if (await asker.yesNo('Do you want to configure a new remote storage pool?', false))
+    pools.push(...(await askForRemote(asker, survey)));
+  return pools;
+}
+
+async function askForLocal(asker: Asker, survey: HostSurvey): Promise<PreseedPool> {
+  const offered = survey.drivers.filter((driver) => !remoteDrivers.includes(driver));
+  const liked = [...(survey.btrfsFolder === undefined ? [] : ['btrfs']), 'zfs', 'btrfs'];
+  const driver = await askForDriver(asker, offered, liked.find((one) => offered.includes(one)) ?? 'dir');
+  if (driver === 'dir') return { name: 'local', driver, config: await askForFolder(asker) };
+  const ground = (await offerRootPool(asker, survey, driver)) ?? (await askForGround(asker, survey, driver));
+  const thickness = driver === 'lvm' && !survey.hasThinTools ? await askForThickness(asker) : {};
+  return { name: 'local', driver, config: { ...ground, ...thickness } };
+}
+
+function askForDriver(asker: Asker, offered: readonly string[], byDefault: string): Promise<string> {
+  return asker.text(`Name of the storage backend to use (${offered.join(', ')})`, {
+    byDefault,
+    check: (name) =>
+      offered.includes(name)
+        ? undefined
+        : `take one of ${offered.join(', ')}; for another, install its tools and begin again`,
+  });
+}
+
+async function askForFolder(asker: Asker): Promise<Values> {
+  const source = await asker.text('Directory for the pool ("own" keeps it with the rest of the data)', {
+    byDefault: 'own',
+    check: (path) => (path === 'own' ? undefined : checkAbsolute(path)),
+  });
+  return source === 'own' ? {} : { source };
+}
+
+/** Where the host itself lies on such a pool, that is the nearest place. */
+async function offerRootPool(
+  asker: Asker,
+  { btrfsFolder, hasRootZpool }: HostSurvey,
+  driver: string,
+): Promise<Values | undefined> {
+  const source = { btrfs: btrfsFolder, zfs: hasRootZpool ? 'rpool' : undefined }[driver];
+  if (source === undefined) return undefined;
+  const what = driver === 'btrfs' ? 'btrfs subvolume' : 'zfs dataset';
+  const isTaken = await asker.yesNo(`Would you like to create a new ${what} under ${source}?`, true);
+  return isTaken ? { source } : undefined;
+}
+
+async function askForGround(asker: Asker, survey: HostSurvey, driver: string): Promise<Values> {
+  const title = driver.toUpperCase();
+  if (!(await asker.yesNo(`Create a new ${title} pool?`, true))) {
+    const check = driver === 'btrfs' ? checkAbsolute : matching(/^[A-Za-z0-9][\w./-]*$/, 'tank');
+    return { source: await asker.text(`Name of the existing ${title} pool or dataset`, { check }) };
+  }
+  const onDisk = 'Would you like to use an existing empty block device (e.g. a disk or partition)?';
+  if (await asker.yesNo(onDisk, false)) {
+    const source = await asker.text('Path to the existing block device', {
+      check: (file) =>
+        file.startsWith('/dev/') && survey.isBlockDevice(file)
+          ? undefined
+          : `${file} is no block device below /dev; "lsblk --paths" lists them`,
+    });
+    return { source };
+  }
+  const fifth = Math.floor(survey.freeBytes / 5 / gibibyte);
+  const size = await asker.text('Size in GiB of the new loop device (1GiB minimum)', {
+    byDefault: `${Math.min(Math.max(fifth, 5), 30)}GiB`,
+    check: matching(/^[1-9]\d{0,5}(GiB)?$/, '20GiB'),
+  });
+  return { size: `${Number.parseInt(size)}GiB` };
+}
+
+async function askForThickness(asker: Asker): Promise<Values> {
+  asker.tell('The tools for thin provisioning are not installed. Without them each volume and each snapshot');
+  asker.tell('takes its whole size, and copies are slow.');
+  if (await asker.yesNo('Do you want to continue without thin provisioning?', true))
+    return { 'lvm.use_thinpool': 'false' };
+  throw new UsageError('install thin-provisioning-tools, and begin again; nothing was changed');
+}
+
+async function askForRemote(asker: Asker, survey: HostSurvey): Promise<readonly PreseedPool[]> {
+  const offered = survey.drivers.filter((driver) => remoteDrivers.includes(driver));
+  const [first] = offered;
+  if (first === undefined) {
+    asker.tell('That needs the package ceph-common. "muster storage create" makes such a pool later.');
+    return [];
+  }
+  const driver = await askForDriver(asker, offered, first);
+  const isNew = driver === 'ceph' && (await asker.yesNo('Create a new CEPH pool?', true));
+  const check = matching(/^[A-Za-z0-9][\w.-]{0,63}$/, 'ceph');
+  const cluster = await asker.text(`Name of the existing ${driver.toUpperCase()} cluster`, {
+    byDefault: 'ceph',
+    check,
+  });
+  const own = driver === 'ceph' ? await askForOsdPool(asker, isNew) : await askForCephfsPath(asker);
+  return [{ name: 'remote', driver, config: { [`${driver}.cluster_name`]: cluster, ...own } }];
+}
+
+async function askForOsdPool(asker: Asker, isNew: boolean): Promise<Values> {
+  const name = await asker.text(`Name of the ${isNew ? '' : 'existing '}OSD storage pool`, {
+    byDefault: 'muster',
+    check: matching(/^[A-Za-z0-9][\w.-]{0,63}$/, 'muster'),
+  });
+  if (!isNew) return { 'ceph.osd.pool_name': name, 'ceph.osd.force_reuse': 'true' };
+  const groups = await asker.text('Number of placement groups', {
+    byDefault: '32',
+    check: matching(/^[1-9]\d{0,3}$/, '32'),
+  });
+  return { 'ceph.osd.pool_name': name, 'ceph.osd.pg_num': groups };
+}
+
+async function askForCephfsPath(asker: Asker): Promise<Values> {
+  const check = matching(/^[A-Za-z0-9][\w.-]*(\/\w[\w.-]*)*$/, 'cephfs/muster');
+  return { 'cephfs.path': await asker.text('Name of the CEPHFS volume, and a path in it', { check }) };
+}
+
+function checkAbsolute(path: string): string | undefined {
+  return path.startsWith('/') ? undefined : 'name it from the root, such as /srv/muster';
+}
+
+function matching(pattern: RegExp, example: string): (text: string) => string | undefined {
+  return (text) => (pattern.test(text) ? undefined : `write something like ${example}`);
+}

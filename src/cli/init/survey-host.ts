@@ -1,0 +1,79 @@
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync, statfsSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { promisify } from 'node:util';
+
+/** What the questions about storage and networks offer, and check their answers against. */
+export interface HostSurvey {
+  /** The drivers of pools whose programs are installed, and that the kernel can serve. */
+  readonly drivers: readonly string[];
+  /** Where the data directory is on btrfs: a folder beside it. */
+  readonly btrfsFolder: string | undefined;
+  /** Whether there is the zpool "rpool", as on a host that boots from ZFS. */
+  readonly hasRootZpool: boolean;
+  readonly hasThinTools: boolean;
+  readonly freeBytes: number;
+  readonly interfaces: ReadonlyMap<string, 'bridge' | 'other'>;
+  /** Ubuntu's has: only there does LXD make a fan unasked. */
+  readonly hasFanKernel: boolean;
+  readonly isBlockDevice: (file: string) => boolean;
+}
+
+const btrfsMagic = 0x9123683e;
+const askMs = 10_000;
+
+export async function surveyHost(dataDir: string): Promise<HostSurvey> {
+  const { type, bavail, bsize } = statfsSync(findExisting(dataDir));
+  const usable = {
+    btrfs: hasProgram('mkfs.btrfs') && (await hasFileSystem('btrfs')),
+    ceph: hasProgram('rbd'),
+    cephfs: hasProgram('ceph'),
+    dir: true,
+    lvm: hasProgram('lvcreate'),
+    zfs: hasProgram('zpool') && (await hasFileSystem('zfs')),
+  };
+  return {
+    drivers: Object.entries(usable).flatMap(([driver, isUsable]) => (isUsable ? [driver] : [])),
+    btrfsFolder: type === btrfsMagic ? `${path.resolve(dataDir)}-local` : undefined,
+    hasRootZpool: usable.zfs && (await succeeds('zpool', ['list', 'rpool'])),
+    hasThinTools: hasProgram('thin_check'),
+    freeBytes: bavail * bsize,
+    interfaces: await listInterfaces(),
+    hasFanKernel: existsSync('/proc/sys/net/fan'),
+    isBlockDevice: (file) => existsSync(file) && statSync(file).isBlockDevice(),
+  };
+}
+
+async function listInterfaces(): Promise<HostSurvey['interfaces']> {
+  const { stdout } = await promisify(execFile)('ip', ['-json', '-details', 'link'], {
+    timeout: askMs,
+    maxBuffer: 2 ** 26,
+  });
+  const links = JSON.parse(stdout) as { ifname: string; linkinfo?: { info_kind?: string } }[]; // as iproute2 writes it
+  return new Map(
+    links
+      .filter(({ ifname }) => ifname !== 'lo')
+      .map(({ ifname, linkinfo }) => [ifname, linkinfo?.info_kind === 'bridge' ? 'bridge' : 'other']),
+  );
+}
+
+function findExisting(folder: string): string {
+  return existsSync(folder) ? folder : findExisting(path.dirname(folder));
+}
+
+function hasProgram(name: string): boolean {
+  const folders = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin'];
+  return folders.some((folder) => existsSync(path.join(folder, name)));
+}
+
+async function hasFileSystem(name: string): Promise<boolean> {
+  const isLoaded = readFileSync('/proc/filesystems', 'utf8').includes(`\t${name}\n`);
+  return isLoaded || succeeds('modprobe', ['--dry-run', name]);
+}
+
+function succeeds(program: string, args: readonly string[]): Promise<boolean> {
+  return promisify(execFile)(program, args, { timeout: askMs }).then(
+    () => true,
+    () => false,
+  );
+}
