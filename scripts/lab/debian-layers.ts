@@ -22,6 +22,9 @@ export async function ensureBase(suite: string, mirror?: string): Promise<Stack>
       throw new Error(`${suite} is none of ${debianSuites.join(' and ')}: name its mirror with --mirror URL`);
     const flags = ['--variant=minbase', `--components=${isDebian ? 'main' : 'main,universe'}`];
     const source = mirror ?? (await findPackageSource());
+    await runCommand('debootstrap', ['--version']).catch((cause: unknown) => {
+      throw new Error('debootstrap is missing: apt-get install debootstrap', { cause });
+    });
     await runCommand('debootstrap', [...flags, suite, draft, source], { timeoutMs: installMs });
     await copyNetworkSettings(draft);
     // Waiting for the disk after each file takes most of the time of an installation.

@@ -73,7 +73,7 @@ async function packMuster({ tree, target, edition, folder, stage }: Build): Prom
     'Built-Using': programs.builtUsing,
     Description: musterDescription,
   };
-  return writePackage(stage, fields, folder);
+  return writePackage(stage, fields, { folder, date: edition.date });
 }
 
 async function packCloud({ edition, folder, stage }: Build): Promise<string> {
@@ -84,7 +84,7 @@ async function packCloud({ edition, folder, stage }: Build): Promise<string> {
     Depends: [`muster (>= ${edition.version})`, ...cloudPrograms].join(', '),
     Description: cloudDescription,
   };
-  return writePackage(stage, fields, folder);
+  return writePackage(stage, fields, { folder, date: edition.date });
 }
 
 /** What ties the release into the system. */

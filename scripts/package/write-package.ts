@@ -9,6 +9,12 @@ export type Fields = Readonly<Record<string, string>> & {
   readonly Architecture: string;
 };
 
+interface Destination {
+  readonly folder: string;
+  /** No file in it is newer, so that to pack the same files again gives the same package. */
+  readonly date: Date;
+}
+
 const sumsScript = `
   cd "$1"
   chmod -R u+w,go-w,a+rX .
@@ -17,16 +23,21 @@ const sumsScript = `
 const packMs = 600_000;
 
 /** Packs what is below `stage`, with its `DEBIAN` scripts, into `folder`; answers the file. */
-export async function writePackage(stage: string, fields: Fields, folder: string): Promise<string> {
+export async function writePackage(
+  stage: string,
+  fields: Fields,
+  { folder, date }: Destination,
+): Promise<string> {
   await mkdir(path.join(stage, 'DEBIAN'), { recursive: true });
   const size = await runCommand('sh', ['-euc', sumsScript, 'sums', stage], { timeoutMs: packMs });
   const lines = Object.entries({ ...fields, 'Installed-Size': size.trim() }).map(
     ([name, value]) => `${name}: ${value.replaceAll('\n', '\n ')}\n`,
   );
   await writeFile(path.join(stage, 'DEBIAN', 'control'), lines.join(''));
+  const env = { ...process.env, SOURCE_DATE_EPOCH: String(date.getTime() / 1_000) };
   // A second, where xz takes a minute to make the package a quarter smaller.
   const flags = ['--root-owner-group', '-Zzstd', '-z3'];
-  await runCommand('dpkg-deb', [...flags, '--build', stage, `${stage}.deb`], { timeoutMs: packMs });
+  await runCommand('dpkg-deb', [...flags, '--build', stage, `${stage}.deb`], { env, timeoutMs: packMs });
   const file = path.join(folder, `${fields.Package}_${fields.Version}_${fields.Architecture}.deb`);
   await rename(`${stage}.deb`, file);
   return file;

@@ -13,6 +13,7 @@ export interface Daemon {
 }
 
 const unit = 'muster.service';
+const dataDirOfUnit = '/var/lib/muster';
 
 export function findDaemon(): Daemon {
   const [program, ...first] = musterdCommand();
@@ -27,7 +28,7 @@ export function findDaemon(): Daemon {
     },
 
     async start(dataDir) {
-      if (await hasUnit()) {
+      if (path.resolve(dataDir) === dataDirOfUnit && (await hasUnit())) {
         await runQuietly('systemctl', ['enable', '--now', unit]);
         return `started by systemd; "journalctl -u muster" shows its log`;
       }
