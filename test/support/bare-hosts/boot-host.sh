@@ -18,7 +18,7 @@ if [ ! -d ../var ]; then
   for unit in systemd-udevd.service systemd-udev-trigger.service systemd-sysctl.service systemd-binfmt.service \
     systemd-modules-load.service proc-sys-fs-binfmt_misc.automount systemd-journald-audit.socket systemd-pstore.service \
     sys-kernel-config.mount sys-kernel-debug.mount sys-kernel-tracing.mount dev-hugepages.mount fstrim.timer \
-    e2scrub_all.timer e2scrub_reap.service blk-availability.service lvm2-monitor.service \
+    e2scrub_all.timer e2scrub_reap.service blk-availability.service lvm2-monitor.service nvmf-autoconnect.service \
     apt-daily.timer apt-daily-upgrade.timer console-getty.service; do
     ln -sf /dev/null "etc/systemd/system/$unit"
   done

@@ -1,0 +1,39 @@
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, rename, rm } from 'node:fs/promises';
+import path from 'node:path';
+
+import { runCommand } from '../../../scripts/lab/run-command.ts';
+import { checkout } from '../../../scripts/package/target.ts';
+
+// 0.1.0 had the list of its helpers in its set-up; the first version of the script is that list.
+const setUpScript = `
+  git -C "$1" archive "$2" | tar -x
+  [ -e scripts/compile-helpers ] ||
+    git -C "$1" show "$(git -C "$1" log --diff-filter=A --format=%H -- scripts/compile-helpers):scripts/compile-helpers" >scripts/compile-helpers
+  npm ci --loglevel=error
+  "$3" scripts/build.ts
+  "$3" scripts/build-web.ts`;
+
+/** The sources of the commit in `packaging/previous-release`, set up once with their own dependencies. */
+export async function ensurePreviousRelease(): Promise<string> {
+  const commit = (await readFile(path.join(checkout, 'packaging', 'previous-release'), 'utf8')).trim();
+  const tree = path.join(checkout, 'build', 'releases', commit);
+  if (existsSync(tree)) return tree;
+  const draft = `${tree}.new`;
+  await rm(draft, { recursive: true, force: true });
+  await mkdir(draft, { recursive: true });
+  const script = [
+    'bash',
+    '-euo',
+    'pipefail',
+    '-c',
+    setUpScript,
+    'set-up',
+    checkout,
+    commit,
+    process.execPath,
+  ];
+  await runCommand('env', ['-C', draft, ...script], { timeoutMs: 900_000 });
+  await rename(draft, tree);
+  return tree;
+}
