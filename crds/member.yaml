@@ -413,6 +413,60 @@ spec:
                           items:
                             description: An IP address.
                             type: string
+                ceph:
+                  description: Its part in the CephCluster; absent while there is none.
+                  type: object
+                  properties:
+                    message:
+                      description: What keeps it from doing its part.
+                      type: string
+                    version:
+                      description: Of the Ceph that is installed there.
+                      type: string
+                    address:
+                      description: Where it could run a monitor.
+                      type: string
+                    monitor:
+                      description: The monitor whose data it has.
+                      type: string
+                    daemons:
+                      description: Those that it runs.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One daemon.
+                        type: object
+                        required: [name, state]
+                        properties:
+                          name:
+                            description: As Ceph calls it, such as osd.2.
+                            type: string
+                          state:
+                            description: Outdated runs with other packages or options than those of now, and waits for its turn.
+                            type: string
+                            enum: [Starting, Running, Outdated, Failed]
+                          message:
+                            description: Why it has failed.
+                            type: string
+                    disks:
+                      description: Those of its CephDisks that have no daemon.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One disk.
+                        type: object
+                        required: [uid, state]
+                        properties:
+                          uid:
+                            description: Of the CephDisk.
+                            type: string
+                          state:
+                            description: Released is one that is deleted, and of which the member has nothing any more.
+                            type: string
+                            enum: [Failed, Released]
+                          message:
+                            description: Why it cannot be used.
+                            type: string
                 instanceCount:
                   description: How many instances are placed on it, running or not.
                   type: integer

@@ -215,7 +215,13 @@ spec:
                 ceph:
                   description: For the driver ceph. Cannot be changed.
                   type: object
+                  x-kubernetes-validations:
+                    - rule: '!has(self.managed) || !self.managed || !(has(self.configFile) || has(self.user))'
+                      message: members know themselves how to reach the CephCluster; leave out configFile and user
                   properties:
+                    managed:
+                      description: The pool is in the CephCluster that the members run, and waits until that is ready.
+                      type: boolean
                     configFile:
                       description: >-
                         The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD:
@@ -263,7 +269,13 @@ spec:
                 cephfs:
                   description: For the driver cephfs. Cannot be changed.
                   type: object
+                  x-kubernetes-validations:
+                    - rule: '!has(self.managed) || !self.managed || !(has(self.configFile) || has(self.user))'
+                      message: members know themselves how to reach the CephCluster; leave out configFile and user
                   properties:
+                    managed:
+                      description: The pool is in the CephCluster that the members run, and waits until that is ready.
+                      type: boolean
                     configFile:
                       description: >-
                         The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD:
@@ -303,6 +315,11 @@ spec:
                     description: The value of the key.
                     type: string
                     maxLength: 65536
+                waitsForEntries:
+                  description: >-
+                    A member without an entry in members waits for one, instead of taking the default place: a host that joins
+                    is then given its disk first. Default false.
+                  type: boolean
                 members:
                   description: >-
                     What differs from member to member. A member without an entry uses the defaults.

@@ -27,10 +27,11 @@ rules:
       - snapshots/status
       - networks/status
       - networkzones/status
+      - cephclusters/status
     verbs: [get, update, patch]
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: [zone-keys, ovn-client, bgp-passwords, registry-credentials]
+    resourceNames: [zone-keys, ovn-client, bgp-passwords, ceph-keys, registry-credentials]
     verbs: [get]
   # Taking a finalizer away is a change of metadata, so it needs the object itself.
   - apiGroups: [muster.dev]

@@ -47,10 +47,10 @@ metadata:
     muster.dev/aggregate-to: viewer
 rules:
   - apiGroups: [muster.dev]
-    resources: [fencedevices, maintenancereviews, sessions]
+    resources: [cephclusters, cephdisks, fencedevices, maintenancereviews, sessions]
     verbs: [get, list, watch]
   - apiGroups: [muster.dev]
-    resources: [members/state, networks/state]
+    resources: [members/resources, members/state, networks/state]
     verbs: [get]
   - apiGroups: [muster.dev]
     resources: [permissions]

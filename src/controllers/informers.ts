@@ -1,4 +1,6 @@
 import { namespaces, type Namespace } from '../api/builtin.ts';
+import type { CephCluster } from '../api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../api/generated/ceph-disk.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
 import type { ClusterGroup } from '../api/generated/cluster-group.ts';
 import type { ClusterLink } from '../api/generated/cluster-link.ts';
@@ -19,6 +21,8 @@ import type { PlacementGroup } from '../api/generated/placement-group.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import type { Restriction } from '../api/generated/restriction.ts';
 import {
+  cephClusters,
+  cephDisks,
   clusterGroups,
   clusterLinks,
   clusters,
@@ -56,6 +60,8 @@ import type { Informer } from '../runtime/informer.ts';
 export interface ControllerInformers {
   readonly clusters: Informer<Cluster>;
   readonly members: Informer<Member>;
+  readonly cephClusters: Informer<CephCluster>;
+  readonly cephDisks: Informer<CephDisk>;
   readonly fenceDevices: Informer<FenceDevice>;
   readonly links: Informer<ClusterLink>;
   readonly clusterGroups: Informer<ClusterGroup>;
@@ -85,6 +91,8 @@ export function createControllerInformers(options: InformerOptions): ControllerI
   return {
     clusters: createInformer(clusters, options),
     members: createInformer(members, options),
+    cephClusters: createInformer(cephClusters, options),
+    cephDisks: createInformer(cephDisks, options),
     fenceDevices: createInformer(fenceDevices, options),
     links: createInformer(clusterLinks, options),
     clusterGroups: createInformer(clusterGroups, options),

@@ -32,6 +32,8 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     arriving: _arriving,
     leaving: _leaving,
     standbys: _standbys,
+    cephClusters: _cephClusters,
+    cephDisks: _cephDisks,
     ports: _ports,
     zones: _zones,
     acls: _acls,

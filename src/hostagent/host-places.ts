@@ -4,6 +4,7 @@ import { join } from 'node:path';
 /** Directories of the agent, and a socket, below the member's data directory. */
 export interface HostPlaces {
   readonly bgp: string;
+  readonly ceph: string;
   readonly git: string;
   readonly images: string;
   readonly imports: string;
@@ -25,6 +26,7 @@ export function describePlaces(dataDir: string): HostPlaces {
   const place = (name: string): string => join(dataDir, name);
   return {
     bgp: place('bgp'),
+    ceph: place('ceph'),
     git: place('git'),
     images: place('images'),
     imports: place('import'),

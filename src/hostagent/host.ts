@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Clock } from '../base/clock.ts';
+import { CephHost } from './ceph/ceph-host.ts';
 import type { CommandRunner } from './exec/command.ts';
 import { createSessionRunner } from './exec/session-runner.ts';
 import { removeDrafts } from './exec/write-file-atomic.ts';
@@ -61,6 +62,8 @@ export interface Host {
   readonly networks: NetworkDrivers;
   /** Absent where networks are simulated. */
   readonly ovn?: OvnHost;
+  /** Absent where storage is simulated. */
+  readonly ceph?: CephHost;
   readonly instances: InstanceDriver;
   /** Answers undefined where virtual machines cannot run. */
   readonly findAccelerator?: () => Promise<Accelerator | undefined>;
@@ -124,6 +127,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
       lvm: guardStorageDriver(createLvmDriver({ ...trees, directory: places.pools }), clock),
       zfs: guardStorageDriver(createZfsDriver({ ...trees, directory: places.pools }), clock),
     },
+    ceph: new CephHost({ commands, clock, directory: places.ceph }),
     ovn,
     networks: {
       ...createParentDrivers({ commands, directory: places.networks, portsDirectory: places.ports }),

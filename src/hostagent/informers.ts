@@ -1,5 +1,7 @@
 import { namespaces } from '../api/builtin.ts';
 import {
+  cephClusters,
+  cephDisks,
   clusters,
   imageRemotes,
   images,
@@ -54,6 +56,8 @@ export function createInformers(createInformer: InformerFactory, memberName: str
     snapshots: createInformer(snapshots, { fieldSelector: `status.member=${memberName}` }),
     volumes: createInformer(storageVolumes, { fieldSelector: `status.member=${memberName}` }),
     clusterVolumes: createInformer(storageVolumes, { fieldSelector: 'status.scope=Cluster' }),
+    cephClusters: createInformer(cephClusters),
+    cephDisks: createInformer(cephDisks),
     networks: createInformer(networks),
     ports: createInformer(networkPorts),
     zones: createInformer(networkZones),

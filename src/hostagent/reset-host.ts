@@ -40,6 +40,8 @@ export async function resetHost(options: ResetOptions, signal: AbortSignal): Pro
     await pools.remove(name);
     logger.info({ pool: name }, 'removed a pool from this host');
   }
+  // Its disks keep what they hold: the cluster that it has left may still miss that.
+  await host.ceph?.remove({ erasesDisks: false }, signal);
   await host.virtualAddress.remove(signal);
   await host.bgp.remove(signal);
   await host.zones.removeAll(signal);

@@ -11,6 +11,7 @@ type Named = readonly [AnyResource, unknown];
 
 /** By kind: which fields name another object. */
 const namingFields = new Map<string, readonly (readonly [AnyResource, string])[]>([
+  ['CephDisk', [[kinds.members, 'spec.member']]],
   ['FenceDevice', [[kinds.members, 'spec.member']]],
   [
     'Image',

@@ -86,6 +86,19 @@ const groupView: View = {
   title: 'Groups',
   columns: [stateColumn, descriptionColumn],
 };
+const cephView: View = {
+  resource: kinds.cephClusters,
+  columns: [stateColumn, fieldColumn('Copies', 'status.report.copies'), fieldColumn('Data', 'status.report.data')],
+};
+const cephDiskView: View = {
+  resource: kinds.cephDisks,
+  columns: [
+    stateColumn,
+    linkColumn('Member', 'spec.member', kinds.members),
+    fieldColumn('Path', 'spec.path'),
+    fieldColumn('OSD', 'status.osd'),
+  ],
+};
 const fenceView: View = {
   resource: kinds.fenceDevices,
   columns: [
@@ -110,7 +123,7 @@ export const sections: readonly Section[] = [
     places: [...[memberView, groupView, fenceView].map(list), page('Balance', 'balance')],
   },
   { title: 'Images', icon: Layers, places: [imageView, remoteView].map(list) },
-  { title: 'Storage', icon: HardDrive, places: [poolView, volumeView].map(list) },
+  { title: 'Storage', icon: HardDrive, places: [poolView, volumeView, cephView, cephDiskView].map(list) },
   {
     title: 'Networks',
     icon: Network,

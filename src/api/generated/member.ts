@@ -166,6 +166,7 @@ export interface MemberStatus {
    */
   hardware?: MemberStatusHardware[] | undefined;
   ovn?: MemberStatusOvn | undefined;
+  ceph?: MemberStatusCeph | undefined;
   /**
    * How many instances are placed on it, running or not.
    */
@@ -325,6 +326,69 @@ export interface MemberStatusOvnDatabase {
    * The servers that the databases count on.
    */
   servers: string[];
+}
+/**
+ * Its part in the CephCluster; absent while there is none.
+ */
+export interface MemberStatusCeph {
+  /**
+   * What keeps it from doing its part.
+   */
+  message?: string | undefined;
+  /**
+   * Of the Ceph that is installed there.
+   */
+  version?: string | undefined;
+  /**
+   * Where it could run a monitor.
+   */
+  address?: string | undefined;
+  /**
+   * The monitor whose data it has.
+   */
+  monitor?: string | undefined;
+  /**
+   * Those that it runs.
+   */
+  daemons?: MemberStatusCephDaemon[] | undefined;
+  /**
+   * Those of its CephDisks that have no daemon.
+   */
+  disks?: MemberStatusCephDisk[] | undefined;
+}
+/**
+ * One daemon.
+ */
+export interface MemberStatusCephDaemon {
+  /**
+   * As Ceph calls it, such as osd.2.
+   */
+  name: string;
+  /**
+   * Outdated runs with other packages or options than those of now, and waits for its turn.
+   */
+  state: 'Starting' | 'Running' | 'Outdated' | 'Failed';
+  /**
+   * Why it has failed.
+   */
+  message?: string | undefined;
+}
+/**
+ * One disk.
+ */
+export interface MemberStatusCephDisk {
+  /**
+   * Of the CephDisk.
+   */
+  uid: string;
+  /**
+   * Released is one that is deleted, and of which the member has nothing any more.
+   */
+  state: 'Failed' | 'Released';
+  /**
+   * Why it cannot be used.
+   */
+  message?: string | undefined;
 }
 /**
  * How it stands with healing; absent while that is off.

@@ -1,5 +1,7 @@
 // generated from crds/; do not edit
 import type { Resource } from '../resource.ts';
+import type { CephCluster } from './ceph-cluster.ts';
+import type { CephDisk } from './ceph-disk.ts';
 import type { ClusterGroup } from './cluster-group.ts';
 import type { ClusterLink } from './cluster-link.ts';
 import type { Cluster } from './cluster.ts';
@@ -28,6 +30,20 @@ import type { Snapshot } from './snapshot.ts';
 import type { StoragePool } from './storage-pool.ts';
 import type { StorageVolume } from './storage-volume.ts';
 import type { Transfer } from './transfer.ts';
+
+export const cephClusters: Resource<CephCluster> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'CephCluster',
+  plural: 'cephclusters',
+  namespaced: false,
+};
+
+export const cephDisks: Resource<CephDisk> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'CephDisk',
+  plural: 'cephdisks',
+  namespaced: false,
+};
 
 export const clusterGroups: Resource<ClusterGroup> = {
   apiVersion: 'muster.dev/v1alpha1',

@@ -61,6 +61,10 @@ export interface StoragePoolSpec {
       }
     | undefined;
   /**
+   * A member without an entry in members waits for one, instead of taking the default place: a host that joins is then given its disk first. Default false.
+   */
+  waitsForEntries?: boolean | undefined;
+  /**
    * What differs from member to member. A member without an entry uses the defaults.
    *
    * @maxItems 1000
@@ -107,6 +111,10 @@ export interface StoragePoolZfs {
  */
 export interface StoragePoolCeph {
   /**
+   * The pool is in the CephCluster that the members run, and waits until that is ready.
+   */
+  managed?: boolean | undefined;
+  /**
    * The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD: ceph.cluster_name.
    */
   configFile?: string | undefined;
@@ -139,6 +147,10 @@ export interface StoragePoolCeph {
  * For the driver cephfs. Cannot be changed.
  */
 export interface StoragePoolCephfs {
+  /**
+   * The pool is in the CephCluster that the members run, and waits until that is ready.
+   */
+  managed?: boolean | undefined;
   /**
    * The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD: cephfs.cluster_name.
    */

@@ -2,12 +2,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
 import { heirAnnotation } from '../../api/failover.ts';
 import {
+  cephClusters,
+  cephDisks,
   clusterLinks,
   clusters,
   instances,
   replicators,
   restrictions,
   snapshots,
+  storagePools,
   storageVolumes,
   transfers,
 } from '../../api/generated/resources.ts';
@@ -36,6 +39,11 @@ const novelties: readonly Novelty[] = [
   [2, transfers],
   [2, replicators],
   [2, restrictions],
+  [3, cephClusters],
+  [3, cephDisks],
+  [3, storagePools, 'spec', 'ceph', 'managed'],
+  [3, storagePools, 'spec', 'cephfs', 'managed'],
+  [3, storagePools, 'spec', 'waitsForEntries'],
 ];
 
 /** Refuses what not all members understand yet. What is there already may stay, and be taken away. */

@@ -29,6 +29,7 @@ export const admitMemberScope: AdmissionRule = (request) => {
 };
 
 const judges: ReadonlyMap<string, Judge> = new Map([
+  ['cephclusters/status', judgeKeeper],
   ['members/status', judgeMember],
   ['instances/', judgeFinalizers],
   ['instances/status', judgeInstance],
@@ -45,6 +46,13 @@ const judges: ReadonlyMap<string, Judge> = new Map([
 function judgeMember(member: string, stored: JsonObject): string | undefined {
   const name = valueAt(stored, ['metadata', 'name']);
   return name === member ? undefined : `it is another member's`;
+}
+
+function judgeKeeper(member: string, stored: JsonObject, object: JsonObject): string | undefined {
+  const { report: _before, ...before } = asObject(stored['status']);
+  const { report: _after, ...after } = asObject(object['status']);
+  const isOwn = before['keeper'] === member && isDeepStrictEqual(before, after);
+  return isOwn ? undefined : 'its keeper writes status.report and nothing else';
 }
 
 function judgePlaced(member: string, stored: JsonObject): string | undefined {

@@ -6,6 +6,7 @@ import { zoneKeysSecret } from '../../api/zone-records.ts';
 import { anonymousUser, authenticatedGroup } from '../authn/user.ts';
 import type { Binding, Role } from './parse-policy.ts';
 import { type PolicyRule, rbacGroup } from './policy-rule.ts';
+import { cephKeysSecret } from '../../api/ceph.ts';
 
 const readVerbs = ['get', 'list', 'watch'];
 // Not "*": that would be to impersonate everybody, and to give out rights that one does not have.
@@ -138,6 +139,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
         verbs: ['update', 'patch'],
         apiGroups: ['muster.dev'],
         resources: [
+          'cephclusters/status',
           'images/status',
           'instances/status',
           'members/status',
@@ -165,7 +167,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
         verbs: ['get'],
         apiGroups: [''],
         resources: ['secrets'],
-        resourceNames: [zoneKeysSecret, ovnClientSecret, bgpPasswordsSecret],
+        resourceNames: [zoneKeysSecret, ovnClientSecret, bgpPasswordsSecret, cephKeysSecret],
       },
       { verbs: ['create', 'get', 'patch', 'update'], apiGroups: [''], resources: ['events'] },
     ),

@@ -1,3 +1,4 @@
+import { cephName, listCephPartsOn } from '../../api/ceph.ts';
 import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/only-on-member.ts';
 import type { RemovalFacts } from '../../reconcilers/member/removal.ts';
 import { silentMs, type DatabaseView } from './database-view.ts';
@@ -5,11 +6,12 @@ import type { World } from './world.ts';
 
 /** What the removal of a member is decided from. */
 export function viewRemoval({ informers, database, ledger }: World): RemovalFacts {
-  const { members, images, storagePools, storageVolumes } = informers;
+  const { cephClusters, cephDisks, members, images, storagePools, storageVolumes } = informers;
   return {
     instancesOn: (member) => ledger.keysOn(member),
     imagesOnlyOn: (member) => listImagesOnlyOn(member, images.list()),
     volumesOnlyOn: (member) => listVolumesOnlyOn(member, storageVolumes.list(), storagePools.list()),
+    cephPartsOn: (member) => listCephPartsOn(member, cephClusters.get(cephName), cephDisks.list()),
     // A Member that was applied for a host to come is none yet.
     countMembers: () => (database.nodes() ?? members.list()).length,
     countOtherVoters: (member) => countOtherVoters(database, member),

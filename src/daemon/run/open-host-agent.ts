@@ -37,6 +37,7 @@ import { askLinked, linkEndpoint } from '../../runtime/link-connection.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
 import { createAskMember } from '../../subresources/ask-member.ts';
+import { createMemberResources } from '../../subresources/member-resources.ts';
 import { createNetworkState } from '../../subresources/network-state.ts';
 import { createUsageReader, keepHistory, type UsageReader } from '../../subresources/read-usage.ts';
 import { createInstanceSubresources } from '../../subresources/instance-subresources.ts';
@@ -134,6 +135,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       }),
       createRemoteImages(context.clock),
       createNetworkState(serving),
+      createMemberResources({ ...serving, findHost: () => held.host, findSurroundings }),
       ...createFillSubresources({ ...serving, findHost: () => held.host, findSurroundings }),
       ...createTransferSubresources({
         ...serving,

@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { cephName, isCephReady } from '../../api/ceph.ts';
+import { configFileOf } from '../ceph/format-config.ts';
 import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import { followRelations, type AgentInformers } from '../informers.ts';
 import { createInstanceDisks } from '../instance/instance-disks.ts';
@@ -17,6 +19,7 @@ import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
 import { createVirtualAddressAgent } from '../virtual-address/virtual-address-agent.ts';
 import { createBgpLoop } from './bgp-loop.ts';
+import { createCephLoop, followCeph } from './ceph-loop.ts';
 import { createDirectoryLoop } from './directory-loop.ts';
 import { createImageLoop } from './image-loop.ts';
 import { addInstance, addUnknown, createInstanceLoop } from './instance-loop.ts';
@@ -57,6 +60,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     checkSmart: createSmartCheck(host.commands, clock),
     pools: informers.pools,
     defaultDirectory: places.pools,
+    ceph: { configFile: configFileOf(places.ceph), isReady: () => isCephReady(informers.cephClusters.get(cephName)) },
     hasImage: async (digest) => (await host.imageStore.find(digest)) !== undefined,
     isImageKnown: (digest) => informers.images.list().some(({ status }) => status?.digest === digest),
     onSevered(volume) {
@@ -119,11 +123,12 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     volumes: { ...ofVolumes, keys: volumeKeys },
     pools: {
       queue: poolQueue,
-      keys: ownKeys(informers.pools, concernsPartOf(memberName)),
+      keys: mergeKeys(ownKeys(informers.pools, concernsPartOf(memberName)), followCeph(informers)),
       records: poolRecords,
     },
     networks: { ...ofNetworks, keys: mergeKeys(networkKeys, followPolicies(informers, deps)) },
     ovn: createOvnLoop(deps, informers, ofNetworks),
+    ceph: createCephLoop(deps, informers),
     directories: createDirectoryLoop(deps, informers),
     bgp,
     zones: createZoneLoop(deps, informers),

@@ -4,11 +4,12 @@ import type { CommandRunner } from '../exec/command.ts';
 export interface Link {
   readonly ifindex: number;
   readonly ifname: string;
+  readonly ifalias?: string;
   readonly mtu: number;
   readonly flags: readonly string[];
   readonly master?: string;
   readonly linkinfo?: { readonly info_kind?: string };
-  readonly addr_info?: readonly { readonly local?: string; readonly scope?: string }[];
+  readonly addr_info?: readonly { readonly local?: string; readonly prefixlen?: number; readonly scope?: string }[];
 }
 
 export async function listLinks(

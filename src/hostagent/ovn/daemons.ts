@@ -2,6 +2,7 @@ import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import type { CommandRunner } from '../exec/command.ts';
+import { findProgram } from '../exec/find-program.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
@@ -26,17 +27,7 @@ export interface Daemon {
 
 /** The one that cannot be told where to listen: its socket is named after its process. */
 const controller = 'controller';
-const programFolders = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'];
 const logBytes = 10 * 2 ** 20;
-
-/** Undefined where it is not installed. */
-export async function findProgram(name: string): Promise<{ path: string; changedMs: number } | undefined> {
-  for (const path of programFolders.map((folder) => join(folder, name))) {
-    const found = await stat(path).catch(() => undefined);
-    if (found !== undefined) return { path, changedMs: found.mtimeMs };
-  }
-  return undefined;
-}
 
 /** The daemons outlive musterd, and are found again by their pid files. Answers the id of its process. */
 export async function keepDaemon(tools: OvnTools, daemon: Daemon, signal: AbortSignal): Promise<number> {

@@ -1,4 +1,3 @@
-import { lookup } from 'node:dns/promises';
 import { secrets } from '../../api/builtin.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member, MemberStatusOvn } from '../../api/generated/member.ts';
@@ -9,13 +8,12 @@ import { isOvn, listRemotes, ovnClientSecret, parseClientSecret } from '../../ap
 import { parentOn } from '../../api/parent-network.ts';
 import { canonicalIp } from '../../base/canonical-ip.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { orAborted } from '../../base/or-aborted.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { networkInterfaceName } from '../network/names.ts';
-import { withoutPort } from '../../base/without-port.ts';
+import { findOwnIp } from '../member/find-own-ip.ts';
 import { keepOwnKey, keepTlsFiles, type TlsFiles } from './credentials.ts';
-import { findProgram } from './daemons.ts';
+import { findProgram } from '../exec/find-program.ts';
 import { keepDatabases, maintainDatabases, removeDatabases } from './databases.ts';
 import type { OvnHost } from './ovn-host.ts';
 import type { Uplink } from './uplinks.ts';
@@ -82,7 +80,7 @@ export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
 async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
   const { cluster, member, memberName, ovn, report } = pass;
   await ovn.prepare();
-  const address = await resolveHost(member.status?.address ?? member.spec.address, signal);
+  const address = await findOwnIp(member, signal);
   const isManaged = cluster.spec?.ovn === undefined;
   if (isManaged && (await findProgram('ovn-northd')) !== undefined) report.databaseAddress = address;
   const tls = await (isManaged ? findOwnTls(pass) : findGivenTls(pass, signal));
@@ -106,10 +104,6 @@ async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
   Object.assign(report, await ovn.keep({ ...chassis, tunnelAddresses, uplinks }, signal));
   if (served.status === 'rejected') throw served.reason;
   return own !== undefined && report.database === undefined;
-}
-
-async function resolveHost(hostAndPort: string, signal: AbortSignal): Promise<string> {
-  return canonicalIp((await orAborted(lookup(withoutPort(hostAndPort)), signal)).address);
 }
 
 async function findOwnTls({ ovn, cluster, member, report }: Pass): Promise<TlsFiles | undefined> {

@@ -1,3 +1,4 @@
+import { usesManagedCeph } from '../../api/ceph.ts';
 import { storagePools as resource } from '../../api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
 import { isSharedDriver } from '../../api/is-shared-driver.ts';
@@ -32,6 +33,8 @@ export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly pools: Informer<StoragePool>;
   /** Where pools live that name no place. */
   readonly defaultDirectory: string;
+  /** The one that the members run. */
+  readonly ceph: { readonly configFile: string; readonly isReady: () => boolean };
   /** Told at each look: what belongs to nobody any more may have come back with its disk. Of a shared pool only the orphans. */
   readonly onVolumes: (pool: string, names: readonly string[]) => void;
   /** Told at each look, so that its owner attaches it again. */
@@ -97,10 +100,10 @@ async function keepPool(
   const wanted = stored.spec.members?.find((member) => member.name === memberName)?.source;
   const isKnown = known !== undefined && known.isBeingMade !== true;
   const isMade = isKnown || stored.status?.made === true;
-  if (!isMade && judgeDuty(stored, memberName) === 'guest')
-    return { name: memberName, state: 'Pending', message: 'waits until another member has made it' };
+  const awaited = isMade ? undefined : findAwaited(deps, stored);
+  if (awaited !== undefined) return { name: memberName, state: 'Pending', message: `waits ${awaited}` };
   const source = isKnown ? known.source : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
-  const record = { uid, driver: driver.name, source, settings: settingsOf(stored), member: memberName };
+  const record = { uid, driver: driver.name, source, settings: settingsOf(stored, deps), member: memberName };
   const { pool } = locatePool(drivers, name, record);
   if (!isKnown) {
     if (known !== undefined && known.source !== source) await giveUpPlace(deps, name, known, signal);
@@ -128,6 +131,14 @@ async function keepPool(
     ...ofSize,
     ...sayMoved(source, wanted),
   };
+}
+
+function findAwaited({ ceph, memberName }: PoolAgentDeps, stored: StoragePool): string | undefined {
+  const { members = [], waitsForEntries = false } = stored.spec;
+  if (waitsForEntries && members.every(({ name }) => name !== memberName))
+    return 'for its entry in spec.members, which "muster cloud add" writes';
+  if (usesManagedCeph(stored) && !ceph.isReady()) return 'until the CephCluster is ready';
+  return judgeDuty(stored, memberName) === 'guest' ? 'until another member has made it' : undefined;
 }
 
 /** A pool that cannot have its new size works on, and says why. */
@@ -246,7 +257,10 @@ function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined)
   return { totalBytes, usedBytes: isClose ? before : usedBytes };
 }
 
-function settingsOf({ spec: { ceph, cephfs, lvm, takeOver, volumeSize, zfs } }: StoragePool): PoolSettings {
+function settingsOf({ spec }: StoragePool, { ceph: { configFile } }: PoolAgentDeps): PoolSettings {
+  const { lvm, takeOver, volumeSize, zfs } = spec;
+  const ceph = spec.ceph?.managed === true ? { ...spec.ceph, configFile } : spec.ceph;
+  const cephfs = spec.cephfs?.managed === true ? { ...spec.cephfs, configFile } : spec.cephfs;
   return { ceph, cephfs, lvm, takeOver, volumeSize, zfs };
 }
 

@@ -12,6 +12,7 @@ export function lieOn(source: string): Ground {
 }
 
 const blankBytes = 4 * 1024 ** 2;
+const unknownContent = 'data';
 const blankMs = 60_000;
 const gibibyte = 1024 ** 3;
 // As LXD: a fifth of what is free, within these.
@@ -55,21 +56,24 @@ export async function identify(
 }
 
 export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
-  const { source } = pool;
-  const found = await identify(files, source, signal);
+  const content = await findContent(files, pool.source, signal);
+  if (content !== undefined)
+    throw occupied(pool, content === unknownContent ? 'it is not empty' : `it holds ${content}`);
+}
+
+/** In one word, such as ext4 or gpt; undefined for what is blank. */
+export async function findContent(files: PoolFiles, path: string, signal: AbortSignal): Promise<string | undefined> {
+  const found = await identify(files, path, signal);
   const content = found.get('TYPE') ?? found.get('PTTYPE');
-  if (content !== undefined) throw occupied(pool, `it holds ${content}`);
+  if (content !== undefined) return content;
   // What nobody knows may be somebody's all the same.
-  const isBlank = await files
-    .run('cmp', ['--quiet', `--bytes=${blankBytes}`, '--', source, '/dev/zero'], signal)
-    .then(
-      () => true,
-      (error: unknown) => {
-        if (isHostError(error) && error.failed?.exitCode === 1) return false;
-        throw error;
-      },
-    );
-  if (!isBlank) throw occupied(pool, 'it is not empty');
+  return files.run('cmp', ['--quiet', `--bytes=${blankBytes}`, '--', path, '/dev/zero'], signal).then(
+    () => undefined,
+    (error: unknown) => {
+      if (isHostError(error) && error.failed?.exitCode === 1) return unknownContent;
+      throw error;
+    },
+  );
 }
 
 /** Of a disk whose pool is gone: `requireBlank` takes it again. */

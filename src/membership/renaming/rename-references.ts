@@ -1,6 +1,8 @@
 import { isApiError } from '../../api/api-error.ts';
 import { configMaps } from '../../api/builtin.ts';
 import {
+  cephClusters,
+  cephDisks,
   clusters,
   fenceDevices,
   images,
@@ -41,6 +43,8 @@ const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = 
   [networks, 'spec.members.[].name', 'status.members.[].name', 'status.nodes.[].name'],
   [networkZones, 'status.members.[].name'],
   [fenceDevices, 'spec.member'],
+  [cephClusters, 'status.keeper', 'status.monitors.[].member'],
+  [cephDisks, 'spec.member'],
   [snapshots, 'status.member'],
   [storageVolumes, 'spec.member', 'status.member', 'status.move.to', 'status.formerMembers.[]'],
   [placementGroups, 'status.memberCounts.[].member'],

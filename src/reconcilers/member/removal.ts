@@ -26,6 +26,8 @@ export interface RemovalFacts {
   /** `namespace/name` of the images that no other member has. */
   readonly imagesOnlyOn: (member: string) => readonly string[];
   readonly volumesOnlyOn: (member: string) => readonly string[];
+  /** Its CephDisks, and its monitor until that has a successor. */
+  readonly cephPartsOn: (member: string) => readonly string[];
   readonly countMembers: () => number;
   /** Voters besides the member; `online` counts those that certainly are. */
   readonly countOtherVoters: (member: string) => { readonly all: number; readonly online: number };
@@ -98,6 +100,7 @@ export function listObstacles(name: string, deps: RemovalFacts): readonly Outcom
   const all = [
     ['HasInstances', 'it leaves when its instances are gone:', deps.instancesOn(name)],
     ['HasVolumes', 'it leaves when its volumes are gone:', deps.volumesOnlyOn(name)],
+    ['HasCeph', 'it leaves when Ceph does without', deps.cephPartsOn(name)],
     ['HasImages', 'no other member has the images', deps.imagesOnlyOn(name)],
   ] as const;
   return all.flatMap(([reason, text, keys]) =>

@@ -79,6 +79,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
         list: () => [],
         subscribe: () => () => undefined,
       },
+      ceph: { configFile: '', isReady: () => false },
       defaultDirectory: at('pools'),
       onVolumes: () => undefined,
       isImageKnown: () => true,

@@ -66,6 +66,7 @@ function start({ roles, silence = {}, fails = () => false }: Given) {
     ...{ profiles: none, storagePools: none, storageVolumes: none, networks: none },
     networkPorts: none,
     disruptionBudgets: none,
+    ...{ cephClusters: none, cephDisks: none },
     fenceDevices: none,
     snapshots: none,
     members: fixed(...names.map((name) => buildMember(name))),

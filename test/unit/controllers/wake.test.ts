@@ -36,6 +36,8 @@ function createInformers() {
   return {
     clusters: new InformerCache<Cluster>(),
     members: new InformerCache<Member>(),
+    cephClusters: new InformerCache<never>(),
+    cephDisks: new InformerCache<never>(),
     fenceDevices: new InformerCache<never>(),
     links: new InformerCache<never>(),
     acls: new InformerCache<never>(),

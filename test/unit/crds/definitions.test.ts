@@ -11,6 +11,8 @@ const definitionSchema = compileKindSchema(customResourceDefinitionKind);
 describe('crds', () => {
   it('defines each kind once', () => {
     assert.deepEqual(definitions.map(({ kind }) => kind.kind).toSorted(), [
+      'CephCluster',
+      'CephDisk',
       'Cluster',
       'ClusterGroup',
       'ClusterLink',

@@ -22,6 +22,8 @@ const limit: Least = ['viewer', 'nobody', 'viewer', 'manager'];
 const ofAll = (writer: Word): Least => ['nobody', 'nobody', 'viewer', writer];
 
 const kinds: Readonly<Record<string, Least>> = {
+  cephclusters: ofAll('admin'),
+  cephdisks: ofAll('admin'),
   clustergroups: ofAll('manager'),
   clusterlinks: ofAll('admin'),
   clusters: ofAll('admin'),

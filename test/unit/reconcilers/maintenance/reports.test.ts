@@ -19,6 +19,7 @@ const deps: ReviewDeps = {
   removal: {
     instancesOn: (member) => (member === 'a' ? ['default/web'] : []),
     volumesOnlyOn: () => [],
+    cephPartsOn: () => [],
     imagesOnlyOn: (member) => (member === 'a' ? ['default/debian'] : []),
     countMembers: () => 3,
     countOtherVoters: (member) => ({ all: 2, online: member === 'c' ? 1 : 2 }),

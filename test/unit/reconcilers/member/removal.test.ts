@@ -109,6 +109,7 @@ describe('reconcilers/member/removal', () => {
         instancesOn: () => instances,
         imagesOnlyOn: () => images,
         volumesOnlyOn: () => volumes,
+cephPartsOn: () => [],
         deleteInstance: (key: string) => {
           seen.push(`instance ${key}`);
           return Promise.resolve();
@@ -137,6 +138,7 @@ describe('reconcilers/member/removal', () => {
         instancesOn: () => instances,
         imagesOnlyOn: () => [],
         volumesOnlyOn: () => [],
+cephPartsOn: () => [],
         countMembers: () => 3,
       },
       countOtherVoters: () => ({ all: 2, online: 2 }),

@@ -1,0 +1,111 @@
+import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { secrets } from '../api/builtin.ts';
+import { cephKeysSecret, cephName, encodeCephKey, usesManagedCeph } from '../api/ceph.ts';
+import type { CephCluster } from '../api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../api/generated/ceph-disk.ts';
+import { cephClusters, cephDisks } from '../api/generated/resources.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import { systemNamespace } from '../api/names.ts';
+import { keyOf } from '../api/resource.ts';
+import type { Clock } from '../base/clock.ts';
+import type { CephDeps } from '../reconcilers/ceph/ceph-view.ts';
+import { diskFinalizer, diskReady } from '../reconcilers/ceph/disk.ts';
+import { healthy, ready, redundant } from '../reconcilers/ceph/health.ts';
+import { ending, keys, viewUse, type KeysDeps } from '../reconcilers/ceph/life.ts';
+import { monitors } from '../reconcilers/ceph/monitors.ts';
+import { restarts } from '../reconcilers/ceph/restarts.ts';
+import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+import type { Informer } from '../runtime/informer.ts';
+import { periodicKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { isOtherSpec } from '../runtime/what-changed.ts';
+import { createController, type Controller, type ControllerTools } from './controller.ts';
+import type { ControllerInformers } from './informers.ts';
+import { onAvailability, onChange } from './views/wakers.ts';
+
+/** For monitors that have been out for too long. */
+const lookEveryMs = 30_000;
+
+export function createCephClusterController(
+  informers: ControllerInformers,
+  clusterApi: ClusterApi,
+  tools: ControllerTools,
+): Controller {
+  const { cephClusters: informer, storagePools } = informers;
+  const { clock } = tools;
+  const view = viewCeph(informers, clock);
+  const deps = { ...view, ...viewUse(view), ...keepKeys(clusterApi) };
+  const running = [keys, monitors, restarts, inUse, redundant, healthy];
+  return createController<CephCluster, CephDeps & InUseDeps & KeysDeps>(
+    {
+      resource: cephClusters,
+      informer,
+      metadataSteps: [protection],
+      statusSteps: [...running, ready],
+      // It goes on working for whoever still uses it.
+      deletionSteps: [ending, ...running],
+      depsFor: () => deps,
+      alsoOn: [
+        ...onMembers(informers, informer, clock),
+        onChange(informers.cephDisks, informer, clock),
+        onChange(storagePools, informer, clock, { when: isOtherSpec }),
+        periodicKeys(() => informer.list().map(keyOf), lookEveryMs, clock),
+      ],
+    },
+    tools,
+  );
+}
+
+export function createCephDiskController(informers: ControllerInformers, tools: ControllerTools): Controller {
+  const { cephDisks: informer } = informers;
+  const { clock } = tools;
+  const deps = viewCeph(informers, clock);
+  return createController<CephDisk, CephDeps>(
+    {
+      resource: cephDisks,
+      informer,
+      metadataSteps: [diskFinalizer],
+      statusSteps: [diskReady],
+      deletionSteps: [diskReady],
+      depsFor: () => deps,
+      alsoOn: [...onMembers(informers, informer, clock), onChange(informers.cephClusters, informer, clock)],
+    },
+    tools,
+  );
+}
+
+function viewCeph(informers: ControllerInformers, clock: Clock): CephDeps {
+  return {
+    getCluster: () => informers.cephClusters.get(cephName),
+    listDisks: () => informers.cephDisks.list(),
+    listMembers: () => informers.members.list(),
+    listPools: () => informers.storagePools.list().filter(usesManagedCeph).map(keyOf),
+    now: () => clock.now(),
+  };
+}
+
+function onMembers<T extends KubernetesObject>(
+  informers: ControllerInformers,
+  targets: Informer<T>,
+  clock: Clock,
+): readonly KeyStream[] {
+  return [
+    onAvailability(informers, targets, clock),
+    onChange(informers.members, targets, clock, {
+      when: ({ before, after }) => !isDeepStrictEqual(before?.status?.ceph, after?.status?.ceph),
+    }),
+  ];
+}
+
+function keepKeys(clusterApi: ClusterApi): KeysDeps {
+  const metadata = { namespace: systemNamespace, name: cephKeysSecret };
+  return {
+    async makeKeys(signal) {
+      if ((await clusterApi.get(secrets, metadata, signal)) !== undefined) return;
+      const stringData = { mon: encodeCephKey(randomBytes(16)), admin: encodeCephKey(randomBytes(16)) };
+      await clusterApi.create(secrets, { apiVersion: 'v1', kind: 'Secret', metadata, stringData }, signal);
+    },
+    deleteKeys: (signal) => clusterApi.delete(secrets, metadata, {}, signal),
+  };
+}

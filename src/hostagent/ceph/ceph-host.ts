@@ -1,0 +1,80 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { HostError } from '../exec/host-error.ts';
+import { listDirectory } from '../exec/list-directory.ts';
+import { readText } from '../exec/read-text.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import { isThere } from '../is-there.ts';
+import { placeOf, type CephTools } from './ceph-tools.ts';
+import { Daemons } from './daemons.ts';
+import { configFileOf, formatConfig, formatKeyring, type CephConfig } from './format-config.ts';
+import { eraseOsd } from './osds.ts';
+
+export type CephKeys = Readonly<Record<'admin' | 'mon', string>>;
+
+/** The files and daemons that this host has of the Ceph that the members run. */
+export class CephHost {
+  readonly tools: CephTools;
+  readonly daemons: Daemons;
+
+  constructor(tools: CephTools) {
+    this.tools = tools;
+    this.daemons = new Daemons(tools);
+  }
+
+  /** Empty where it has nothing of any. */
+  readFsid(): Promise<string> {
+    return readText(placeOf(this.tools, 'fsid'));
+  }
+
+  /** `name` is taken once: to Ceph a host with another name would be another host, to which data has to move. */
+  async configure(
+    config: Omit<CephConfig, 'directory' | 'host'>,
+    name: string,
+    fetchKeys: () => Promise<CephKeys>,
+  ): Promise<void> {
+    const { directory } = this.tools;
+    const file = (entry: string): string => placeOf(this.tools, entry);
+    const fsid = await this.readFsid();
+    if (fsid !== '' && fsid !== config.fsid) {
+      const advice = `when nothing of that counts any more, end its daemons and remove ${directory}`;
+      throw new HostError('InUse', `this host has a part of another Ceph, ${fsid}; ${advice}`);
+    }
+    if (fsid === '') {
+      const { admin, mon } = await fetchKeys();
+      await mkdir(directory, { recursive: true, mode: 0o700 });
+      for (const folder of ['crash', 'run']) await mkdir(file(folder), { recursive: true });
+      const ofAdmin = formatKeyring('client.admin', admin, ['mon', 'mgr', 'osd', 'mds']);
+      await writeFileAtomic(file('admin.keyring'), ofAdmin);
+      await writeFileAtomic(file('mon.keyring'), formatKeyring('mon.', mon, ['mon']) + ofAdmin);
+      await writeFileAtomic(file('host'), name.replaceAll('.', '-'));
+      await writeFileAtomic(file('fsid'), config.fsid);
+    }
+    const text = formatConfig({ ...config, directory, host: await readText(file('host')) });
+    if ((await readText(configFileOf(directory))) !== text) await writeFileAtomic(configFileOf(directory), text);
+  }
+
+  async findMonitor(): Promise<string | undefined> {
+    return (await listDirectory(placeOf(this.tools, 'mon')))[0];
+  }
+
+  /** With its manager and its metadata server. */
+  async removeMonitor(name: string, signal: AbortSignal): Promise<void> {
+    for (const kind of ['mds', 'mgr', 'mon']) {
+      await this.daemons.stop(`${kind}.${name}`, signal);
+      await rm(placeOf(this.tools, kind), { recursive: true, force: true });
+    }
+  }
+
+  /** Uids of the disks of which it has a folder. */
+  async listOsds(): Promise<readonly string[]> {
+    return (await listDirectory(placeOf(this.tools, 'osd'))).filter((name) => !name.includes('.'));
+  }
+
+  async remove({ erasesDisks }: { readonly erasesDisks: boolean }, signal: AbortSignal): Promise<void> {
+    const { tools, daemons } = this;
+    if (!(await isThere(tools.directory))) return;
+    await Promise.all((await daemons.list()).map((name) => daemons.stop(name, signal)));
+    if (erasesDisks) for (const uid of await this.listOsds()) await eraseOsd(tools, uid, signal);
+    await rm(tools.directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,50 @@
+import { join } from 'node:path';
+import type { Clock } from '../../base/clock.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import { configFileOf } from './format-config.ts';
+
+export interface CephTools {
+  readonly commands: CommandRunner;
+  readonly clock: Clock;
+  /** Of Ceph alone: its configuration, keys, sockets, logs and the data of its monitor. */
+  readonly directory: string;
+}
+
+const connectSeconds = 15;
+const answerMs = 60_000;
+const formatMs = 5 * 60_000;
+
+/** Gives the monitors a command, as their administrator. */
+export function askCeph(
+  { commands, directory }: CephTools,
+  words: readonly string[],
+  signal: AbortSignal,
+  text = '',
+): Promise<string> {
+  const args = ['--conf', configFileOf(directory), `--connect-timeout=${connectSeconds}`, ...words];
+  const limits = { timeoutMs: answerMs, outputLimitBytes: 64 * 2 ** 20 };
+  return commands.run({ program: 'ceph', args, input: { kind: 'text', text }, ...limits }, signal);
+}
+
+export async function askCephJson<Answer>(
+  tools: CephTools,
+  words: readonly string[],
+  signal: AbortSignal,
+): Promise<Answer> {
+  return JSON.parse(await askCeph(tools, [...words, '--format=json'], signal)) as Answer; // Ceph keeps these forms from release to release
+}
+
+/** One of Ceph's programs that works on this host's files alone. */
+export async function runLocally(
+  { commands, directory }: CephTools,
+  program: string,
+  args: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const all = ['--conf', configFileOf(directory), '--no-mon-config', ...args];
+  await commands.run({ program, args: all, timeoutMs: formatMs }, signal);
+}
+
+export function placeOf({ directory }: CephTools, ...names: readonly string[]): string {
+  return join(directory, ...names);
+}

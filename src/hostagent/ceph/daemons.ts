@@ -1,0 +1,125 @@
+import { rename, rm, stat, truncate } from 'node:fs/promises';
+import type { MemberStatusCephDaemon } from '../../api/generated/member.ts';
+import { plainLine } from '../../base/plain-line.ts';
+import { findProgram } from '../exec/find-program.ts';
+import { listDirectory } from '../exec/list-directory.ts';
+import { sendSignal } from '../exec/process-identity.ts';
+import { readText } from '../exec/read-text.ts';
+import { findService, stopService, type Service } from '../exec/service.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import { placeOf, type CephTools } from './ceph-tools.ts';
+import { configFileOf } from './format-config.ts';
+
+export interface Daemon {
+  readonly kind: 'mds' | 'mgr' | 'mon' | 'osd';
+  readonly id: string;
+  /** Its folder. */
+  readonly data: string;
+  readonly args?: readonly string[];
+  /** Before each start. */
+  readonly prepare?: () => Promise<void>;
+}
+
+export interface Upkeep {
+  /** It is outdated when this, or its program, is not what it was started with. */
+  readonly revision: string;
+  readonly mayRestart: (name: string) => Promise<boolean>;
+}
+
+/** By then Ceph has noticed that it was away, and it has ended if it is going to. */
+const startMs = 20_000;
+/** One that ends sooner after its start has failed. */
+const shortLifeMs = 120_000;
+const logBytes = 20 * 2 ** 20;
+
+/** Ceph's daemons on this host. They outlive musterd, and are found again by their pid files. */
+export class Daemons {
+  readonly #tools: CephTools;
+  readonly #startedMs = new Map<string, number>();
+  readonly #failures = new Map<string, string>();
+
+  constructor(tools: CephTools) {
+    this.#tools = tools;
+  }
+
+  async keep(daemon: Daemon, upkeep: Upkeep, signal: AbortSignal): Promise<MemberStatusCephDaemon> {
+    const name = `${daemon.kind}.${daemon.id}`;
+    const program = await findProgram(`ceph-${daemon.kind}`);
+    const wanted = JSON.stringify([program, upkeep.revision]);
+    const ageMs = this.#tools.clock.monotonicMs() - (this.#startedMs.get(name) ?? -Infinity);
+    const running = await findService(this.#serviceOf(name));
+    if (running === undefined && ageMs < shortLifeMs) this.#failures.set(name, await this.#readLastWords(name));
+    if (ageMs < startMs) return this.#sayStarting(name);
+    if (running !== undefined) {
+      this.#failures.delete(name);
+      await this.#rotateLog(name, running.pid);
+      if ((await readText(this.#fileOf(name, 'started'))) === wanted) return { name, state: 'Running' };
+      if (!(await upkeep.mayRestart(name))) return { name, state: 'Outdated' };
+      await stopService(this.#serviceOf(name), this.#tools.clock, signal);
+    }
+    await daemon.prepare?.();
+    await writeFileAtomic(this.#fileOf(name, 'started'), wanted);
+    await this.#start(daemon, name, program?.path ?? `ceph-${daemon.kind}`, signal);
+    return this.#sayStarting(name);
+  }
+
+  /** Those that were started, and not stopped since. */
+  async list(): Promise<readonly string[]> {
+    const files = await listDirectory(placeOf(this.#tools, 'run'));
+    return files.filter((file) => file.endsWith('.pid')).map((file) => file.slice(0, -'.pid'.length));
+  }
+
+  async stop(name: string, signal: AbortSignal): Promise<void> {
+    await stopService(this.#serviceOf(name), this.#tools.clock, signal);
+    await rm(this.#fileOf(name, 'pid'), { force: true });
+    this.#startedMs.delete(name);
+    this.#failures.delete(name);
+  }
+
+  #sayStarting(name: string): MemberStatusCephDaemon {
+    const message = this.#failures.get(name);
+    return message === undefined ? { name, state: 'Starting' } : { name, state: 'Failed', message };
+  }
+
+  /** Left to itself, a daemon goes into the background only when the monitors have answered. */
+  async #start({ kind, id, data, args = [] }: Daemon, name: string, path: string, signal: AbortSignal): Promise<void> {
+    const { commands, clock, directory } = this.#tools;
+    const { pidFile, mark } = this.#serviceOf(name);
+    const output = this.#fileOf(name, 'out');
+    await Promise.all([pidFile, output].map((file) => rm(file, { force: true })));
+    const manner = ['--start', '--background', '--make-pidfile', '--pidfile', pidFile, '--output', output];
+    const own = ['--foreground', '--conf', configFileOf(directory), '--id', id, `--${kind}-data`, data, mark];
+    this.#startedMs.set(name, clock.monotonicMs());
+    await commands.run({ program: 'start-stop-daemon', args: [...manner, '--startas', path, '--', ...own, ...args] }, signal);
+  }
+
+  async #rotateLog(name: string, pid: number): Promise<void> {
+    const [log, output] = [this.#fileOf(name, 'log'), this.#fileOf(name, 'out')];
+    if ((await sizeOf(output)) > logBytes) await truncate(output);
+    if ((await sizeOf(log)) <= logBytes) return;
+    await rename(log, `${log}.1`);
+    sendSignal(pid, 'SIGHUP');
+  }
+
+  async #readLastWords(name: string): Promise<string> {
+    const output = this.#fileOf(name, 'out');
+    const lines = (await sizeOf(output)) > logBytes ? [] : (await readText(output)).trim().split('\n');
+    const said = lines.find((line) => /FAILED ceph_assert|ceph_abort_msg|Caught signal/.test(line)) ?? lines.at(-1);
+    // Without the time and the thread, it is the same after the next try.
+    const words = plainLine((said ?? '').replace(/^\S+T\S+ [0-9a-f]+ +-?\d+ /, '')).slice(0, 200);
+    return `it has ended${words === '' ? '' : ` with "${words}"`}; its log is ${this.#fileOf(name, 'log')}`;
+  }
+
+  #serviceOf(name: string): Service {
+    const mark = `--admin-socket=${this.#fileOf(name, 'asok')}`;
+    return { program: name, pidFile: this.#fileOf(name, 'pid'), mark };
+  }
+
+  #fileOf(name: string, ending: string): string {
+    return placeOf(this.#tools, 'run', `${name}.${ending}`);
+  }
+}
+
+async function sizeOf(file: string): Promise<number> {
+  return (await stat(file).catch(() => undefined))?.size ?? 0;
+}

@@ -1,0 +1,65 @@
+import { isIPv6 } from 'node:net';
+import { join } from 'node:path';
+import { compareText } from '../../base/compare-text.ts';
+
+export interface CephConfig {
+  readonly directory: string;
+  readonly fsid: string;
+  /** IP addresses. */
+  readonly monitors: readonly string[];
+  /** What this host is called in the map of disks. */
+  readonly host: string;
+  readonly publicAddress: string;
+  readonly clusterAddress: string;
+  readonly options: Readonly<Record<string, string>>;
+}
+
+export function configFileOf(directory: string): string {
+  return join(directory, 'ceph.conf');
+}
+
+export function formatMonitorAddress(ip: string): string {
+  const host = isIPv6(ip) ? `[${ip}]` : ip;
+  return `[v2:${host}:3300,v1:${host}:6789]`;
+}
+
+export function formatConfig(config: CephConfig): string {
+  const { directory, fsid, monitors, host, publicAddress, clusterAddress, options } = config;
+  const isV6 = isIPv6(publicAddress);
+  const global = {
+    auth_allow_insecure_global_id_reclaim: 'false',
+    mon_allow_pool_delete: 'true',
+    // The condition Redundant tells of it, and does not drown out what else is wrong.
+    mon_allow_pool_size_one: 'true',
+    mon_warn_on_pool_no_redundancy: 'false',
+    mon_cluster_log_to_file: 'false',
+    // Those that Ceph would load besides open ports, and need packages that nobody has asked for.
+    mgr_initial_modules: 'iostat',
+    ms_bind_ipv4: String(!isV6),
+    ms_bind_ipv6: String(isV6),
+    ...options,
+    fsid,
+    mon_host: monitors.map(formatMonitorAddress).join(' '),
+    run_dir: join(directory, 'run'),
+    crash_dir: join(directory, 'crash'),
+    log_file: join(directory, 'run', '$name.log'),
+  };
+  const sections = {
+    global,
+    mgr: { public_addr: publicAddress },
+    mds: { public_addr: publicAddress },
+    osd: { public_addr: publicAddress, cluster_addr: clusterAddress, crush_location: `root=default host=${host}` },
+    client: { keyring: join(directory, 'admin.keyring'), log_file: '""', admin_socket: '""' },
+  };
+  const lines = Object.entries(sections).flatMap(([name, settings]) => [
+    `[${name}]`,
+    ...Object.entries(settings)
+      .toSorted(([a], [b]) => compareText(a, b))
+      .map(([key, value]) => `${key} = ${value}`),
+  ]);
+  return `# Written by Muster. Options go into spec.config of the CephCluster.\n${lines.join('\n')}\n`;
+}
+
+export function formatKeyring(name: string, key: string, services: readonly string[] = []): string {
+  return `[${name}]\nkey = ${key}\n${services.map((service) => `caps ${service} = "allow *"\n`).join('')}`;
+}

@@ -1,0 +1,111 @@
+import { isDeepStrictEqual } from 'node:util';
+import { cephName } from '../../api/ceph.ts';
+import type { CephCluster, CephClusterStatusReport } from '../../api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import { cephClusters as resource } from '../../api/generated/resources.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { commitDraft, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { isHostError } from '../exec/host-error.ts';
+import { isThere } from '../is-there.ts';
+import { askCeph, placeOf, type CephTools } from './ceph-tools.ts';
+import { chooseLayout, listLeaving, planDefaults, planPools, planPurge, planRule, planUpkeep, readLayout, type Layout, type Order } from './plan.ts';
+import { readState, summarize, type CephState } from './read-report.ts';
+
+export interface KeeperDeps extends AgentTools {
+  readonly tools: CephTools;
+  readonly cephClusters: Informer<CephCluster>;
+  readonly cephDisks: Informer<CephDisk>;
+}
+
+// Each look starts Python.
+const restingMs = 20_000;
+const busyMs = 4_000;
+
+/** On the one member that the controller has chosen: looks at Ceph as a whole, gives it its orders, and reports. */
+export function createKeeperAgent(deps: KeeperDeps): Reconcile {
+  const { cephClusters, cephDisks, memberName, tools } = deps;
+  return async (_key, signal) => {
+    const cluster = cephClusters.get(cephName);
+    if (cluster?.status?.keeper !== memberName || cluster.status.ending === true) return undefined;
+    if (!(await isThere(placeOf(tools, 'mon')))) return { recheckMs: 500 };
+    const report = await look(deps, cluster, signal);
+    const stored = cephClusters.get(cephName);
+    if (stored?.status?.keeper !== memberName) return undefined;
+    await commitDraft(deps, resource, stored, { ...stored, status: { ...stored.status, report } }, signal);
+    const isAwaited = ({ metadata, status }: CephDisk): boolean =>
+      metadata.deletionTimestamp !== undefined || status?.osd === undefined;
+    const isBusy =
+      !isDeepStrictEqual(JSON.parse(JSON.stringify(report)), cluster.status.report) ||
+      report.data !== 'Clean' ||
+      report.quorum?.length !== stored.status.monitors?.length ||
+      cephDisks.list().some(isAwaited);
+    return { recheckMs: isBusy ? busyMs : restingMs };
+  };
+}
+
+async function look(deps: KeeperDeps, cluster: CephCluster, signal: AbortSignal): Promise<CephClusterStatusReport> {
+  const { tools, memberName: by } = deps;
+  let state: CephState;
+  try {
+    state = await readState(tools, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    deps.logger.warn({ err: error }, 'Ceph does not answer');
+    const problem = `no majority of the monitors answers ${by}; its log says how`;
+    return { ...cluster.status?.report, by, problem };
+  }
+  const report = { by, ...summarize(state), ...readLayout(cluster) };
+  try {
+    // First, so that a pool that is made gets the layout that is reported.
+    Object.assign(report, await keepLayout(deps, cluster, state, signal));
+    await carryOut(deps, planUpkeep(cluster, deps.cephDisks.list(), state), signal);
+    await purgeEmptied(deps, state, signal);
+    return report;
+  } catch (error) {
+    signal.throwIfAborted();
+    return { ...report, refusal: describeError(error) };
+  }
+}
+
+async function keepLayout(
+  deps: KeeperDeps,
+  cluster: CephCluster,
+  state: CephState,
+  signal: AbortSignal,
+): Promise<Layout | undefined> {
+  const before = readLayout(cluster);
+  const layout = chooseLayout(cluster, deps.cephDisks.list(), state);
+  if (layout === undefined || isDeepStrictEqual(layout, before)) return before;
+  const lookAgain = (): Promise<CephState> => readState(deps.tools, signal);
+  const rule = planRule(layout, state);
+  await carryOut(deps, rule, signal);
+  await carryOut(deps, planDefaults(layout, rule.length === 0 ? state : await lookAgain()), signal);
+  // Somebody may have made a pool meanwhile.
+  await carryOut(deps, planPools(layout, await lookAgain(), before), signal);
+  return layout;
+}
+
+async function purgeEmptied(deps: KeeperDeps, state: CephState, signal: AbortSignal): Promise<void> {
+  for (const { id, isIn, mayHoldData } of listLeaving(deps.cephDisks.list(), state)) {
+    if (isIn || (mayHoldData && !(await isSafeToDestroy(deps.tools, id, signal)))) continue;
+    await carryOut(deps, planPurge(id), signal);
+  }
+}
+
+async function isSafeToDestroy(tools: CephTools, id: number, signal: AbortSignal): Promise<boolean> {
+  try {
+    await askCeph(tools, ['osd', 'safe-to-destroy', `osd.${id}`], signal);
+    return true;
+  } catch (error) {
+    if (isHostError(error, 'CommandFailed') && /^Error (EBUSY|EAGAIN)/m.test(error.failed?.stderrTail ?? '')) return false;
+    throw error;
+  }
+}
+
+async function carryOut({ tools, logger }: KeeperDeps, orders: readonly Order[], signal: AbortSignal): Promise<void> {
+  for (const order of orders) {
+    logger.info({ order: order.join(' ') }, 'telling Ceph');
+    await askCeph(tools, order, signal);
+  }
+}

@@ -1,0 +1,69 @@
+import { mkdir, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { CephClusterStatusMonitor } from '../../api/generated/ceph-cluster.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import { isThere } from '../is-there.ts';
+import { askCeph, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
+import type { Daemon } from './daemons.ts';
+import { formatMonitorAddress } from './format-config.ts';
+
+export interface Founding {
+  readonly fsid: string;
+  /** False once any monitor has answered: this one then joins the others, or waits for them. */
+  readonly isFirst: boolean;
+}
+
+const rights = {
+  mgr: ['mon', 'allow profile mgr', 'osd', 'allow *', 'mds', 'allow *'],
+  mds: ['mon', 'allow profile mds', 'mgr', 'allow profile mds', 'osd', 'allow *', 'mds', 'allow *'],
+};
+
+export function describeMonitor(
+  tools: CephTools,
+  seat: CephClusterStatusMonitor,
+  founding: Founding,
+  signal: AbortSignal,
+): Daemon {
+  const data = placeOf(tools, 'mon', seat.name);
+  const prepare = async (): Promise<void> => {
+    if (!(await isThere(data))) await makeStore(tools, seat, founding, signal);
+  };
+  // One that is not in the map yet has to be told where to listen.
+  return { kind: 'mon', id: seat.name, data, args: ['--public-addrv', formatMonitorAddress(seat.address)], prepare };
+}
+
+/** A manager or a metadata server. Neither has more on its host than a key. */
+export function describeHelper(
+  tools: CephTools,
+  kind: keyof typeof rights,
+  id: string,
+  signal: AbortSignal,
+): Daemon {
+  const data = placeOf(tools, kind, id);
+  const prepare = async (): Promise<void> => {
+    const keyring = join(data, 'keyring');
+    if (await isThere(keyring)) return;
+    await mkdir(data, { recursive: true });
+    const entry = await askCeph(tools, ['auth', 'get-or-create', `${kind}.${id}`, ...rights[kind]], signal);
+    await writeFileAtomic(keyring, entry);
+  };
+  return { kind, id, data, prepare };
+}
+
+/** It gets its name when it is whole. */
+async function makeStore(
+  tools: CephTools,
+  { name, address }: CephClusterStatusMonitor,
+  { fsid, isFirst }: Founding,
+  signal: AbortSignal,
+): Promise<void> {
+  const [draft, map] = [placeOf(tools, 'mon.new'), placeOf(tools, 'monmap')];
+  await Promise.all([draft, map].map((path) => rm(path, { recursive: true, force: true })));
+  const own = ['--addv', name, formatMonitorAddress(address)];
+  if (isFirst) await tools.commands.run({ program: 'monmaptool', args: ['--create', '--fsid', fsid, ...own, map] }, signal);
+  else await askCeph(tools, ['mon', 'getmap', '--out-file', map], signal);
+  const given = ['--monmap', map, '--keyring', placeOf(tools, 'mon.keyring')];
+  await runLocally(tools, 'ceph-mon', ['--mkfs', '--id', name, '--mon-data', draft, ...given], signal);
+  await mkdir(placeOf(tools, 'mon'), { recursive: true });
+  await rename(draft, placeOf(tools, 'mon', name));
+}

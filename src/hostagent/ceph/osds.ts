@@ -1,0 +1,122 @@
+import { randomBytes } from 'node:crypto';
+import { mkdir, readlink, rm, symlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { encodeCephKey } from '../../api/ceph.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import { uidOf } from '../agent-tools.ts';
+import { isBusy, listDevices, readOsdLabel, wipeDisk } from '../disk/block-devices.ts';
+import { HostError } from '../exec/host-error.ts';
+import { readText } from '../exec/read-text.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import { createPoolFiles } from '../storage/pool-files.ts';
+import { findContent } from '../storage/pool-ground.ts';
+import { askCeph, askCephJson, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
+import type { Daemon } from './daemons.ts';
+import { formatKeyring } from './format-config.ts';
+import type { OsdMap } from './read-report.ts';
+
+/** Holds the number of the OSD, and is written when all else is there. */
+const preparedFile = 'prepared';
+
+/** Undefined while this host has not prepared it. */
+export async function describeOsd(tools: CephTools, uid: string, signal: AbortSignal): Promise<Daemon | undefined> {
+  const data = placeOf(tools, 'osd', uid);
+  const id = await readText(join(data, preparedFile));
+  if (id === '') return undefined;
+  const prepare = async (): Promise<void> => {
+    await linkDisk(data, await requireDisk(tools, uid, await readLink(data), signal));
+  };
+  return { kind: 'osd', id, data, prepare };
+}
+
+export async function findInCeph(tools: CephTools, uid: string, signal: AbortSignal) {
+  const { osds } = await askCephJson<OsdMap>(tools, ['osd', 'dump'], signal);
+  return osds.find(({ uuid }) => uuid === uid);
+}
+
+/** A disk is formatted only for an OSD of which neither Ceph nor the cluster says that it has ever run. */
+export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: AbortSignal): Promise<void> {
+  const uid = uidOf(disk);
+  const data = placeOf(tools, 'osd', uid);
+  const known = await findInCeph(tools, uid, signal);
+  if (known === undefined && disk.status?.osd !== undefined)
+    throw new HostError('NotFound', `Ceph does not know osd.${disk.status.osd} any more; delete this CephDisk`);
+  const hasRun = known !== undefined && (known.up_from > 0 || disk.status?.osd !== undefined);
+  if (hasRun) await takeUp(tools, disk, data, signal);
+  const id = hasRun ? String(known.osd) : await format(tools, disk, data, signal);
+  await writeFileAtomic(join(data, preparedFile), id);
+}
+
+/** The disk has all that its folder held. */
+async function takeUp(tools: CephTools, disk: CephDisk, data: string, signal: AbortSignal): Promise<void> {
+  const device = await requireDisk(tools, uidOf(disk), disk.spec.path, signal);
+  await mkdir(data, { recursive: true });
+  await runLocally(tools, 'ceph-bluestore-tool', ['prime-osd-dir', '--dev', device, '--path', data], signal);
+  await linkDisk(data, device);
+}
+
+async function format(tools: CephTools, disk: CephDisk, data: string, signal: AbortSignal): Promise<string> {
+  const { commands } = tools;
+  const [uid, { path }] = [uidOf(disk), disk.spec];
+  if (await isBusy(path)) throw new HostError('InUse', `${path} is in use`);
+  // An earlier try was cut short.
+  if ((await readOsdLabel(commands, path, signal)) === uid) await wipeDisk(commands, path, signal);
+  const content = await findContent(createPoolFiles(commands), path, signal);
+  if (content !== undefined) {
+    const advice = `"muster cloud disk wipe ${disk.spec.member} ${path}" destroys that`;
+    throw new HostError('InUse', `${path} holds ${content}, and only an empty disk is formatted; ${advice}`);
+  }
+  // Ceph takes the same OSD a second time only with the same key.
+  const keyFile = `${data}.key`;
+  await mkdir(placeOf(tools, 'osd'), { recursive: true });
+  const key = (await readText(keyFile)) || encodeCephKey(randomBytes(16));
+  await writeFileAtomic(keyFile, key);
+  await rm(data, { recursive: true, force: true });
+  await mkdir(data);
+  await linkDisk(data, path);
+  const secret = JSON.stringify({ cephx_secret: key });
+  const id = (await askCeph(tools, ['osd', 'new', uid, '--in-file', '-'], signal, secret)).trim();
+  await writeFileAtomic(join(data, 'keyring'), formatKeyring(`osd.${id}`, key));
+  const where = ['--id', id, '--osd-uuid', uid, '--osd-data', data, '--keyfile', keyFile];
+  await runLocally(tools, 'ceph-osd', ['--mkfs', ...where], signal);
+  return id;
+}
+
+/** Its daemon has to be stopped. No other disk is touched than one that bears its uid. */
+export async function eraseOsd(tools: CephTools, uid: string, signal: AbortSignal): Promise<void> {
+  const data = placeOf(tools, 'osd', uid);
+  const device = await findDisk(tools, uid, await readLink(data), signal);
+  if (device !== undefined) await wipeDisk(tools.commands, device, signal);
+  await rm(`${data}.key`, { force: true });
+  await rm(data, { recursive: true, force: true });
+}
+
+async function requireDisk(tools: CephTools, uid: string, hint: string, signal: AbortSignal): Promise<string> {
+  const device = await findDisk(tools, uid, hint, signal);
+  if (device !== undefined) return device;
+  const advice = 'bring it back, or add another disk and delete this CephDisk';
+  throw new HostError('Unavailable', `its disk is gone or cannot be read, and was last at ${hint}; ${advice}`);
+}
+
+/** After a reboot it may have another name. */
+async function findDisk(
+  { commands }: CephTools,
+  uid: string,
+  hint: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (hint !== '' && (await readOsdLabel(commands, hint, signal)) === uid) return hint;
+  for (const { path } of await listDevices(commands, signal))
+    if ((await readOsdLabel(commands, path, signal)) === uid) return path;
+  return undefined;
+}
+
+function readLink(data: string): Promise<string> {
+  return readlink(join(data, 'block')).catch(() => '');
+}
+
+async function linkDisk(data: string, device: string): Promise<void> {
+  if ((await readLink(data)) === device) return;
+  await rm(join(data, 'block'), { force: true });
+  await symlink(device, join(data, 'block'));
+}

@@ -1,0 +1,120 @@
+import { defaultCopies, isMajority } from '../../api/ceph.ts';
+import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import { isGivenUp } from '../../api/is-given-up.ts';
+import { fileSystemName, summarize, type CephState } from './read-report.ts';
+
+/** The words of one command of `ceph`. */
+export type Order = readonly string[];
+
+export interface Layout {
+  readonly copies: number;
+  readonly failureDomain: 'Disk' | 'Member';
+}
+
+const rules = { Disk: 'muster_by_disk', Member: 'replicated_rule' };
+/** What a new Ceph has. */
+const firstLayout: Layout = { copies: 3, failureDomain: 'Member' };
+const replicated = 1;
+
+export function readLayout({ status }: CephCluster): Layout | undefined {
+  const { copies, failureDomain } = status?.report ?? {};
+  return copies === undefined || failureDomain === undefined ? undefined : { copies, failureDomain };
+}
+
+/** As safe as the disks that work allow, and never less so than it was, unless a person asks for fewer copies. */
+export function chooseLayout(cluster: CephCluster, disks: readonly CephDisk[], state: CephState): Layout | undefined {
+  const before = readLayout(cluster);
+  const up = new Set(state.osdmap.osds.filter((osd) => osd.up === 1 && osd.in === 1).map(({ uuid }) => uuid));
+  const working = disks.filter(({ metadata }) => metadata.deletionTimestamp === undefined && up.has(metadata.uid ?? ''));
+  if (working.length === 0 && before === undefined) return undefined;
+  const hosts = new Set(working.map(({ spec }) => spec.member)).size;
+  const wasByMember = before?.failureDomain === 'Member';
+  const possible = Math.max(before?.copies ?? 0, wasByMember ? hosts : working.length);
+  const copies = Math.min(cluster.spec.copies ?? defaultCopies, possible);
+  return { copies, failureDomain: wasByMember || (hosts > 1 && hosts >= copies) ? 'Member' : 'Disk' };
+}
+
+/** For the pools that are made from now on. */
+export function planDefaults({ copies, failureDomain }: Layout, state: CephState): readonly Order[] {
+  const rule = state.crushmap.rules.find(({ rule_name: name }) => name === rules[failureDomain]);
+  if (rule === undefined) return [];
+  return [
+    ['config', 'set', 'global', 'osd_pool_default_crush_rule', String(rule.rule_id)],
+    ['config', 'set', 'global', 'osd_pool_default_size', String(copies)],
+  ];
+}
+
+export function planRule({ failureDomain }: Layout, { crushmap }: CephState): readonly Order[] {
+  const name = rules[failureDomain];
+  if (crushmap.rules.some((rule) => rule.rule_name === name)) return [];
+  return [['osd', 'crush', 'rule', 'create-replicated', name, 'default', failureDomain === 'Disk' ? 'osd' : 'host']];
+}
+
+/** A pool that somebody has given another size or rule keeps that. */
+export function planPools(layout: Layout, { crushmap, osdmap }: CephState, before = firstLayout): readonly Order[] {
+  const formerRule = crushmap.rules.find(({ rule_name: name }) => name === rules[before.failureDomain])?.rule_id;
+  return osdmap.pools
+    .filter(({ type }) => type === replicated)
+    .flatMap(({ pool_name: name, size, crush_rule: rule }) => {
+      const set = ['osd', 'pool', 'set', name];
+      const isRuleDue = rule === formerRule && layout.failureDomain !== before.failureDomain;
+      const isSizeDue = size === before.copies && size !== layout.copies;
+      return [
+        ...(isRuleDue ? [[...set, 'crush_rule', rules[layout.failureDomain]]] : []),
+        ...(isSizeDue ? [[...set, 'size', String(layout.copies), '--yes-i-really-mean-it']] : []),
+      ];
+    });
+}
+
+/** All that needs no second look at Ceph. */
+export function planUpkeep(cluster: CephCluster, disks: readonly CephDisk[], state: CephState): readonly Order[] {
+  const outs = listLeaving(disks, state).flatMap(({ id, isIn }) =>
+    isIn ? [['osd', 'crush', 'reweight', `osd.${id}`, '0'], ['osd', 'out', `osd.${id}`]] : [],
+  );
+  return [...planMonitors(cluster, state), ...outs, ...planFileSystem(cluster, state), ...planRelease(state)];
+}
+
+/** The OSDs of the disks that are deleted. */
+export function listLeaving(disks: readonly CephDisk[], { osdmap }: CephState) {
+  const deleted = disks.filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
+  return deleted.flatMap(({ metadata }) => {
+    const osd = osdmap.osds.find(({ uuid }) => uuid === metadata.uid);
+    if (osd === undefined) return [];
+    return [{ id: osd.osd, isIn: osd.in === 1, mayHoldData: osd.up_from > 0 && !isGivenUp(metadata) }];
+  });
+}
+
+/** Ceph purges only what is down, and one that runs would be up again at once. */
+export function planPurge(id: number): readonly Order[] {
+  const name = `osd.${id}`;
+  return [
+    ['osd', 'add-noup', name],
+    ['osd', 'down', name],
+    ['osd', 'purge', name, '--yes-i-really-mean-it'],
+  ];
+}
+
+function planMonitors({ status }: CephCluster, state: CephState): readonly Order[] {
+  const { monitors, quorum } = summarize(state);
+  const seated = new Set(status?.monitors?.map(({ name }) => name));
+  const unwanted = monitors.filter((name) => !seated.has(name));
+  // The seats may be those of a backup.
+  const isSafe = (name: string): boolean => isMajority(quorum.filter((one) => one !== name).length, monitors.length - 1);
+  const name = unwanted.find(isSafe);
+  return name === undefined ? [] : [['mon', 'remove', name]];
+}
+
+function planFileSystem(cluster: CephCluster, { fsmap }: CephState): readonly Order[] {
+  const isMade = fsmap.filesystems.some(({ mdsmap }) => mdsmap.fs_name === fileSystemName);
+  if (cluster.spec.fileSystem !== true || isMade || readLayout(cluster) === undefined) return [];
+  const pools = ['meta', 'data'].map((part) => `cephfs.${fileSystemName}.${part}`);
+  return [...pools.map((pool) => ['osd', 'pool', 'create', pool]), ['fs', 'new', fileSystemName, ...pools]];
+}
+
+/** The last step of an upgrade, which Ceph asks for when all OSDs run the new release. */
+function planRelease({ health }: CephState): readonly Order[] {
+  const said = health.checks['OSD_UPGRADE_FINISHED']?.summary.message ?? '';
+  const release = /^all OSDs are running ([a-z]+) or later/.exec(said)?.[1];
+  return release === undefined ? [] : [['osd', 'require-osd-release', release]];
+}

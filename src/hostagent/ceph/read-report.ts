@@ -1,0 +1,77 @@
+import type { CephClusterStatusReport } from '../../api/generated/ceph-cluster.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { askCephJson, type CephTools } from './ceph-tools.ts';
+
+export interface OsdMap {
+  readonly osds: readonly (Readonly<Record<'in' | 'osd' | 'up_from' | 'up', number>> & {
+    readonly uuid: string;
+  })[];
+  readonly pools: readonly (Readonly<Record<'crush_rule' | 'size' | 'type', number>> & {
+    readonly pool_name: string;
+  })[];
+}
+
+/** What is read of `ceph report`, which has all maps in one answer. */
+export interface CephState {
+  readonly health: {
+    readonly checks: Readonly<
+      Record<string, { readonly muted?: boolean; readonly summary: { readonly message: string } }>
+    >;
+  };
+  readonly monmap: { readonly mons: readonly { readonly name: string; readonly rank: number }[] };
+  readonly quorum: readonly number[];
+  readonly osdmap: OsdMap;
+  readonly crushmap: { readonly rules: readonly { readonly rule_id: number; readonly rule_name: string }[] };
+  readonly fsmap: {
+    readonly filesystems: readonly {
+      readonly mdsmap: {
+        readonly fs_name: string;
+        readonly info: Readonly<Record<string, { readonly state: string }>>;
+      };
+    }[];
+  };
+  readonly pool_sum: {
+    readonly stat_sum: Readonly<Record<'num_objects_degraded' | 'num_objects_misplaced', number>>;
+  };
+  readonly num_pg_by_state: readonly { readonly state: string; readonly num: number }[];
+}
+
+export const fileSystemName = 'muster';
+
+export function readState(tools: CephTools, signal: AbortSignal): Promise<CephState> {
+  return askCephJson(tools, ['report'], signal);
+}
+
+export function summarize(state: CephState) {
+  const { health, monmap, quorum, osdmap, fsmap } = state;
+  const counts = state.pool_sum.stat_sum;
+  const namesOf = (some: typeof monmap.mons): string[] => some.map(({ name }) => name).toSorted(compareText);
+  const servers = fsmap.filesystems.find(({ mdsmap }) => mdsmap.fs_name === fileSystemName)?.mdsmap.info;
+  return {
+    monitors: namesOf(monmap.mons),
+    quorum: namesOf(monmap.mons.filter(({ rank }) => quorum.includes(rank))),
+    data: judgeData(state),
+    misplaced: counts.num_objects_degraded + counts.num_objects_misplaced,
+    fileSystem: servers && Object.values(servers).some((server) => server.state === 'up:active'),
+    warnings: Object.values(health.checks).flatMap(({ muted, summary }) =>
+      muted === true ? [] : [summary.message],
+    ),
+    osds: osdmap.osds.map(({ osd, uuid, up, up_from: upFrom }) => ({
+      id: osd,
+      uid: uuid,
+      state: up === 1 ? 'Up' : upFrom === 0 ? 'New' : 'Down',
+    })),
+  } satisfies Omit<CephClusterStatusReport, 'by'>;
+}
+
+/** Whether one more daemon may be away for a moment. */
+export function isAtRest(state: CephState): boolean {
+  const isMissed = state.osdmap.osds.some((osd) => osd.in === 1 && osd.up === 0);
+  return !isMissed && state.quorum.length === state.monmap.mons.length && judgeData(state) === 'Clean';
+}
+
+function judgeData({ num_pg_by_state: groups }: CephState): 'Clean' | 'Inactive' | 'Moving' {
+  const all = groups.filter(({ num }) => num > 0).map(({ state }) => state.split('+'));
+  if (all.some((words) => !words.includes('active') || words.includes('stale'))) return 'Inactive';
+  return all.every((words) => words.includes('clean')) ? 'Clean' : 'Moving';
+}

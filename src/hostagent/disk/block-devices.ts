@@ -1,0 +1,75 @@
+import { constants } from 'node:fs';
+import { open, stat } from 'node:fs/promises';
+import type { CommandRunner } from '../exec/command.ts';
+import { HostError, systemCodeOf } from '../exec/host-error.ts';
+import { createPoolFiles } from '../storage/pool-files.ts';
+import { blankDisk } from '../storage/pool-ground.ts';
+
+/** As `lsblk --json` has it. */
+export interface BlockDevice {
+  readonly path: string;
+  readonly type: string;
+  readonly size: number;
+  readonly ro: boolean;
+  readonly rm: boolean;
+  readonly tran: string | null;
+  readonly model: string | null;
+  readonly serial: string | null;
+  /** The kernel's name of the disk whose partition it is. */
+  readonly pkname: string | null;
+}
+
+/** Devices that are made of others, or of memory, and those that are the disks of instances. */
+const madeUp = /^\/dev\/(zd|rbd|nbd|zram|ram|sr|fd)\d/;
+const readMs = 10_000;
+const wipeMs = 60_000;
+const label = /^bluestore block device\n([0-9a-f-]{36})\n/;
+/** Ceph 19 keeps copies of its label at these GiB, and would find them on a disk that seems empty. */
+const labelCopies = [1, 10, 100, 1_000];
+
+export async function listDevices(commands: CommandRunner, signal: AbortSignal): Promise<readonly BlockDevice[]> {
+  const args = ['--json', '--list', '--bytes', '--output', 'PATH,TYPE,SIZE,RO,RM,TRAN,MODEL,SERIAL,PKNAME'];
+  const text = await commands.run({ program: 'lsblk', args }, signal);
+  const { blockdevices = [] } = JSON.parse(text || '{}') as { blockdevices?: BlockDevice[] }; // util-linux' own form
+  const all = new Map(blockdevices.filter(({ path, size }) => size > 0 && !madeUp.test(path)).map((one) => [one.path, one]));
+  // In a container the kernel tells of disks that are not its own.
+  const found = await Promise.all(all.values().map(async (one) => ((await isDevice(one.path)) ? [one] : [])));
+  return found.flat();
+}
+
+/** Whether it, or a partition of it, is mounted or part of something else. */
+export async function isBusy(path: string): Promise<boolean> {
+  if (!(await isDevice(path))) throw new HostError('NotFound', `this member has no disk ${path}`);
+  try {
+    await (await open(path, constants.O_RDONLY | constants.O_EXCL | constants.O_NONBLOCK)).close();
+    return false;
+  } catch (error) {
+    if (systemCodeOf(error) === 'EBUSY') return true;
+    throw error;
+  }
+}
+
+/** The uuid of the OSD that it holds; undefined also when it cannot be read. */
+export async function readOsdLabel(commands: CommandRunner, path: string, signal: AbortSignal): Promise<string | undefined> {
+  // Past the cache, which remembers a disk that has died.
+  const args = [`if=${path}`, 'bs=4096', 'count=1', 'iflag=direct', 'status=none'];
+  const start = await commands.run({ program: 'dd', args, timeoutMs: readMs }, signal).catch(() => '');
+  signal.throwIfAborted();
+  return label.exec(start)?.[1];
+}
+
+/** Makes it blank in the eyes of pools, Ceph and the kernel. The data itself is not overwritten. */
+export async function wipeDisk(commands: CommandRunner, path: string, signal: AbortSignal): Promise<void> {
+  if (await isBusy(path)) throw new HostError('InUse', `wiping ${path}: it is in use`);
+  const run = (program: string, ...args: readonly string[]) => commands.run({ program, args, timeoutMs: wipeMs }, signal);
+  const bytes = Number(await run('blockdev', '--getsize64', path));
+  const zeros = ['if=/dev/zero', `of=${path}`, 'bs=4096', 'count=1', 'conv=fsync,nocreat,notrunc', 'status=none'];
+  for (const at of labelCopies.map((count) => count * 1024 ** 3).filter((one) => one + 4_096 <= bytes))
+    await run('dd', ...zeros, `seek=${at / 4_096}`);
+  await run('wipefs', '--all', path);
+  await blankDisk(createPoolFiles(commands), path, signal);
+}
+
+async function isDevice(path: string): Promise<boolean> {
+  return (await stat(path).catch(() => undefined))?.isBlockDevice() === true;
+}

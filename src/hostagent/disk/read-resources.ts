@@ -1,0 +1,125 @@
+import { realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { HostDisk, HostInterface, HostResources } from '../../api/host-resources.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { listDirectory } from '../exec/list-directory.ts';
+import type { Host } from '../host.ts';
+import { createVersionReader, hostPrograms } from '../member/program-versions.ts';
+import { listLinks } from '../network/list-links.ts';
+import { createRecordStore } from '../record-store.ts';
+import type { PoolRecord } from '../storage/pool-agent.ts';
+import { createPoolFiles } from '../storage/pool-files.ts';
+import { findContent } from '../storage/pool-ground.ts';
+import { isBusy, listDevices, readOsdLabel, type BlockDevice } from './block-devices.ts';
+
+type Looker = Pick<Host, 'ceph' | 'commands' | 'places'>;
+
+/** The first is the one whose names are preferred. */
+const nameFolders = ['/dev/disk/by-id', '/dev/disk/by-path'];
+
+/** It reads the start of each disk that is not in use, and so is done when somebody asks, and not every minute. */
+export async function readResources(host: Looker, signal: AbortSignal): Promise<HostResources> {
+  const readVersion = createVersionReader(host.commands);
+  const [disks, interfaces, versions] = await Promise.all([
+    listDisks(host, signal),
+    listInterfaces(host, signal),
+    Promise.all(hostPrograms.map(async (name) => [name, await readVersion(name, signal)] as const)),
+  ]);
+  return { disks, interfaces, programs: Object.fromEntries(versions) };
+}
+
+export async function listDisks(host: Looker, signal: AbortSignal): Promise<readonly HostDisk[]> {
+  const [devices, links, pools] = await Promise.all([
+    listDevices(host.commands, signal),
+    readLinks(),
+    readPoolDisks(host),
+  ]);
+  const osds = (await host.ceph?.listOsds()) ?? [];
+  const lookInto = async ({ path, ro }: BlockDevice): Promise<Pick<HostDisk, 'content' | 'inUse'>> => {
+    const pool = pools.get(await realpath(path));
+    if (pool !== undefined) return { inUse: `it holds the pool ${pool}` };
+    if (osds.includes((await readOsdLabel(host.commands, path, signal)) ?? ''))
+      return { inUse: 'it is a disk of Ceph' };
+    if (ro || (await isBusy(path)))
+      return { inUse: ro ? 'it is read-only' : 'it is mounted, or part of something else' };
+    return { content: await findContent(createPoolFiles(host.commands), path, signal) };
+  };
+  const all = await Promise.all(
+    devices.map(async (device): Promise<HostDisk> => {
+      const found = await lookInto(device).catch((error: unknown) => ({
+        inUse: `it cannot be read: ${describeError(error)}`,
+      }));
+      return { ...describe(device, links.get(await realpath(device.path)) ?? []), ...found };
+    }),
+  );
+  signal.throwIfAborted();
+  // A partition whose pool or OSD is down keeps nobody from opening the whole disk.
+  const taken = new Set(all.filter(({ inUse }) => inUse !== undefined).map(({ partOf }) => partOf));
+  return all.map((disk) =>
+    taken.has(disk.names[0])
+      ? { ...disk, content: undefined, inUse: disk.inUse ?? 'a part of it is in use' }
+      : disk,
+  );
+}
+
+function describe(
+  { path, size, type, tran, model, serial, rm, pkname }: BlockDevice,
+  links: readonly string[],
+): HostDisk {
+  return {
+    path: links[0] ?? path,
+    names: [path, ...links],
+    sizeBytes: size,
+    type: type === 'disk' ? (tran ?? type) : type,
+    model: model?.trim() ?? '',
+    serial: serial ?? '',
+    isRemovable: rm,
+    isWhole: type === 'disk',
+    partOf: pkname === null ? undefined : `/dev/${pkname}`,
+  };
+}
+
+/** By the device that they lead to. Those that follow from what is on a disk go when it is wiped. */
+async function readLinks(): Promise<ReadonlyMap<string, readonly string[]>> {
+  const found = new Map<string, string[]>();
+  for (const folder of nameFolders) {
+    const names = (await listDirectory(folder)).filter((name) => /^(?!lvm-pv-)[\w.:+@=,-]+$/.test(name));
+    for (const link of names.toSorted(compareText).map((name) => join(folder, name))) {
+      const device = await realpath(link).catch(() => link);
+      found.set(device, [...(found.get(device) ?? []), link]);
+    }
+  }
+  return found;
+}
+
+/** Also of those that are not mounted just now. */
+async function readPoolDisks({ places }: Looker): Promise<ReadonlyMap<string, string>> {
+  const records = createRecordStore<PoolRecord>(join(places.records, 'pools'));
+  const found = new Map<string, string>();
+  for (const name of await records.list()) {
+    const { source = '', isBeingMade } = (await records.get(name)) ?? {};
+    if (source.startsWith('/dev/') && isBeingMade !== true)
+      found.set(await realpath(source).catch(() => source), name);
+  }
+  return found;
+}
+
+/** Without those that Muster and Open vSwitch have made. */
+async function listInterfaces({ commands }: Looker, signal: AbortSignal): Promise<readonly HostInterface[]> {
+  const links = [...(await listLinks(commands, signal)).values()];
+  const isOurs = /^(lo$|muster|ovs-|br-int$|genev_sys|m[a-z][0-9a-f]{12}$)/;
+  return links
+    .filter(
+      ({ ifname, ifalias = '', linkinfo }) =>
+        !isOurs.test(ifname) && !ifalias.startsWith('muster:') && linkinfo?.info_kind !== 'tun',
+    )
+    .map(({ ifname, master, linkinfo, addr_info: own = [] }) => ({
+      name: ifname,
+      isBridge: linkinfo?.info_kind === 'bridge',
+      addresses: own.flatMap(({ local, prefixlen, scope }) =>
+        scope === 'global' ? [`${local ?? ''}/${prefixlen ?? 0}`] : [],
+      ),
+      master,
+    }));
+}

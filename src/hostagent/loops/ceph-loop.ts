@@ -1,0 +1,43 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isCephReady, usesManagedCeph } from '../../api/ceph.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { keyOf } from '../../api/resource.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { createCephAgent } from '../ceph/ceph-agent.ts';
+import { createKeeperAgent } from '../ceph/keeper-agent.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { AgentInformers } from '../informers.ts';
+import { queueOf } from './loop.ts';
+
+/** Two keys, so that monitors that do not answer keep nobody from starting them. */
+const both = ['daemons', 'keeper'];
+
+export function createCephLoop(deps: HostAgentDeps, { cephClusters, cephDisks, members }: AgentInformers) {
+  const { ceph } = deps.host;
+  const all = { ...deps, cephClusters, cephDisks, members };
+  const agents = ceph && {
+    daemons: createCephAgent({ ...all, ceph }),
+    keeper: createKeeperAgent({ ...all, tools: ceph.tools }),
+  };
+  const queue = queueOf(deps, 'ceph', 2, async (key, signal) =>
+    (key === 'keeper' ? agents?.keeper : agents?.daemons)?.(key, signal),
+  );
+  for (const key of both) queue.add(key);
+  const on = <T extends KubernetesObject>(informer: Informer<T>, what: (object: T) => unknown): KeyStream =>
+    relatedKeys(informer, ({ before, after }) =>
+      isDeepStrictEqual(before && what(before), after && what(after)) ? [] : both,
+    );
+  const keys = mergeKeys(
+    on(cephClusters, ({ spec, status: { conditions: _said, report: _seen, ...orders } = {} }) => [spec, orders]),
+    on(cephDisks, ({ metadata, spec }) => [spec, metadata.deletionTimestamp, metadata.annotations]),
+  );
+  return { queue, keys };
+}
+
+/** Keys of the pools that may have waited for it. */
+export function followCeph({ cephClusters, pools }: AgentInformers): KeyStream {
+  return relatedKeys(cephClusters, ({ before, after }) =>
+    isCephReady(after) && !isCephReady(before) ? pools.list().filter(usesManagedCeph).map(keyOf) : [],
+  );
+}

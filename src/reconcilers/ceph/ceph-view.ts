@@ -1,0 +1,19 @@
+import type { CephCluster, CephClusterStatusReport } from '../../api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import type { Member } from '../../api/generated/member.ts';
+
+/** What the steps of the CephCluster and its disks decide from. */
+export interface CephDeps {
+  readonly getCluster: () => CephCluster | undefined;
+  readonly listDisks: () => readonly CephDisk[];
+  readonly listMembers: () => readonly Member[];
+  /** Names of the StoragePools that are in it. */
+  readonly listPools: () => readonly string[];
+  readonly now: () => number;
+}
+
+/** Undefined unless it is what the keeper of now has last been answered. */
+export function findReport(cluster: CephCluster | undefined): CephClusterStatusReport | undefined {
+  const { keeper, report } = cluster?.status ?? {};
+  return report?.by === keeper && report?.problem === undefined ? report : undefined;
+}

@@ -1,0 +1,67 @@
+import { findLackOfPlaces } from '../../api/ceph.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { isGivenUp } from '../../api/is-given-up.ts';
+import { inUseFinalizer } from '../../api/names.ts';
+import type { Draft } from '../draft.ts';
+import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
+import { isOnline } from '../member/availability.ts';
+import { blocked, settled, type Outcome, type Step } from '../step.ts';
+import { findReport, type CephDeps } from './ceph-view.ts';
+
+export const diskFinalizer: Step<CephDisk, CephDeps> = {
+  run(draft, deps) {
+    const { metadata } = draft;
+    if (!isDeleting(metadata)) addFinalizer(metadata, inUseFinalizer);
+    else if (findKeeping(draft, deps) === undefined) removeFinalizer(metadata, inUseFinalizer);
+    return settled;
+  },
+};
+
+export const diskReady: Step<Draft<CephDisk>, CephDeps> = {
+  condition: 'Ready',
+  run(draft, deps) {
+    const { cluster, report, osd, member, part } = look(draft, deps);
+    if (osd !== undefined && osd.state !== 'New') draft.status.osd = osd.id;
+    if (isDeleting(draft.metadata)) return findKeeping(draft, deps) ?? blocked('Deleting', 'it is gone');
+    if (cluster === undefined) return blocked('NoCeph', 'there is no CephCluster "ceph"', true);
+    if (member === undefined) return blocked('NoMember', `member "${draft.spec.member}" does not exist`, true);
+    if (osd?.state === 'Up') return { kind: 'settled', message: '' };
+    if (!isOnline(member)) return blocked('MemberOffline', `${draft.spec.member} is offline`);
+    const failure = part?.message ?? findFailure(member, draft.status.osd);
+    if (failure !== undefined) return blocked('Failed', failure, true);
+    if (report === undefined) return blocked('NoAnswer', 'waits for the monitors of Ceph');
+    return draft.status.osd === undefined ? blocked('Preparing', 'it is being formatted') : blocked('Down', 'its OSD is down');
+  },
+};
+
+function look({ metadata: { uid }, spec }: CephDisk, { getCluster, listMembers }: CephDeps) {
+  const cluster = getCluster();
+  const report = findReport(cluster);
+  const member = listMembers().find(({ metadata }) => metadata.name === spec.member);
+  const osd = report?.osds?.find((one) => one.uid === uid);
+  return { cluster, report, osd, member, part: member?.status?.ceph?.disks?.find((one) => one.uid === uid) };
+}
+
+function findFailure({ status }: Member, id: number | undefined): string | undefined {
+  const { daemons = [], message } = status?.ceph ?? {};
+  return daemons.find(({ name }) => name === `osd.${String(id)}`)?.message ?? message;
+}
+
+/** Why one that is deleted is still there. */
+function findKeeping(disk: CephDisk, deps: CephDeps): Outcome | undefined {
+  const { cluster, report, osd, member, part } = look(disk, deps);
+  if (cluster === undefined || cluster.status?.ending === true) return undefined;
+  const isForced = isGivenUp(disk.metadata);
+  if (osd !== undefined) {
+const lack = findLackOfPlaces(cluster, deps.listDisks());
+return blocked('Draining', `Deleting: ${lack ?? 'its data is on its way to other disks'}`);
+}
+  if (report === undefined && disk.status?.osd !== undefined && !isForced)
+    return blocked('NoAnswer', 'Deleting: waits for the monitors of Ceph');
+  if (member === undefined || part?.state === 'Released') return undefined;
+  // Otherwise a member that leaves and its disk would wait for each other.
+  if (!isOnline(member) && isDeleting(member.metadata)) return undefined;
+  if (isForced && (!isOnline(member) || part?.state === 'Failed')) return undefined;
+  return blocked('CleaningUp', `Deleting: ${part?.message ?? `waits for ${disk.spec.member} to empty it`}`);
+}

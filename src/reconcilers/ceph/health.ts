@@ -1,0 +1,81 @@
+import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { Draft } from '../draft.ts';
+import { isOnline } from '../member/availability.ts';
+import { blocked, type Outcome, type Step } from '../step.ts';
+import { findReport, type CephDeps } from './ceph-view.ts';
+
+type CephStep = Step<Draft<CephCluster>, CephDeps>;
+
+const warningsShown = 5;
+
+export const redundant: CephStep = {
+  condition: 'Redundant',
+  isBookkeeping: true,
+  run({ status: { report: { copies = 0, failureDomain, monitors = [] } = {} } }) {
+    if (copies < 3 || failureDomain !== 'Member') {
+      const message = `it keeps ${copies} of the 3 copies on as many members that it takes to lose one and go on safely`;
+      return no('FewCopies', failureDomain === 'Member' ? message : 'all copies of some data may be on one member');
+    }
+    if (monitors.length < 3) return no('FewMonitors', `it has ${monitors.length} of 3 monitors`);
+    return { kind: 'settled', message: `${copies} copies on as many members, and 3 monitors` };
+  },
+};
+
+export const healthy: CephStep = {
+  condition: 'Healthy',
+  run(draft, { listDisks, listMembers }) {
+    const report = findReport(draft);
+    if (report === undefined) return no('NoAnswer', explainSilence(draft, listMembers()));
+    const { data, refusal, warnings = [], osds = [] } = report;
+    const known = new Set(listDisks().map(({ metadata }) => metadata.uid));
+    const all = [
+      ...warnings,
+      ...(refusal === undefined ? [] : [refusal]),
+      // Ceph itself ceases to mind one that is down once its data is elsewhere.
+      ...osds.filter(({ state }) => state === 'Down').map(({ id }) => `osd.${id} is down`),
+      ...osds.filter(({ uid }) => !known.has(uid)).map(({ id }) => `osd.${id} has no CephDisk`),
+      ...listMembers().filter(isOnline).flatMap(listTroubles),
+    ];
+    if (all.length > 0) return no('Warning', all.slice(0, warningsShown).join('; '));
+    if (data !== 'Clean') return no('Moving', 'data is on its way between disks');
+    const waiting = draft.status.monitors?.find(({ outSince }) => outSince !== undefined);
+    if (waiting !== undefined) return no('MonitorJoins', `monitor ${waiting.name} is not in the quorum yet`);
+    return { kind: 'settled', message: '' };
+  },
+};
+
+export const ready: CephStep = {
+  condition: 'Ready',
+  run(draft, { listMembers }) {
+    const report = findReport(draft);
+    if (report === undefined) return blocked('NoAnswer', explainSilence(draft, listMembers()));
+    const { osds = [], quorum = [], copies, data, fileSystem } = report;
+    const up = osds.filter(({ state }) => state === 'Up').length;
+    if (up === 0 || copies === undefined) return blocked('NoDisks', 'waits for a CephDisk to be up');
+    if (data === 'Inactive') return blocked('Inactive', 'some of its data is not served yet, or not any more');
+    if (draft.spec.fileSystem === true && fileSystem !== true)
+      return blocked('NoFileSystem', 'waits for a metadata server');
+    return { kind: 'settled', message: `monitors: ${quorum.length}, disks: ${up}` };
+  },
+};
+
+function no(reason: string, message: string): Outcome {
+  return { kind: 'settled', status: 'False', reason, message };
+}
+
+function listTroubles({ metadata: { name }, status }: Member): readonly string[] {
+  const { message, daemons = [] } = status?.ceph ?? {};
+  const failed = daemons.filter(({ state }) => state === 'Failed');
+  return [
+    ...(message === undefined ? [] : [`${name}: ${message}`]),
+    ...failed.map((daemon) => `${daemon.name} on ${name} has failed: ${daemon.message ?? ''}`),
+  ];
+}
+
+function explainSilence({ status }: Draft<CephCluster>, members: readonly Member[]): string {
+  const [trouble] = members.filter(isOnline).flatMap(listTroubles);
+  if (status.founded !== true) return trouble ?? 'waits for its first monitor';
+  if (status.keeper === undefined) return 'no member with a monitor is online';
+  return status.report?.problem ?? `waits for ${status.keeper} to look at it`;
+}

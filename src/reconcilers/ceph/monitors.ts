@@ -1,0 +1,90 @@
+import { isMajority } from '../../api/ceph.ts';
+import type { CephCluster, CephClusterStatusMonitor } from '../../api/generated/ceph-cluster.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { compareText } from '../../base/compare-text.ts';
+import type { Draft } from '../draft.ts';
+import { isDeleting } from '../finalizers.ts';
+import { isOnline, unavailability } from '../member/availability.ts';
+import { settled, type Step } from '../step.ts';
+import { findReport, type CephDeps } from './ceph-view.ts';
+
+type Seat = CephClusterStatusMonitor;
+
+const mostSeats = 3;
+/** As long as Ceph itself waits for an OSD: a reboot takes less. */
+const patienceMs = 10 * 60_000;
+
+/** Says who runs the monitors, and who of them is the keeper. One change at a time, and none that costs the quorum. */
+export const monitors: Step<Draft<CephCluster>, CephDeps> = {
+  run(draft, { listMembers, now }) {
+    const { status } = draft;
+    const members = listMembers();
+    const report = findReport(draft);
+    if (report !== undefined) status.founded = true;
+    const seats = status.monitors ?? [];
+    if (status.founded !== true) {
+      const founders = seats.filter((seat) => !isLeaving(seat, members));
+      status.monitors = founders.length > 0 ? founders : listSpares(seats, members).slice(0, 1);
+    } else if (report !== undefined) {
+      const { monitors: counted = [], quorum = [] } = report;
+      const timed = seats.map(({ outSince = formatTimestamp(now()), ...seat }) =>
+        quorum.includes(seat.name) ? seat : { ...seat, outSince },
+      );
+      const isCarriedOut = counted.every((name) => seats.some((seat) => seat.name === name));
+      status.monitors = isCarriedOut ? changeOne(timed, members, now()) : timed;
+    }
+    status.keeper = chooseKeeper(draft, members);
+    return settled;
+  },
+};
+
+function changeOne(seats: Seat[], members: readonly Member[], nowMs: number): Seat[] {
+  const [spare] = listSpares(seats, members);
+  const countIn = (some: readonly Seat[]): number => some.filter((seat) => seat.outSince === undefined).length;
+  const isLost = ({ outSince }: Seat): boolean =>
+    spare !== undefined && outSince !== undefined && nowMs - Date.parse(outSince) > patienceMs;
+  for (const leaving of seats.filter((seat) => isLeaving(seat, members) || isLost(seat))) {
+    const rest = seats.filter((seat) => seat !== leaving);
+    if (isMajority(countIn(rest), rest.length)) return rest;
+  }
+  const mayGrow = seats.length < mostSeats && countIn(seats) === seats.length;
+  return mayGrow && spare !== undefined ? [...seats, { ...spare, outSince: formatTimestamp(nowMs) }] : seats;
+}
+
+function isLeaving({ member: name, address }: Seat, members: readonly Member[]): boolean {
+  const member = members.find(({ metadata }) => metadata.name === name);
+  if (member === undefined || isDeleting(member.metadata)) return true;
+  return (member.status?.ceph?.address ?? address) !== address;
+}
+
+/** The best first: one in a failure domain that has no monitor yet. */
+function listSpares(seats: readonly Seat[], members: readonly Member[]): Seat[] {
+  const isSeated = ({ metadata }: Member): boolean => seats.some(({ member }) => member === metadata.name);
+  const domains = new Set(members.filter(isSeated).map(({ spec }) => spec.failureDomain));
+  const crowding = ({ spec }: Member): number => Number(domains.has(spec.failureDomain));
+  return members
+    .filter((member) => unavailability(member) === undefined && !isSeated(member))
+    .toSorted((a, b) => crowding(a) - crowding(b) || compareText(a.metadata.name, b.metadata.name))
+    .flatMap(({ metadata: { name: member }, status }) => {
+      // Ceph does not take a monitor back whose data says that it was removed.
+      const { address, monitor } = status?.ceph ?? {};
+      if (address === undefined || monitor !== undefined) return [];
+      return [{ name: nameSeat(member, seats), member, address }];
+    });
+}
+
+/** It is part of the path of a socket, has no dots, and for a metadata server begins with a letter. */
+function nameSeat(member: string, seats: readonly Seat[]): string {
+  let name = member.replaceAll('.', '-').replace(/^\d/, 'm$&').slice(0, 24);
+  while (seats.some((seat) => seat.name === name)) name += 'x';
+  return name;
+}
+
+function chooseKeeper({ status }: Draft<CephCluster>, members: readonly Member[]): string | undefined {
+  const online = new Set(members.filter(isOnline).map(({ metadata }) => metadata.name));
+  const seated = (status.monitors ?? []).filter(({ member }) => online.has(member));
+  const inQuorum = seated.filter(({ outSince }) => outSince === undefined);
+  const able = (inQuorum.length > 0 ? inQuorum : seated).map(({ member }) => member);
+  return able.find((name) => name === status.keeper) ?? able[0];
+}

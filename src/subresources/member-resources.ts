@@ -1,0 +1,67 @@
+import { isDeepStrictEqual } from 'node:util';
+import { apiError } from '../api/api-error.ts';
+import type { Member } from '../api/generated/member.ts';
+import { members } from '../api/generated/resources.ts';
+import { describeWipe } from '../api/host-resources.ts';
+import { musterGroup } from '../api/meta.ts';
+import type { StreamedSubresource, SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
+import type { Clock } from '../base/clock.ts';
+import { createDeadline } from '../base/deadline.ts';
+import { describeError } from '../base/describe-error.ts';
+import { wipeDisk } from '../hostagent/disk/block-devices.ts';
+import { listDisks, readResources } from '../hostagent/disk/read-resources.ts';
+import type { Host } from '../hostagent/host.ts';
+import { forwardRequest, type Surroundings } from './forward-request.ts';
+import { sendState } from './serve-state.ts';
+
+export interface MemberResourcesDeps {
+  readonly memberName: string;
+  readonly clock: Clock;
+  /** Both are absent as long as the host agent has not begun. */
+  readonly findHost: () => Host | undefined;
+  readonly findSurroundings: () => Surroundings | undefined;
+}
+
+const lookMs = 60_000;
+
+/**
+ * `members/NAME/resources`: its disks, interfaces and programs. A DELETE wipes one disk. That is a request and no field of
+ * an object, because an object is carried out again: after a restore, or by Git.
+ */
+export function createMemberResources(deps: MemberResourcesDeps): StreamedSubresource {
+  const { clock, memberName } = deps;
+  const looking: { now?: Promise<object> | undefined } = {};
+  /** All who ask at the same time get the same look. */
+  async function look(host: Host): Promise<object> {
+    using deadline = createDeadline(clock, lookMs, 'looking at the disks', new AbortController().signal);
+    return await readResources(host, deadline.signal);
+  }
+  return {
+    ...{ group: musterGroup, plural: members.plural, name: 'resources', verbs: ['get', 'delete'] },
+    async handle(asked) {
+      const { name } = (asked.object as unknown as Member).metadata; // the API server has validated it
+      const [host, surroundings] = [deps.findHost(), deps.findSurroundings()];
+      if (host === undefined || surroundings === undefined)
+        throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });
+      if (name !== memberName) return forwardRequest(asked, name, { ...surroundings, memberName, clock, what: 'disks' });
+      if (asked.verb === 'delete') return wipe(host, asked);
+      sendState(asked, await (looking.now ??= look(host).finally(() => (looking.now = undefined))));
+    },
+  };
+}
+
+async function wipe(host: Host, asked: SubresourceRequest): Promise<void> {
+  const { query, signal } = asked;
+  const path = query.get('disk') ?? '';
+  const disk = (await listDisks(host, signal)).find((one) => one.path === path);
+  if (disk === undefined) throw apiError('BadRequest', `this member has no disk "${path}"`);
+  if (disk.inUse !== undefined) throw apiError('Conflict', `${path} is not wiped: ${disk.inUse}`);
+  if (!isDeepStrictEqual(Object.fromEntries(query), describeWipe(disk))) {
+    const now = new URLSearchParams(describeWipe(disk)).toString();
+    throw apiError('Conflict', `${path} is not wiped: the query has to describe it as it is, which is ${now}`);
+  }
+  await wipeDisk(host.commands, path, signal).catch((error: unknown) => {
+    throw apiError('Conflict', describeError(error));
+  });
+  sendState(asked, {});
+}
