@@ -1,7 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
-import { images, instances, members, storagePools, storageVolumes } from '../../api/generated/resources.ts';
+import {
+  cephDisks,
+  images,
+  instances,
+  members,
+  storagePools,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
 import { forceRemovalAnnotation } from '../../api/names.ts';
 import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/only-on-member.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -29,7 +36,7 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
   await withCluster(flags.kubeconfig, async (connection) => {
     const { clusterApi, signal } = connection;
     await getMember(clusterApi, name, signal);
-    const losses = await findLosses(connection, name);
+    const losses = [...(await findLosses(connection, name)), ...(await findCephDisks(connection, name))];
     if (!force && losses.length > 0) {
       throw new UsageError(
         `member "${name}" still has ${losses.join('; ')}. Move or delete them first, or pass --force to lose them`,
@@ -64,7 +71,7 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
   });
 }
 
-async function findLosses({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
+export async function findLosses({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
   const placed = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
   const stored = await clusterApi.list(images, {}, signal);
   const volumes = await clusterApi.list(storageVolumes, {}, signal);
@@ -76,6 +83,22 @@ async function findLosses({ clusterApi, signal }: ClusterConnection, name: strin
     ...describe('the volumes', listVolumesOnlyOn(name, volumes.items, pools.items)),
     ...describe('the only copies of the images', listImagesOnlyOn(name, stored.items)),
   ];
+}
+
+async function findCephDisks({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
+  const { items } = await clusterApi.list(cephDisks, {}, signal).catch((error: unknown) => {
+    // A cluster of an earlier release.
+    if (isApiError(error, 'NotFound')) return { items: [] };
+    throw error;
+  });
+  const own = items.filter(
+    ({ metadata, spec }) => spec.member === name && metadata.deletionTimestamp === undefined,
+  );
+  return describe(
+    "its copies of Ceph's data on",
+    own.map(keyOf),
+    ` ("muster cloud remove ${name}" sees to them)`,
+  );
 }
 
 function describe(what: string, names: readonly string[], advice = ''): string[] {

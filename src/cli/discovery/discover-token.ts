@@ -13,6 +13,10 @@ export interface DiscoverTokenOptions {
   /** Seconds. */
   readonly lookupTimeout: number;
   readonly sessionTimeout: number;
+  /** Otherwise it is asked for. */
+  readonly passphrase?: string | undefined;
+  /** What runs on the other host. */
+  readonly initiatorCommand?: string;
   readonly askPassphrase: (question: string) => Promise<string>;
   readonly tell: (line: string) => void;
 }
@@ -22,14 +26,15 @@ export async function discoverToken(options: DiscoverTokenOptions): Promise<stri
   const { name, address, initiatorAddress, lookupTimeout, sessionTimeout, askPassphrase, tell } = options;
   const problem = findNameProblem(name);
   if (problem !== undefined) throw new UsageError(`${problem}; pass --name`);
-  tell('Looking for "muster init --discover" on the local network…');
+  tell(`Looking for "${options.initiatorCommand ?? 'muster init --discover'}" on the local network…`);
   const initiator = await findInitiator({
     host: interfaceAddressOf(address),
     timeoutMs: lookupTimeout * 1_000,
     ...(initiatorAddress === undefined ? {} : { initiatorAddress }),
   });
   tell(`Found ${initiator.name} at ${initiator.address}.`);
-  const passphrase = readPassphrase(await askPassphrase('Passphrase that it shows (four words)'));
+  const passphrase =
+    options.passphrase ?? readPassphrase(await askPassphrase('Passphrase that it shows (four words)'));
   if (passphrase === undefined) throw new UsageError('a passphrase is four words of five letters each');
   tell(`Waiting for ${initiator.name} to let this host in…`);
   return askForToken(initiator, { passphrase, name, address, timeoutMs: sessionTimeout * 1_000 });

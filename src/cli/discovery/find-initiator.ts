@@ -61,8 +61,8 @@ export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookU
   const cancelGiveUp = systemClock.after(timeoutMs, () => {
     const advice =
       initiatorAddress === undefined
-        ? 'is "muster init --discover" running on a host of the same network? --initiator-address ADDRESS asks it directly'
-        : 'is "muster init --discover" running there?';
+        ? 'does "muster cloud init" or "muster init --discover" wait on a host of the same network? --initiator-address ADDRESS asks it directly'
+        : 'does "muster cloud init" or "muster init --discover" wait there?';
     reject(new UsageError(`nobody has answered within ${timeoutMs / 1_000} s: ${advice}`));
   });
   ask();

@@ -21,6 +21,11 @@ export interface OpenSessionOptions {
   readonly expected: number | undefined;
   /** Whoever knows the passphrase is let in. */
   readonly isUnasked: boolean;
+  /** Only these are let in. */
+  readonly names?: readonly string[] | undefined;
+  /** One that the hosts know already, and that is not shown. */
+  readonly passphrase?: string | undefined;
+  readonly joinCommand?: string;
   readonly tell: (line: string) => void;
 }
 
@@ -30,12 +35,12 @@ const lookEveryMs = 500;
 /** Lets hosts of the local network join that know the passphrase which it shows. */
 export async function openSession(options: OpenSessionOptions): Promise<void> {
   const { name, host, timeoutSeconds, expected, tell } = options;
-  const passphrase = createPassphrase();
+  const { passphrase = createPassphrase(), joinCommand = 'muster join --discover' } = options;
   const ended = new AbortController();
   const joined = new Set<string>();
   const asking = { last: Promise.resolve() };
-  tell(`\nOn each further host: muster join --discover`);
-  tell(`Passphrase: ${passphrase}`);
+  tell(`\nOn each further host: ${joinCommand}`);
+  if (options.passphrase === undefined) tell(`Passphrase: ${passphrase}`);
   tell(`The session ends after ${timeoutSeconds} s; Ctrl-C ends it before.`);
   const interrupt = (): void => ended.abort();
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
@@ -76,11 +81,12 @@ export async function openSession(options: OpenSessionOptions): Promise<void> {
 }
 
 async function admitHost(
-  { kubeconfig, isUnasked, tell }: OpenSessionOptions,
+  { kubeconfig, isUnasked, names, tell }: OpenSessionOptions,
   member: string,
   address: string,
 ): Promise<string> {
   tell(`${member} at ${address} knows the passphrase.`);
+  if (names?.includes(member) === false) throw new UsageError(`only ${names.join(', ')} may join now`);
   if (!isUnasked && !(await confirm(`Shall ${member} at ${address} become a member?`, '--yes'))) {
     throw new UsageError('the person there has said no');
   }

@@ -1,5 +1,7 @@
 import { exchangeCondition, memberExchangeCondition } from '../../api/authority.ts';
 import { findCondition } from '../../api/conditions.ts';
+import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -9,12 +11,15 @@ import { isUnheard } from '../../api/is-unheard.ts';
 import type { Condition, KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
+import { judgeCeph } from './judge-ceph.ts';
 import { judgeNetworks } from './judge-networks.ts';
 
 export interface ClusterReading {
   readonly cluster: Cluster | undefined;
   readonly members: readonly Member[];
   readonly instances: readonly Instance[];
+  readonly ceph?: CephCluster | undefined;
+  readonly cephDisks?: readonly CephDisk[];
   readonly networks?: readonly Network[];
   readonly replicators?: readonly Replicator[];
   /** Pools, networks, images, links and Git repositories. */
@@ -40,6 +45,7 @@ export function judgeCluster(reading: ClusterReading): readonly Finding[] {
     ...reading.members.map((member) => judgeMember(member, reading)),
     ...reading.members.flatMap(judgeAddresses),
     ...reading.members.flatMap(judgeStrays),
+    ...judgeCeph(reading.ceph, reading.cephDisks ?? []),
     ...judgeNetworks(reading.networks ?? []),
     ...(reading.replicators ?? []).flatMap(judgeReplicator),
     ...judgeDrift(reading),

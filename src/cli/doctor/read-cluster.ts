@@ -1,5 +1,7 @@
 import { request } from 'node:https';
 import {
+  cephClusters,
+  cephDisks,
   clusterLinks,
   clusters,
   gitRepositories,
@@ -36,6 +38,11 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     clusterApi.list(gitRepositories, anyState, signal),
     clusterApi.list(replicators, anyState, signal),
   ]);
+  // A cluster of an earlier release does not know them.
+  const [cephs, disks] = await Promise.all([
+    clusterApi.list(cephClusters, anyState, signal).catch(() => undefined),
+    clusterApi.list(cephDisks, anyState, signal).catch(() => undefined),
+  ]);
   const kept = repositories.items.filter(({ spec }) => spec.suspend !== true);
   const clocks = await Promise.all(foundMembers.items.map((member) => askForTime(member, connection)));
   return {
@@ -43,6 +50,8 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     members: foundMembers.items,
     instances: foundInstances.items,
     networks: nets.items,
+    ceph: cephs?.items[0],
+    cephDisks: disks?.items ?? [],
     others: [...pools.items, ...nets.items, ...foundImages.items, ...links.items, ...kept],
     replicators: foundReplicators.items,
     clockSkewMs: new Map(

@@ -23,6 +23,8 @@ export interface CarryOutDeps {
   readonly daemon: Daemon;
   readonly dataDir: string;
   readonly tell: (line: string) => void;
+  /** The caller goes on, and says itself what comes next. */
+  readonly isPartOfMore?: true;
 }
 
 const readyMs = 60_000;
@@ -56,6 +58,10 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
   if (!(await isServing(deps))) tell(`musterd ${await daemon.start(dataDir)}.`);
   await waitUntilOnline(name, deps);
   if (plan.kind === 'bootstrap') await putObjects(plan, deps);
+  if (deps.isPartOfMore === true) {
+    tell(`${name} is a member.`);
+    return;
+  }
   tell(
     `\n${name} is ready. The members, from here: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster list`,
   );

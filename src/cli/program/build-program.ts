@@ -3,6 +3,7 @@ import { readVersion } from '../../base/release-root.ts';
 import { addAdoptCommands } from './adopt-commands.ts';
 import { addAuditCommand } from './audit-commands.ts';
 import { addAuthCommands } from './auth-commands.ts';
+import { addCloudCommands } from './cloud-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import { addCompletionCommands } from './completion-commands.ts';
 import { addConfigCommands } from './config-commands.ts';
@@ -42,6 +43,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addClusterOption(program);
   addInitCommand(program);
   addJoinCommand(program);
+  addCloudCommands(program);
   addClusterCommands(program);
   addInstanceCommands(program);
   addSnapshotCommands(program);

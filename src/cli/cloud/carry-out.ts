@@ -1,0 +1,67 @@
+import { describeWipe } from '../../api/host-resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { confirm } from '../ask.ts';
+import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import type { GlobalFlags } from '../program/flags.ts';
+import { UsageError } from '../usage-error.ts';
+import { checkWish } from './check-wish.ts';
+import { formatPlan, planCloud, type Change } from './plan.ts';
+import { askMember, type Survey } from './survey.ts';
+import type { CloudWish } from './wish.ts';
+
+export interface PlanFlags extends GlobalFlags {
+  readonly dryRun?: true;
+  readonly yes?: true;
+}
+
+const limitMs = 10 * 60_000;
+
+/** Shows the plan and asks before anything is touched. False after a dry run. */
+export async function carryOutWish(wish: CloudWish, survey: Survey, flags: PlanFlags): Promise<boolean> {
+  const problems = checkWish(wish, survey);
+  if (problems.length > 0)
+    throw new UsageError(`no disk was touched, because\n${problems.map((one) => `  ${one}`).join('\n')}`);
+  const plan = planCloud(wish, survey);
+  const { disks, changes } = plan;
+  process.stdout.write(
+    changes.length === 0 ? 'There is nothing to add.\n' : `\nThe plan:\n${formatPlan(plan)}\n`,
+  );
+  if (changes.length === 0 || flags.dryRun === true) return flags.dryRun !== true;
+  await withCluster(flags.kubeconfig, (connection) => tryChanges(connection, changes));
+  if (flags.yes !== true && !(await confirm('Go on?', '--yes'))) throw new UsageError('no disk was touched');
+  const carryOut = async (connection: ClusterConnection): Promise<void> => {
+    for (const { member, disk } of disks.filter((one) => one.disk.content !== undefined))
+      await askMember(connection, member, describeWipe(disk));
+    for (const change of changes) await write(connection, change, false);
+  };
+  await withCluster(flags.kubeconfig, carryOut, limitMs);
+  return true;
+}
+
+/** What the API would refuse is better heard before a disk is wiped. */
+async function tryChanges(connection: ClusterConnection, changes: readonly Change[]): Promise<void> {
+  for (const change of changes) await write(connection, change, true);
+}
+
+async function write(
+  { clusterApi, signal }: ClusterConnection,
+  { resource, name, stored, spec }: Change,
+  isDryRun: boolean,
+): Promise<void> {
+  const options = { fieldManager: 'muster-cloud', isForced: false, isDryRun };
+  const { apiVersion, kind } = resource;
+  if (stored === undefined) {
+    await clusterApi.apply(
+      resource,
+      { apiVersion, kind, metadata: { name }, spec } as KubernetesObject,
+      options,
+      signal,
+    ); // spec is of that kind
+    return;
+  }
+  // A list is written whole, and what somebody has added to it meanwhile would be lost.
+  const now = await clusterApi.get(resource, stored.metadata, signal);
+  if (now?.metadata.generation !== stored.metadata.generation)
+    throw new Error(`${kind} ${name} was changed meanwhile; run this again, and it goes on from here`);
+  await clusterApi.mergePatch(resource, stored.metadata, { spec }, options, signal);
+}

@@ -1,0 +1,68 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isApiError } from '../../api/api-error.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { withCluster } from '../cluster-connection.ts';
+import type { Conditioned } from '../doctor/judge-cluster.ts';
+import { openProgressLine } from '../progress-line.ts';
+import { findNamed, readObjects, type CloudObjects } from './survey.ts';
+import { cloudNames } from './wish.ts';
+
+/** One thing that is waited for. */
+export interface Awaited {
+  readonly message: string;
+  /** Nothing but a person will help, as far as its owner can tell. */
+  readonly isStalled?: boolean;
+}
+
+const lookEveryMs = 1_000;
+const stalledMs = 90_000;
+const silentMs = 10 * 60_000;
+
+/** Shows what is waited for until nothing is. It gives up when that has not changed for long; the cluster does not. */
+export async function follow(
+  kubeconfig: string | undefined,
+  list: (objects: CloudObjects) => readonly Awaited[],
+): Promise<void> {
+  using line = openProgressLine();
+  const last = { said: '', sinceMs: 0 };
+  for (;;) {
+    const awaited = await withCluster(kubeconfig, readObjects).then(
+      list,
+      (error: unknown): readonly Awaited[] => {
+        if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
+        return [{ message: describeError(error) }];
+      },
+    );
+    const first = awaited.find(({ isStalled }) => isStalled === true) ?? awaited[0];
+    if (first === undefined) return;
+    const said = awaited.map(({ message }) => message).join('\n  ');
+    if (said !== last.said) Object.assign(last, { said, sinceMs: performance.now() });
+    if (performance.now() - last.sinceMs > (first.isStalled === true ? stalledMs : silentMs))
+      throw new Error(
+        `it does not go on:\n  ${said}\nThe cluster goes on by itself once that is mended; "muster cloud status" shows how it stands`,
+      );
+    line.show(first.message + (awaited.length > 1 ? ` (and ${awaited.length - 1} more)` : ''));
+    await sleep(lookEveryMs);
+  }
+}
+
+/** The objects that `muster cloud` makes, in the order in which they wait for each other. */
+export function listParts({ ceph, cephDisks, pools, networks }: CloudObjects): readonly Conditioned[] {
+  const { localPool, remotePool, filePool, uplink, network } = cloudNames;
+  return [
+    ...cephDisks,
+    ...(ceph === undefined ? [] : [ceph]),
+    ...[localPool, remotePool, filePool].flatMap((name) => findNamed(pools, name) ?? []),
+    ...[uplink, network].flatMap((name) => findNamed(networks, name) ?? []),
+  ];
+}
+
+export function listUnready(objects: readonly Conditioned[]): readonly Awaited[] {
+  return objects.flatMap(({ kind, metadata: { name, generation }, status }) => {
+    const ready = findCondition(status, 'Ready');
+    if (ready?.status === 'True' && ready.observedGeneration === generation) return [];
+    const message = `${kind} ${name}: ${ready?.message ?? 'nobody has looked at it yet'}`;
+    return [{ message, isStalled: findCondition(status, 'Stalled')?.status === 'True' }];
+  });
+}

@@ -1,0 +1,134 @@
+import { networkInterfaces } from 'node:os';
+import path from 'node:path';
+import { findNameProblem } from '../../api/member-name.ts';
+import { findUserProblem } from '../../base/find-user-problem.ts';
+import { containsSubnet } from '../../base/subnets.ts';
+import { withCluster } from '../cluster-connection.ts';
+import { interfaceAddressOf } from '../discovery/interface-address.ts';
+import { openSession } from '../discovery/open-session.ts';
+import { withPort } from '../init/addresses.ts';
+import { carryOut } from '../init/carry-out.ts';
+import { findDaemon } from '../init/daemon.ts';
+import { detectHost } from '../init/detect-host.ts';
+import { findListeningProblem } from '../init/find-listening-problem.ts';
+import { readHeldMember } from '../init/read-held-member.ts';
+import { openTerminalAsker } from '../init/terminal-asker.ts';
+import { UsageError } from '../usage-error.ts';
+import type { CloudPreseed } from './preseed.ts';
+import { readObjects } from './survey.ts';
+
+export interface HostFlags {
+  readonly dataDir: string;
+  readonly name?: string;
+  readonly address?: string;
+}
+
+interface Self {
+  readonly name: string;
+  readonly address: string;
+}
+
+const tell = (line: string): void => {
+  console.error(line);
+};
+
+/** Makes this host a member unless it is one, and lets the others in. Answers its kubeconfig. */
+export async function gatherMembers(
+  flags: HostFlags & { readonly expect?: number },
+  preseed: CloudPreseed | undefined,
+  mayFound: boolean,
+): Promise<string> {
+  const userProblem = findUserProblem('muster cloud');
+  if (userProblem !== undefined) throw new UsageError(userProblem);
+  const { dataDir } = flags;
+  const held = readHeldMember(dataDir);
+  if (held === undefined && !mayFound)
+    throw new UsageError('this host is no member; run this on one, and "muster cloud join" here');
+  const self = held ?? (preseed === undefined ? await askSelf(flags) : findSelf(flags, preseed));
+  if (preseed !== undefined) requireInitiator(self, preseed);
+  const plan = {
+    kind: 'bootstrap',
+    name: self.name,
+    address: self.address,
+    clientAddresses: [],
+    objects: [],
+  } as const;
+  await carryOut(plan, { daemon: findDaemon(), dataDir, tell, isPartOfMore: true });
+  const kubeconfig = path.join(dataDir, 'admin.kubeconfig');
+  const known = (await withCluster(kubeconfig, readObjects)).members.map(({ metadata }) => metadata.name);
+  const names = preseed?.systems.map(({ name }) => name).filter((name) => !known.includes(name));
+  const expected =
+    names?.length ?? flags.expect ?? (await askCount(mayFound ? Math.max(0, 3 - known.length) : 1));
+  if (expected === 0) return kubeconfig;
+  if (preseed !== undefined && preseed.passphrase === undefined)
+    throw new UsageError(
+      `preseed: session_passphrase is missing, by which ${names?.join(', ') ?? ''} can join`,
+    );
+  await openSession({
+    ...{ kubeconfig, name: self.name, host: interfaceAddressOf(self.address), expected, names, tell },
+    ...{ timeoutSeconds: preseed?.sessionTimeout ?? 3_600, passphrase: preseed?.passphrase, isUnasked: true },
+    joinCommand: preseed === undefined ? 'muster cloud join' : 'muster cloud join --preseed FILE',
+  });
+  return kubeconfig;
+}
+
+/** Name and address of this host, by the flags, the preseed, or what it finds. */
+export function findSelf(flags: HostFlags, preseed: CloudPreseed | undefined): Self {
+  const detected = detectHost();
+  const own = Object.values(networkInterfaces()).flatMap((found = []) => found.map(({ address }) => address));
+  const byAddress = preseed?.systems.find(({ address = '' }) => own.includes(address));
+  const name = flags.name ?? byAddress?.name ?? detected.name;
+  const system = preseed?.systems.find((one) => one.name === name);
+  if (preseed !== undefined && system === undefined)
+    throw new UsageError(`preseed: systems does not name this host, ${name}; add it, or pass --name`);
+  const { lookupSubnet } = preseed ?? {};
+  const inSubnet =
+    lookupSubnet === undefined ? detected.address : own.find((one) => containsSubnet(lookupSubnet, one));
+  const address = flags.address ?? system?.address ?? inSubnet;
+  if (address === undefined)
+    throw new UsageError(`preseed: this host has no address in the lookup_subnet ${lookupSubnet ?? ''}`);
+  return { name, address: withPort(address, 'the address') };
+}
+
+/** Otherwise each host would found a cluster of its own. */
+function requireInitiator(
+  { name, address }: Self,
+  { initiator, initiatorAddress, systems }: CloudPreseed,
+): void {
+  const wanted = initiator ?? initiatorAddress ?? (systems.length === 1 ? name : undefined);
+  if (wanted === undefined)
+    throw new UsageError('preseed: initiator is missing: the name of the host on which this is run');
+  if (wanted !== name && wanted !== interfaceAddressOf(address))
+    throw new UsageError(
+      `the initiator of the preseed is ${wanted}, and this is ${name}; here run "muster cloud join --preseed FILE"`,
+    );
+}
+
+async function askSelf(flags: HostFlags): Promise<Self> {
+  const { name, address } = findSelf(flags, undefined);
+  const problem = findNameProblem(name);
+  if (problem !== undefined) throw new UsageError(`${problem}; pass --name`);
+  if (flags.address !== undefined) return { name, address };
+  using asker = openTerminalAsker();
+  const check = async (answer: string): Promise<string | undefined> => {
+    try {
+      return await findListeningProblem(withPort(answer, 'it'));
+    } catch (error) {
+      if (error instanceof UsageError) return error.message;
+      throw error;
+    }
+  };
+  const answer = await asker.text(`Address at which the other hosts reach ${name}`, {
+    byDefault: interfaceAddressOf(address),
+    check,
+  });
+  return { name, address: withPort(answer, 'the address') };
+}
+
+async function askCount(byDefault: number): Promise<number> {
+  using asker = openTerminalAsker();
+  const check = (answer: string) => (/^\d\d?$/.test(answer) ? undefined : 'write a number from 0 to 99');
+  return Number(
+    await asker.text('How many further hosts join now?', { byDefault: String(byDefault), check }),
+  );
+}

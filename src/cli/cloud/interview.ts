@@ -1,0 +1,252 @@
+import { isIP } from 'node:net';
+import type { HostDisk } from '../../api/host-resources.ts';
+import { formatTable } from '../../base/format-table.ts';
+import { plainLine } from '../../base/plain-line.ts';
+import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
+import type { Asker } from '../init/asker.ts';
+import {
+  findDiskProblem,
+  findGatewayProblem,
+  findParentProblem,
+  findProgramProblem,
+  findRangeProblem,
+  findSubnetProblem,
+} from './check-wish.ts';
+import { describeDisks, diskColumns, findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
+import {
+  cloudNames,
+  localDrivers,
+  type CephWish,
+  type CloudWish,
+  type DiskWish,
+  type LocalDriver,
+  type LocalWish,
+  type OvnWish,
+} from './wish.ts';
+import { lacksParent } from '../../api/parent-network.ts';
+
+interface Talk {
+  readonly asker: Asker;
+  readonly survey: Survey;
+  /** Chosen so far, for whatever. */
+  readonly taken: DiskWish[];
+  /** Whether parts that the cloud does not have are offered. */
+  readonly offersParts: boolean;
+}
+
+const none = 'none';
+
+/** Asks only for what is missing: a part of the cloud, or a member's share in one. */
+export async function interview(asker: Asker, survey: Survey, offersParts: boolean): Promise<CloudWish> {
+  const talk: Talk = { asker, survey, taken: [], offersParts };
+  const { hosts } = survey;
+  const disks = hosts.flatMap((host) =>
+    describeDisks({ ...host, disks: host.disks.filter(({ inUse }) => inUse === undefined) }),
+  );
+  const links = hosts.flatMap(({ name, interfaces }) =>
+    interfaces
+      .filter(({ master }) => master === undefined)
+      .map((one) => [name, plainLine(one.name), one.addresses.join(' ') || 'free']),
+  );
+  asker.tell(
+    `\n${disks.length === 0 ? 'No member has a disk that is not in use.' : formatTable(diskColumns, disks)}`,
+  );
+  asker.tell(`\n${formatTable(['MEMBER', 'INTERFACE', 'ADDRESSES'], links)}\n`);
+  return { local: await askLocal(talk), ceph: await askCeph(talk), ovn: await askOvn(talk) };
+}
+
+async function askLocal(talk: Talk): Promise<LocalWish | undefined> {
+  const { asker, survey } = talk;
+  const stored = findNamed(survey.pools, cloudNames.localPool);
+  const lacking = survey.hosts.filter(
+    ({ name }) => stored?.spec.members?.some((entry) => entry.name === name) !== true,
+  );
+  const hasTwo = (host: CloudHost): boolean => listSuggested(host, talk).length > 1;
+  if (lacking.length === 0) return undefined;
+  if (stored === undefined) {
+    const isOffered = talk.offersParts && lacking.some((host) => listAvailable(host, talk).length > 0);
+    if (
+      !isOffered ||
+      !(await asker.yesNo('Local storage, on one disk of each member?', lacking.every(hasTwo)))
+    )
+      return undefined;
+  }
+  const driver = localDrivers.find((one) => one === stored?.spec.driver) ?? (await askDriver(talk));
+  const disks: DiskWish[] = [];
+  for (const host of lacking) {
+    // Its only disk is of more use to Ceph.
+    const suggested = hasTwo(host) ? listSuggested(host, talk).slice(0, 1) : [];
+    disks.push(
+      ...(await askDisks(talk, host, `Local disk of ${host.name} ("${none}" takes a file)`, {
+        suggested,
+        most: 1,
+      })),
+    );
+  }
+  return { driver, disks };
+}
+
+async function askDriver({ asker, survey: { hosts } }: Talk): Promise<LocalDriver> {
+  const check = (answer: string): string | undefined => {
+    const driver = localDrivers.find((one) => one === answer);
+    if (driver === undefined) return `there are ${localDrivers.join(', ')}`;
+    return hosts.map((host) => findProgramProblem(host, driver)).find((problem) => problem !== undefined);
+  };
+  const byDefault = localDrivers.find((driver) => check(driver) === undefined) ?? 'btrfs';
+  return (await asker.text(`Its driver (${localDrivers.join(', ')})`, { byDefault, check })) as LocalDriver; // it is checked
+}
+
+async function askCeph(talk: Talk): Promise<CephWish | undefined> {
+  const { asker, survey } = talk;
+  const { hosts, ceph, cephDisks } = survey;
+  const lacking = hosts.filter(
+    (host) =>
+      cephDisks.every(({ spec }) => spec.member !== host.name) && listAvailable(host, talk).length > 0,
+  );
+  if (ceph === undefined) {
+    const isSuggested = lacking.some((host) => listSuggested(host, talk).length > 0);
+    if (!talk.offersParts || lacking.length === 0) return undefined;
+    if (!(await asker.yesNo('Ceph, so that disks outlive their member?', isSuggested))) return undefined;
+  }
+  const disks: DiskWish[] = [];
+  for (const host of lacking)
+    disks.push(
+      ...(await askDisks(talk, host, `Disks of ${host.name} for Ceph`, {
+        suggested: listSuggested(host, talk),
+        most: Infinity,
+      })),
+    );
+  if (ceph !== undefined) return disks.length + cephDisks.length === 0 ? undefined : { disks };
+  const fileSystem = await asker.yesNo('CephFS too, for folders that instances share?', true);
+  return { disks, fileSystem, ...(await askCephNetworks(talk)) };
+}
+
+/** Only where there is a choice. */
+async function askCephNetworks({ asker, survey: { hosts } }: Talk): Promise<Partial<CephWish>> {
+  const all = hosts.flatMap(({ interfaces }) =>
+    interfaces.flatMap(({ addresses }) => addresses.map(canonicalSubnet)),
+  );
+  const shared = [...new Set(all)].filter((subnet) => findSubnetProblem(subnet, hosts) === undefined);
+  if (
+    Object.values(Object.groupBy(shared, (subnet) => isIP(hostOfCidr(subnet)))).every(
+      (some) => some?.length === 1,
+    )
+  )
+    return {};
+  const ask = async (question: string): Promise<string | undefined> => {
+    const check = (answer: string) => (answer === 'same' ? undefined : findSubnetProblem(answer, hosts));
+    const answer = await asker.text(`${question} (${shared.join(', ')})`, { byDefault: 'same', check });
+    return answer === 'same' ? undefined : answer;
+  };
+  return {
+    publicNetwork: await ask('Subnet in which Ceph is reached, if not the same as the members'),
+    clusterNetwork: await ask('Subnet in which Ceph copies its data, if not the same'),
+  };
+}
+
+async function askDisks(
+  talk: Talk,
+  host: CloudHost,
+  question: string,
+  { suggested, most }: { readonly suggested: readonly HostDisk[]; readonly most: number },
+): Promise<readonly DiskWish[]> {
+  const { asker, survey, taken } = talk;
+  if (listAvailable(host, talk).length === 0) return [];
+  const read = (answer: string): DiskWish[] =>
+    answer === none
+      ? []
+      : answer
+          .split(/[\s,]+/)
+          .map((path) => ({
+            member: host.name,
+            path: path.startsWith('/') ? path : `/dev/${path}`,
+            wipe: true,
+          }));
+  const check = (answer: string): string | undefined => {
+    const wishes = read(answer);
+    if (wishes.length > most) return `name ${most} disk`;
+    const problems = wishes.map((wish, index) =>
+      findDiskProblem(wish, survey, [...taken, ...wishes.slice(0, index)]),
+    );
+    return problems.find((problem) => problem !== undefined);
+  };
+  const byDefault = suggested.map(({ names }) => names[0]).join(' ') || none;
+  const chosen = read(await asker.text(question, { byDefault, check }));
+  for (const { path } of chosen) {
+    const { content } = findDisk(host, path) ?? {};
+    if (
+      content !== undefined &&
+      !(await asker.yesNo(`${path} of ${host.name} holds ${content}. Destroy that?`, false))
+    )
+      return askDisks(talk, host, question, { suggested, most });
+  }
+  taken.push(...chosen);
+  return chosen;
+}
+
+function listAvailable(host: CloudHost, { survey, taken }: Talk): readonly HostDisk[] {
+  return host.disks.filter(
+    ({ path }) => findDiskProblem({ member: host.name, path, wipe: true }, survey, taken) === undefined,
+  );
+}
+
+/** Whole disks that are empty and built in, the smallest first. All others have to be named. */
+function listSuggested(host: CloudHost, talk: Talk): readonly HostDisk[] {
+  return listAvailable(host, talk)
+    .filter(
+      ({ content, isRemovable, isWhole, type }) =>
+        content === undefined && isWhole && !isRemovable && type !== 'usb',
+    )
+    .toSorted((a, b) => a.sizeBytes - b.sizeBytes);
+}
+
+async function askOvn({ asker, survey, offersParts }: Talk): Promise<OvnWish | undefined> {
+  const { hosts, networks } = survey;
+  const stored = findNamed(networks, cloudNames.uplink);
+  if (stored === undefined) {
+    const isInstalled = hosts.every(({ programs }) => programs.ovn !== undefined);
+    if (!offersParts || !(await asker.yesNo('OVN, for one network over all members?', isInstalled)))
+      return undefined;
+  }
+  const parents = new Map<string, string>();
+  const lacking = hosts.filter(({ name }) => stored === undefined || lacksParent(stored, name));
+  for (const host of lacking) {
+    const able = host.interfaces.filter(({ name }) => findParentProblem(host, name) === undefined);
+    const free = able.filter(({ isBridge }) => !isBridge);
+    if (able.length === 0) continue;
+    const check = (answer: string) => (answer === none ? undefined : findParentProblem(host, answer));
+    const byDefault = free.length === 1 ? (free[0]?.name ?? none) : none;
+    const answer = await asker.text(`Interface of ${host.name} that leads out, or "${none}"`, {
+      byDefault,
+      check,
+    });
+    if (answer !== none) parents.set(host.name, answer);
+  }
+  return stored !== undefined || parents.size === 0
+    ? { parents }
+    : { parents, ...(await askUplink(asker, hosts)) };
+}
+
+async function askUplink(asker: Asker, hosts: readonly CloudHost[]): Promise<Partial<OvnWish>> {
+  const ipv4Gateway = await asker.text('IPv4 gateway there, such as 192.0.2.1/24', {
+    check: (answer) => findGatewayProblem(answer, 4),
+  });
+  const ipv4Range = await asker.text('Free addresses there for the routers of OVN, as FIRST-LAST', {
+    check: (answer) => findRangeProblem(answer, ipv4Gateway, hosts),
+  });
+  const ipv6 = await asker.text('IPv6 gateway there', {
+    byDefault: none,
+    check: (answer) => (answer === none ? undefined : findGatewayProblem(answer, 6)),
+  });
+  const split = (answer: string): string[] => answer.split(/[\s,]+/);
+  const servers = await asker.text('Name servers', {
+    byDefault: hostOfCidr(ipv4Gateway),
+    check: (answer) => (split(answer).some((one) => isIP(one) === 0) ? 'write IP addresses' : undefined),
+  });
+  return {
+    ipv4Gateway,
+    ipv4Range,
+    ipv6Gateway: ipv6 === none ? undefined : ipv6,
+    nameservers: split(servers),
+  };
+}

@@ -1,0 +1,250 @@
+import { posix } from 'node:path';
+import { cephName } from '../../api/ceph.ts';
+import type { NetworkSpec } from '../../api/generated/network.ts';
+import {
+  cephClusters,
+  cephDisks,
+  members,
+  networks,
+  profiles,
+  storagePools,
+} from '../../api/generated/resources.ts';
+import type { HostDisk } from '../../api/host-resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { sayBytes } from '../../api/quantity.ts';
+import type { Resource } from '../../api/resource.ts';
+import { overlaps } from '../../base/subnets.ts';
+import { findDisk, findNamed, type Survey } from './survey.ts';
+import {
+  cloudNames,
+  type CephWish,
+  type CloudWish,
+  type DiskWish,
+  type LocalWish,
+  type OvnWish,
+} from './wish.ts';
+
+/** One object that is made, or changed by a merge patch. */
+export interface Change {
+  readonly resource: Resource<KubernetesObject>;
+  readonly name: string;
+  /** Absent for one that is made. */
+  readonly stored?: KubernetesObject | undefined;
+  readonly spec: object;
+  /** For people. */
+  readonly what: string;
+}
+
+export interface TakenDisk {
+  readonly member: string;
+  readonly disk: HostDisk;
+  readonly purpose: string;
+}
+
+export interface CloudPlan {
+  readonly disks: readonly TakenDisk[];
+  /** Each waits by itself for what it needs, so that the cluster goes on without this program. */
+  readonly changes: readonly Change[];
+}
+
+/** Of a wish in which `checkWish` has found nothing. */
+export function planCloud(wish: CloudWish, survey: Survey): CloudPlan {
+  const { local, ceph, ovn } = wish;
+  const ofLocal = take(local?.disks, `pool ${cloudNames.localPool} (${local?.driver ?? ''})`, survey);
+  const ofCeph = take(ceph?.disks, 'Ceph', survey);
+  const changes = [
+    ...(local === undefined ? [] : planLocal(local, ofLocal, survey)),
+    ...(ceph === undefined ? [] : planCeph(ceph, ofCeph, survey)),
+    ...(ovn === undefined ? [] : planOvn(ovn, survey)),
+  ];
+  return { disks: [...ofLocal, ...ofCeph], changes: [...changes, ...planProfile(wish, survey)] };
+}
+
+export function formatPlan({ disks, changes }: CloudPlan): string {
+  const lines = [
+    ...disks.map(
+      ({
+        member,
+        disk: {
+          names: [path = ''],
+          sizeBytes,
+          content,
+        },
+        purpose,
+      }) => {
+        const act = content === undefined ? 'format' : `WIPE the ${content} on, and format,`;
+        return `${act} ${path} of ${member} (${sayBytes(sizeBytes)}) for ${purpose}`;
+      },
+    ),
+    ...changes.flatMap(({ resource, name, stored, what }) =>
+      what === '' ? [] : [`${stored === undefined ? 'make' : 'change'} ${resource.kind} ${name}: ${what}`],
+    ),
+  ];
+  return lines.map((line) => `  ${line}\n`).join('');
+}
+
+function take(wishes: readonly DiskWish[] = [], purpose: string, { hosts }: Survey): readonly TakenDisk[] {
+  return wishes.flatMap(({ member, path }) =>
+    hosts.flatMap((host) => {
+      const disk = host.name === member ? findDisk(host, path) : undefined;
+      return disk === undefined ? [] : [{ member, disk, purpose }];
+    }),
+  );
+}
+
+function planLocal(
+  { driver }: LocalWish,
+  disks: readonly TakenDisk[],
+  { hosts, pools }: Survey,
+): readonly Change[] {
+  const name = cloudNames.localPool;
+  const stored = findNamed(pools, name);
+  const had = stored?.spec.members ?? [];
+  const added = hosts
+    .filter((host) => had.every((entry) => entry.name !== host.name))
+    .map((host) => ({
+      name: host.name,
+      source: disks.find(({ member }) => member === host.name)?.disk.path,
+    }));
+  if (added.length === 0) return [];
+  const own =
+    stored === undefined ? { description: 'A disk of each member', driver, waitsForEntries: true } : {};
+  const what = `${driver} on ${added.map((entry) => entry.name + (entry.source === undefined ? ' (in a file)' : '')).join(', ')}`;
+  return [{ resource: storagePools, name, stored, spec: { ...own, members: [...had, ...added] }, what }];
+}
+
+function planCeph(wish: CephWish, disks: readonly TakenDisk[], survey: Survey): readonly Change[] {
+  const { fileSystem, publicNetwork, clusterNetwork, config } = wish;
+  const { ceph: stored, pools } = survey;
+  const changes: Change[] = [];
+  const cluster = { resource: cephClusters, name: cephName, stored };
+  if (stored === undefined)
+    changes.push({
+      ...cluster,
+      spec: { fileSystem, publicNetwork, clusterNetwork, config },
+      what: sayRedundancy(disks),
+    });
+  else if (fileSystem === true && stored.spec.fileSystem !== true)
+    changes.push({ ...cluster, spec: { fileSystem }, what: 'with a CephFS' });
+  const names = new Set(survey.cephDisks.map(({ metadata }) => metadata.name));
+  for (const { member, disk } of disks) {
+    const stem = `${member}-${posix
+      .basename(disk.names[0] ?? '')
+      .toLowerCase()
+      .replace(/[^a-z0-9]+/g, '-')}`;
+    let name = stem;
+    for (let count = 2; names.has(name); count += 1) name = `${stem}-${count}`;
+    names.add(name);
+    changes.push({ resource: cephDisks, name, spec: { member, path: disk.path }, what: '' });
+  }
+  const wanted = [
+    [cloudNames.remotePool, 'ceph', 'Disks in Ceph, which outlive their member'],
+    ...((fileSystem ?? stored?.spec.fileSystem) === true
+      ? [[cloudNames.filePool, 'cephfs', 'Folders in Ceph, which many instances can share']]
+      : []),
+  ] as const;
+  for (const [name, driver, description] of wanted) {
+    const spec = { description, driver, [driver]: { managed: true } };
+    if (findNamed(pools, name) === undefined)
+      changes.push({ resource: storagePools, name, spec, what: driver });
+  }
+  return changes;
+}
+
+function sayRedundancy(disks: readonly TakenDisk[]): string {
+  const hosts = new Set(disks.map(({ member }) => member)).size;
+  if (hosts >= 3) return '3 copies of all data, each on another member';
+  return `it does NOT outlast the loss of ${disks.length === 1 ? 'its disk' : 'a member'} until three members have disks`;
+}
+
+function planOvn(wish: OvnWish, survey: Survey): readonly Change[] {
+  const { uplink, network: name } = cloudNames;
+  const tunnels = [...(wish.tunnelAddresses ?? [])].flatMap(([member, tunnelAddress]) => {
+    const stored = findNamed(survey.members, member);
+    const change = {
+      resource: members,
+      name: member,
+      stored,
+      spec: { ovn: { tunnelAddress } },
+      what: `tunnels end at ${tunnelAddress}`,
+    };
+    return stored?.spec.ovn?.tunnelAddress === tunnelAddress ? [] : [change];
+  });
+  const spec: NetworkSpec = { description: 'One network over all members', type: 'ovn', ovn: { uplink } };
+  const own =
+    findNamed(survey.networks, name) === undefined
+      ? [{ resource: networks, name, spec, what: `OVN, with the way out by ${uplink}` }]
+      : [];
+  return [...tunnels, ...planUplink(wish, survey), ...own];
+}
+
+function planUplink(wish: OvnWish, survey: Survey): readonly Change[] {
+  const { parents, ipv4Gateway, ipv4Range, ipv6Gateway, nameservers } = wish;
+  const name = cloudNames.uplink;
+  const stored = findNamed(survey.networks, name);
+  const had = stored?.spec.members ?? [];
+  const added = [...parents].map(([member, parent]) => ({ name: member, parent }));
+  const what = added.map((entry) => `${entry.parent} of ${entry.name}`).join(', ');
+  if (stored !== undefined) {
+    const kept = had.filter((entry) => !parents.has(entry.name));
+    return added.length === 0
+      ? []
+      : [{ resource: networks, name, stored, spec: { members: [...kept, ...added] }, what }];
+  }
+  const description = 'The way out of OVN networks';
+  if (added.length === 0) {
+    const net = chooseSubnet(survey);
+    const spec: NetworkSpec = {
+      description,
+      type: 'bridge',
+      ipv4: { address: `${net}.1/24`, nat: true, dhcp: false },
+      ipv6: { address: 'none' },
+      uplink: { ovnRanges: [`${net}.10-${net}.250`] },
+    };
+    return [{ resource: networks, name, spec, what: 'what leaves gets the address of a member' }];
+  }
+  const isBridge = survey.hosts.some((host) =>
+    host.interfaces.some((one) => one.name === parents.get(host.name) && one.isBridge),
+  );
+  const ovnRanges = ipv4Range === undefined ? undefined : [ipv4Range];
+  const uplink = { ipv4Gateway, ipv6Gateway, ovnRanges, nameservers: nameservers && [...nameservers] };
+  const spec: NetworkSpec = {
+    description,
+    type: isBridge ? 'host-bridge' : 'physical',
+    members: added,
+    uplink,
+  };
+  return [{ resource: networks, name, spec, what }];
+}
+
+/** The first three bytes of one that no member and no network has. */
+function chooseSubnet({ hosts, networks: all }: Survey): string {
+  const taken = [
+    ...hosts.flatMap(({ interfaces }) => interfaces.flatMap(({ addresses }) => addresses)),
+    ...all.flatMap(({ status }) => status?.ipv4Address ?? []),
+  ];
+  const candidates = ['10.250', '172.30', '192.168'].flatMap((start) =>
+    [250, 251, 252, 253].map((third) => `${start}.${third}`),
+  );
+  return candidates.find((net) => !taken.some((one) => overlaps(one, `${net}.0/24`))) ?? '198.18.0';
+}
+
+/** Only what still says what a new cluster says. */
+function planProfile({ local, ceph, ovn }: CloudWish, { freeProfile: stored }: Survey): readonly Change[] {
+  const { root, eth0 } = stored?.spec?.devices ?? {};
+  const best = ceph === undefined ? local && cloudNames.localPool : cloudNames.remotePool;
+  const pool = root?.disk?.pool === 'local' ? best : undefined;
+  const network = eth0?.nic?.network === 'musterbr0' && ovn !== undefined ? cloudNames.network : undefined;
+  if (pool === undefined && network === undefined) return [];
+  const devices = { root: pool && { disk: { pool } }, eth0: network && { nic: { network } } };
+  const what = `a root disk in the pool "${pool ?? root?.disk?.pool ?? ''}" and a network card on "${network ?? eth0?.nic?.network ?? ''}"`;
+  return [
+    {
+      resource: profiles,
+      name: 'default',
+      stored,
+      spec: { description: what.replace('a', 'A'), devices },
+      what,
+    },
+  ];
+}

@@ -1,0 +1,162 @@
+import { findNameProblem } from '../../api/member-name.ts';
+import { Fields } from '../init/fields.ts';
+import { UsageError } from '../usage-error.ts';
+import { parseYaml } from '../yaml.ts';
+import { parseDiskFilter, type DiskFilter } from './disk-filter.ts';
+import { localDrivers, type CephWish, type DiskWish, type LocalDriver, type OvnWish } from './wish.ts';
+import { parseRange } from '../../base/address-ranges.ts';
+import { describeError } from '../../base/describe-error.ts';
+
+/** MicroCloud's, which is the same file on all hosts. */
+export interface CloudPreseed {
+  readonly initiator: string | undefined;
+  readonly initiatorAddress: string | undefined;
+  readonly lookupSubnet: string | undefined;
+  readonly lookupTimeout: number;
+  readonly sessionTimeout: number;
+  readonly passphrase: string | undefined;
+  readonly systems: readonly PreseedSystem[];
+  readonly localDriver: LocalDriver | undefined;
+  readonly filters: Readonly<Record<'ceph' | 'local', readonly PreseedFilter[]>>;
+  readonly ceph: Omit<CephWish, 'disks'>;
+  /** Absent without the key `ovn`. */
+  readonly ovn: Omit<OvnWish, 'parents'> | undefined;
+}
+
+export interface PreseedSystem {
+  readonly name: string;
+  readonly address: string | undefined;
+  readonly uplink: string | undefined;
+  readonly tunnelAddress: string | undefined;
+  readonly disks: Readonly<Record<'ceph' | 'local', readonly DiskWish[]>>;
+}
+
+export interface PreseedFilter {
+  readonly text: string;
+  readonly matches: DiskFilter;
+  readonly least: number;
+  readonly most: number;
+  readonly wipe: boolean;
+}
+
+/** Who has recorded a session can try passphrases at leisure. */
+const shortestPassphrase = 16;
+
+export function parseCloudPreseed(text: string): CloudPreseed {
+  const file = new Fields(readYaml(text), '');
+  const [storage, ceph, ovn] = [file.map('storage'), file.map('ceph'), file.map('ovn')];
+  const config = ceph.textMap('config');
+  const nameservers = ovn.text('dns_servers')?.split(/[\s,]+/);
+  const uplink = {
+    ipv4Gateway: ovn.text('ipv4_gateway'),
+    ipv4Range: ovn.text('ipv4_range'),
+    ipv6Gateway: ovn.text('ipv6_gateway'),
+  };
+  const preseed: CloudPreseed = {
+    initiator: file.text('initiator'),
+    initiatorAddress: file.text('initiator_address'),
+    lookupSubnet: file.text('lookup_subnet'),
+    lookupTimeout: readNumber(file, 'lookup_timeout') ?? 60,
+    sessionTimeout: readNumber(file, 'session_timeout') ?? 3_600,
+    passphrase: file.text('session_passphrase'),
+    systems: file.list('systems').map(readSystem),
+    localDriver: readDriver(storage.text('local_driver')),
+    filters: { local: storage.list('local').map(readFilter), ceph: storage.list('ceph').map(readFilter) },
+    ceph: {
+      fileSystem: ceph.flag('cephfs'),
+      publicNetwork: ceph.text('public_network'),
+      clusterNetwork: ceph.text('internal_network'),
+      config: Object.keys(config).length === 0 ? undefined : config,
+    },
+    ovn: file.has('ovn') ? { ...uplink, nameservers } : undefined,
+  };
+  for (const fields of [file, storage, ceph, ovn]) fields.finish();
+  const problem = findProblem(preseed);
+  if (problem !== undefined) throw new UsageError(`preseed: ${problem}`);
+  return preseed;
+}
+
+function findProblem({
+  systems,
+  initiator,
+  initiatorAddress,
+  passphrase,
+  lookupSubnet,
+  ovn,
+}: CloudPreseed): string | undefined {
+  const names = systems.map(({ name }) => name);
+  const twice = names.find((name, index) => names.indexOf(name) !== index);
+  if (names.length === 0) return 'systems is missing: the hosts, each with its name';
+  if (twice !== undefined) return `systems names ${twice} twice`;
+  if (initiator !== undefined && initiatorAddress !== undefined)
+    return 'give initiator or initiator_address, not both';
+  if (lookupSubnet !== undefined && (!lookupSubnet.includes('/') || parseRange(lookupSubnet) === undefined))
+    return `lookup_subnet "${lookupSubnet}" is no subnet such as 10.0.0.0/24`;
+  if (passphrase !== undefined && passphrase.length < shortestPassphrase)
+    return `session_passphrase lets a host become a member, and needs ${shortestPassphrase} characters or more`;
+  if (
+    (ovn?.ipv4Gateway ?? ovn?.ipv6Gateway) !== undefined &&
+    systems.every(({ uplink }) => uplink === undefined)
+  )
+    return 'ovn has a gateway, and no system an ovn_uplink_interface that leads there';
+  return names.map(findNameProblem).find((problem) => problem !== undefined);
+}
+
+function readYaml(text: string): unknown {
+  try {
+    return parseYaml(text, { maxAliases: 1_000 });
+  } catch (error) {
+    // The parser would quote the lines around it, and one of them may have the passphrase.
+    throw new UsageError(`preseed: this is no YAML: ${describeError(error).split('\n')[0] ?? ''}`);
+  }
+}
+
+function readSystem(system: Fields): PreseedSystem {
+  const name = system.requireText('name');
+  const storage = system.map('storage');
+  const readDisk = (disk: Fields): DiskWish => {
+    const wish = { member: name, path: disk.requireText('path'), wipe: readWipe(disk) };
+    disk.finish();
+    return wish;
+  };
+  const read = {
+    name,
+    address: system.text('address'),
+    uplink: system.text('ovn_uplink_interface'),
+    tunnelAddress: system.text('ovn_underlay_ip'),
+    disks: {
+      local: storage.has('local') ? [readDisk(storage.map('local'))] : [],
+      ceph: storage.list('ceph').map(readDisk),
+    },
+  };
+  for (const fields of [system, storage]) fields.finish();
+  return read;
+}
+
+function readFilter(filter: Fields): PreseedFilter {
+  const text = filter.requireText('find');
+  const [least = 1, most = Infinity] = [readNumber(filter, 'find_min'), readNumber(filter, 'find_max')];
+  const wipe = readWipe(filter);
+  filter.finish();
+  if (most < least) throw new UsageError(`preseed: find_max of "${text}" is less than its find_min`);
+  return { text, matches: parseDiskFilter(text), least, most, wipe };
+}
+
+function readWipe(disk: Fields): boolean {
+  if (disk.flag('encrypt') === true)
+    throw new UsageError('preseed: Muster does not encrypt disks; name a device that cryptsetup has opened');
+  return disk.flag('wipe') ?? false;
+}
+
+function readNumber(fields: Fields, name: string): number | undefined {
+  const text = fields.text(name);
+  if (text === undefined) return undefined;
+  if (/^\d{1,5}$/.test(text)) return Number(text);
+  throw new UsageError(`preseed: ${name} has to be a whole number, not "${text}"`);
+}
+
+function readDriver(text: string | undefined): LocalDriver | undefined {
+  const driver = localDrivers.find((one) => one === text);
+  if (driver !== undefined || text === undefined) return driver;
+  throw new UsageError(`preseed: storage.local_driver is one of ${localDrivers.join(', ')}, not "${text}"`);
+}

@@ -1,0 +1,145 @@
+import { cephName } from '../../api/ceph.ts';
+import { isTrue } from '../../api/conditions.ts';
+import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { Network } from '../../api/generated/network.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import {
+  cephClusters,
+  cephDisks,
+  instances,
+  members,
+  networks,
+  profiles,
+  storagePools,
+} from '../../api/generated/resources.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import type { HostDisk, HostResources } from '../../api/host-resources.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { sayBytes } from '../../api/quantity.ts';
+import { plainLine } from '../../base/plain-line.ts';
+import { requestOnce } from '../../runtime/request.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isApiError } from '../../api/api-error.ts';
+
+export interface CloudObjects {
+  readonly members: readonly Member[];
+  readonly ceph: CephCluster | undefined;
+  readonly cephDisks: readonly CephDisk[];
+  readonly pools: readonly StoragePool[];
+  readonly networks: readonly Network[];
+}
+
+export interface CloudHost extends HostResources {
+  readonly name: string;
+}
+
+/** The cloud as it is, and what its hosts have. */
+export interface Survey extends CloudObjects {
+  /** Those members that are online. */
+  readonly hosts: readonly CloudHost[];
+  /** Absent where instances have begun to use it: other disks and cards are not for us to give them. */
+  readonly freeProfile: Profile | undefined;
+}
+
+const answerMs = 70_000;
+
+export async function readObjects({ clusterApi, signal }: ClusterConnection): Promise<CloudObjects> {
+  const [all, ceph, disks, pools, nets] = await Promise.all([
+    clusterApi.list(members, {}, signal),
+    clusterApi.get(cephClusters, { name: cephName }, signal),
+    clusterApi.list(cephDisks, {}, signal),
+    clusterApi.list(storagePools, {}, signal),
+    clusterApi.list(networks, {}, signal),
+  ]);
+  const joined = all.items.filter(({ status }) => status?.id !== undefined);
+  return { members: joined, ceph, cephDisks: disks.items, pools: pools.items, networks: nets.items };
+}
+
+/** Of one member alone, if that is named. */
+export async function takeSurvey(connection: ClusterConnection, only?: string): Promise<Survey> {
+  const { clusterApi, signal } = connection;
+  const objects = await readObjects(connection);
+  const names = objects.members
+    .filter(({ metadata, status }) => isTrue(status, 'Online') && metadata.deletionTimestamp === undefined)
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => name === (only ?? name));
+  const hosts = await Promise.all(
+    names.map(async (name) =>
+      withClaims({ name, ...(await askMember<HostResources>(connection, name)) }, objects),
+    ),
+  );
+  const namespace = defaultNamespace;
+  const { items } = await clusterApi.list(instances, { namespace }, signal);
+  const isUsed = items.some(({ spec }) => spec.profiles?.includes('default') ?? true);
+  const freeProfile = isUsed
+    ? undefined
+    : await clusterApi.get(profiles, { namespace, name: 'default' }, signal);
+  return { ...objects, hosts, freeProfile };
+}
+
+/** With a query it wipes the disk that this describes. */
+export async function askMember<Answer>(
+  { endpoint, signal }: ClusterConnection,
+  name: string,
+  query?: Record<string, string>,
+): Promise<Answer> {
+  const path = `/apis/${members.apiVersion}/members/${name}/resources`;
+  const request =
+    query === undefined ? ({ method: 'GET', path } as const) : ({ method: 'DELETE', path, query } as const);
+  // One that has just joined is online a moment before it looks at its host.
+  for (let tries = 1; ; tries += 1) {
+    try {
+      return await requestOnce<Answer>(endpoint, request, answerMs, signal);
+    } catch (error) {
+      if (tries === 10 || query !== undefined || !isApiError(error, 'ServiceUnavailable')) throw error;
+      await sleep(1_000, undefined, { signal });
+    }
+  }
+}
+
+/** A disk that an object names is taken, also while it is still blank. */
+export function withClaims(host: CloudHost, { cephDisks: osds, pools }: CloudObjects): CloudHost {
+  const claims = new Map([
+    ...pools.flatMap(({ metadata, spec }) =>
+      (spec.members ?? []).flatMap(({ name, source = '' }) =>
+        name === host.name ? [[source, `pool ${metadata.name}`] as const] : [],
+      ),
+    ),
+    ...osds.flatMap(({ metadata, spec, status }) =>
+      // Once it is formatted, its label tells; its name may be another disk's by now.
+      spec.member === host.name && status?.osd === undefined
+        ? [[spec.path, `CephDisk ${metadata.name}`] as const]
+        : [],
+    ),
+  ]);
+  const disks = host.disks.map((disk) => {
+    const claim = disk.names.map((name) => claims.get(name)).find((one) => one !== undefined);
+    return claim === undefined ? disk : { ...disk, inUse: disk.inUse ?? `it is meant for the ${claim}` };
+  });
+  return { ...host, disks };
+}
+
+export function findDisk({ disks }: CloudHost, path: string): HostDisk | undefined {
+  return disks.find(({ names }) => names.includes(path));
+}
+
+export function findNamed<T extends { readonly metadata: { readonly name: string } }>(
+  objects: readonly T[],
+  name: string,
+): T | undefined {
+  return objects.find(({ metadata }) => metadata.name === name);
+}
+
+export const diskColumns = ['MEMBER', 'DISK', 'SIZE', 'TYPE', 'MODEL', 'STATE'];
+
+export function describeDisks({ name, disks }: CloudHost): readonly (readonly string[])[] {
+  return disks.map(({ names: [path = ''], sizeBytes, type, model, content, inUse }) => {
+    const state =
+      inUse === undefined ? (content === undefined ? 'empty' : `holds ${content}`) : `in use: ${inUse}`;
+    // A disk says itself what it is called.
+    return [name, path, sayBytes(sizeBytes), type, model, state].map(plainLine);
+  });
+}

@@ -1,0 +1,29 @@
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import { bad, good, warning, type Finding } from './finding.ts';
+
+/** Of the Ceph that the members run. */
+export function judgeCeph(ceph: CephCluster | undefined, disks: readonly CephDisk[]): readonly Finding[] {
+  const ofDisks = disks
+    .filter(({ status }) => !isTrue(status, 'Ready'))
+    .map(({ metadata: { name }, status }) =>
+      warning(
+        `CephDisk ${name}`,
+        findCondition(status, 'Ready')?.message ?? '',
+        'muster cloud disk list, add and remove',
+      ),
+    );
+  if (ceph === undefined) return ofDisks;
+  const said = (type: string): string =>
+    findCondition(ceph.status, type)?.message ?? 'nobody has looked at it yet';
+  const look = 'on a member: ceph --conf /var/lib/muster/ceph/ceph.conf health detail';
+  if (!isTrue(ceph.status, 'Ready')) return [bad('Ceph', said('Ready'), look), ...ofDisks];
+  return [
+    isTrue(ceph.status, 'Healthy') ? good('Ceph', said('Ready')) : warning('Ceph', said('Healthy'), look),
+    ...(isTrue(ceph.status, 'Redundant')
+      ? []
+      : [warning('Ceph', said('Redundant'), 'muster cloud add, until three members have disks')]),
+    ...ofDisks,
+  ];
+}
