@@ -17,17 +17,24 @@ export interface ClusterConnection {
   readonly signal: AbortSignal;
 }
 
+/** Another than the current one. */
+interface NamedContext {
+  readonly file: string | undefined;
+  readonly context?: string | undefined;
+}
+
 // Nothing that a person waits for at a prompt should take longer.
 const commandMs = 60_000;
 
 /** Runs one command against the cluster of the kubeconfig, else of those that kubectl would take, and lets go of the connections. */
 export async function withCluster<T>(
-  kubeconfig: string | undefined,
+  kubeconfig: NamedContext | string | undefined,
   run: (connection: ClusterConnection) => Promise<T>,
   limitMs = commandMs,
 ): Promise<T> {
   const signal = AbortSignal.timeout(limitMs);
-  const { endpoints, namespace } = readAccess(findKubeconfigFiles(kubeconfig, process.env));
+  const { file, context } = typeof kubeconfig === 'object' ? kubeconfig : { file: kubeconfig };
+  const { endpoints, namespace } = readAccess(findKubeconfigFiles(file, process.env), context);
   const own = await chooseEndpoint(endpoints, systemClock, signal);
   const link = process.env[linkVariable] ?? '';
   const endpoint = link === '' ? own : linkEndpoint(own, link);
@@ -39,9 +46,9 @@ export async function withCluster<T>(
   }
 }
 
-export function readAccess(files: readonly string[]): KubeconfigAccess {
+export function readAccess(files: readonly string[], context?: string): KubeconfigAccess {
   try {
-    return readKubeconfigAccess(files);
+    return readKubeconfigAccess(files, context);
   } catch (error) {
     throw new UsageError(`cannot use the kubeconfig ${files.join(', ')}`, { cause: error });
   }

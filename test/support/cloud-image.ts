@@ -19,7 +19,7 @@ unset TMPDIR
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
 chroot . apt-get -qq update
 chroot . apt-get -qq install --no-install-recommends -o Dpkg::Options::=--force-unsafe-io systemd-sysv systemd-resolved dbus udev \\
-  linux-image-cloud-amd64 zstd grub-efi-amd64-signed cloud-init cloud-guest-utils netplan.io qemu-guest-agent
+  linux-image-cloud-amd64 zstd grub-efi-amd64-signed cloud-init cloud-guest-utils netplan.io qemu-guest-agent "$@"
 chroot . systemctl enable systemd-networkd
 umount proc
 find var/cache/apt var/lib/apt/lists -type f -delete
@@ -59,19 +59,26 @@ qemu-img convert -c -o compression_type=zstd -f raw -O qcow2 disk image
  * A compressed qcow2 that is laid out like Debian's cloud images: root in partition 1, after 14 and the ESP 15; GRUB, cloud-init and
  * netplan. It also has qemu-guest-agent. Nothing of Muster is in it or has made it. Built once, and again when the script changes.
  */
-export async function provideCloudImage(): Promise<string> {
+export async function provideCloudImage(packages: readonly string[] = []): Promise<string> {
   const file = path.join(
     folder,
-    `cloud-${createHash('sha256').update(script).digest('hex').slice(0, 12)}.qcow2`,
+    `cloud-${createHash('sha256')
+      .update(script + packages.join())
+      .digest('hex')
+      .slice(0, 12)}.qcow2`,
   );
   if (existsSync(file)) return file;
   await mkdir(folder, { recursive: true });
   const work = await mkdtemp(`${file}.building-`);
   try {
     await installDebian('bookworm', path.join(work, 'root'), ['ca-certificates']);
-    await runCommand('unshare', ['--mount-proc', '--pid', '--kill-child', 'sh', '-ec', script, work], {
-      timeoutMs: 30 * 60_000,
-    });
+    await runCommand(
+      'unshare',
+      ['--mount-proc', '--pid', '--kill-child', 'sh', '-ec', script, work, ...packages],
+      {
+        timeoutMs: 30 * 60_000,
+      },
+    );
     await rename(path.join(work, 'image'), file);
     return file;
   } finally {

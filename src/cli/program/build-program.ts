@@ -9,6 +9,7 @@ import { addCompletionCommands } from './completion-commands.ts';
 import { addConfigCommands } from './config-commands.ts';
 import { addFileCommands } from './file-commands.ts';
 import { addGitCommands } from './git-commands.ts';
+import { addHostCommands } from './host-commands.ts';
 import { addImageCommands } from './image-commands.ts';
 import { addHelpCommands } from './help-commands.ts';
 import { addInitCommand, addJoinCommand, dataDirOption } from './joining-commands.ts';
@@ -57,6 +58,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addImageCommands(program);
   addConfigCommands(program);
   addProfileCommands(program);
+  addHostCommands(program);
   addAdoptCommands(program);
   addGitCommands(program);
   addAuthCommands(program);

@@ -14,8 +14,11 @@ export interface KubeconfigAccess {
   readonly namespace: string;
 }
 
-export function readKubeconfigAccess(files: readonly string[]): KubeconfigAccess {
+export function readKubeconfigAccess(files: readonly string[], chosen?: string): KubeconfigAccess {
   const kubeConfig = loadFiles(files);
+  if (chosen !== undefined && kubeConfig.getContextObject(chosen) === null)
+    throw new Error(`it has no context "${chosen}"`);
+  if (chosen !== undefined) kubeConfig.setCurrentContext(chosen);
   const current = readCurrent(kubeConfig, files);
   const { user, namespace } = kubeConfig.getContextObject(kubeConfig.getCurrentContext()) ?? {};
   const others = kubeConfig.getContexts().flatMap((context) => {

@@ -9,9 +9,11 @@ export interface Terminal {
   /** A new one, in which the reader's files come to lie. */
   readonly directory: string;
   readonly env: NodeJS.ProcessEnv;
+  /** Where a command may take longer than usual. */
+  readonly stepSeconds?: number;
 }
 
-const stepSeconds = 300;
+const usualSeconds = 300;
 // What has not failed by then is taken to work.
 const endlessSeconds = 5;
 const timedOut = 124;
@@ -22,7 +24,7 @@ const prelude = `set -aeo pipefail; . "$0"; trap '{ export -p; printf "cd %q\\n"
 /** Types the commands in order, and ends at the first that fails. Each is reported with the time that it took. */
 export async function runPage(
   { file, steps }: Page,
-  { directory, env }: Terminal,
+  { directory, env, stepSeconds = usualSeconds }: Terminal,
   report: (line: string) => void = () => undefined,
 ): Promise<void> {
   const state = `${directory}.state`;
@@ -30,14 +32,19 @@ export async function runPage(
   await writeFile(state, `cd '${path.resolve(directory)}'\n`);
   for (const step of steps) {
     const startMs = performance.now();
-    const failure = await runStep(step, state, env);
+    const failure = await runStep(step, state, env, stepSeconds);
     const place = `${file}:${step.line}: ${step.command}`;
     if (failure !== undefined) throw new Error(`${place}\n${failure}`);
     report(`${place} (${Math.round(performance.now() - startMs)} ms)`);
   }
 }
 
-async function runStep({ command, isEndless }: Step, state: string, env: NodeJS.ProcessEnv) {
+async function runStep(
+  { command, isEndless }: Step,
+  state: string,
+  env: NodeJS.ProcessEnv,
+  stepSeconds: number,
+) {
   const seconds = isEndless ? endlessSeconds : stepSeconds;
   // timeout signals the whole process group, as a terminal does.
   const limit = ['--signal=INT', '--kill-after=10', String(seconds)];

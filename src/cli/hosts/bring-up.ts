@@ -1,0 +1,103 @@
+import type { Clock } from '../../base/clock.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { HostRecord } from './host-record.ts';
+import { HostRefused, type HostSource, type HostState } from './host-source.ts';
+
+/** What a host is made for: to join a cluster, or to found one. */
+export interface Goal {
+  /** Asked at most once, and only for a host that has none yet: a new token voids the one before. */
+  buildUserData(): Promise<string>;
+  /** Undefined when it is reached; else what is missing, which may be empty. */
+  findMissing(state: HostState): Promise<string | undefined>;
+  /** Whether the host may have something by now that would be lost with it. */
+  isUnderway(): Promise<boolean>;
+  /** Undoes what was noted for a host that is gone. */
+  forget(): Promise<void>;
+}
+
+export interface BringUpDeps {
+  readonly source: HostSource;
+  readonly clock: Clock;
+  readonly tell: (line: string) => void;
+  /** By the clock. */
+  readonly endMs: number;
+  readonly keepsFailed: boolean;
+}
+
+const lookEveryMs = 3_000;
+/** A server that is started again is back by then. */
+const mostFailedLooks = 40;
+
+/** Takes a host from wherever it is to its goal. Undefined: it has not got there, and why is told. */
+export async function bringUp(
+  host: HostRecord,
+  goal: Goal,
+  deps: BringUpDeps,
+): Promise<HostState | undefined> {
+  const tell = (line: string): void => deps.tell(`${host.name}: ${line}`);
+  const run = { isStartedHere: false };
+  try {
+    return await follow(host, goal, { ...deps, tell }, run);
+  } catch (error) {
+    tell(describeError(error));
+    const lines = await deps.source.explain(host).catch((cause: unknown) => [describeError(cause)]);
+    for (const line of lines) tell(`| ${line}`);
+    // What an earlier run has left may have been mended and used since.
+    const isWaste = error instanceof HostRefused && run.isStartedHere && !deps.keepsFailed;
+    const isGone = isWaste && (await giveBack(host, goal, { ...deps, tell }));
+    tell(
+      isGone
+        ? 'nothing is left of it'
+        : 'it is left as it is: the same command goes on, "muster host delete" gives up',
+    );
+    return undefined;
+  }
+}
+
+async function follow(
+  host: HostRecord,
+  goal: Goal,
+  { source, clock, tell, endMs }: BringUpDeps,
+  run: { isStartedHere: boolean },
+): Promise<HostState> {
+  const { signal } = new AbortController();
+  for (let told = '', failedLooks = 0; clock.now() < endMs; await clock.sleep(lookEveryMs, signal)) {
+    const { state, message, isReached } = await look(host, goal, source);
+    if (isReached) return state;
+    failedLooks = state === undefined ? failedLooks + 1 : 0;
+    if (failedLooks > mostFailedLooks)
+      throw new Error(`it could not be looked at ${failedLooks} times: ${message}`);
+    if (state?.kind === 'failed') throw new HostRefused(message);
+    if (state?.kind === 'unstarted') {
+      if (run.isStartedHere) throw new Error(`somebody has taken it away again: ${message}`);
+      run.isStartedHere = true;
+      tell('asking for it');
+      await source.start(host, await goal.buildUserData());
+    } else if (message !== told) tell((told = message));
+  }
+  throw new Error('it has not come in the time that --timeout allows');
+}
+
+async function look(host: HostRecord, goal: Goal, source: HostSource) {
+  try {
+    const state = await source.observe(host);
+    const missing = await goal.findMissing(state);
+    if (missing === undefined) return { state, message: '', isReached: true } as const;
+    return { state, message: [state.message, missing].filter(Boolean).join('; '), isReached: false } as const;
+  } catch (error) {
+    if (error instanceof HostRefused) throw new Error(error.message, { cause: error }); // no fault of the host
+    return { state: undefined, message: describeError(error), isReached: false } as const;
+  }
+}
+
+async function giveBack(host: HostRecord, goal: Goal, { source, tell }: BringUpDeps): Promise<boolean> {
+  try {
+    if (await goal.isUnderway()) return false;
+    await source.remove(host);
+    await goal.forget();
+    return true;
+  } catch (error) {
+    tell(`giving it back: ${describeError(error)}`);
+    return false;
+  }
+}

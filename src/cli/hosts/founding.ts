@@ -1,0 +1,87 @@
+// Until a new cluster can keep the record of its first host, a file beside its kubeconfig does.
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { link, readFile, rm, writeFile } from 'node:fs/promises';
+import { describeError } from '../../base/describe-error.ts';
+import { isRecord } from '../../base/is-record.ts';
+import { UsageError } from '../usage-error.ts';
+import type { Goal } from './bring-up.ts';
+import { buildUserData } from './build-user-data.ts';
+import { fetchKubeconfig, handOverPort } from './hand-over.ts';
+import { readRecord, type HostRecord } from './host-record.ts';
+import type { Installation } from './read-installation.ts';
+
+export interface Founding {
+  readonly host: HostRecord;
+  readonly key: string;
+}
+
+const mostAddresses = 4;
+
+export async function readFounding(kubeconfig: string): Promise<Founding | undefined> {
+  const file = fileOf(kubeconfig);
+  if (!existsSync(file)) return undefined;
+  const { key, ...fields } = parseFields(await readFile(file, 'utf8'));
+  const host = readRecord(fields);
+  if (host !== undefined && typeof key === 'string') return { host, key };
+  throw new UsageError(
+    `${file} is not what "muster host create" has written; take another name for the kubeconfig`,
+  );
+}
+
+export async function beginFounding(kubeconfig: string, host: HostRecord): Promise<Founding> {
+  const key = randomBytes(32).toString('hex');
+  await writeAnew(fileOf(kubeconfig), JSON.stringify({ ...host, key }));
+  return { host, key };
+}
+
+export async function endFounding(kubeconfig: string): Promise<void> {
+  await rm(fileOf(kubeconfig), { force: true });
+}
+
+export function createFoundingGoal(
+  kubeconfig: string,
+  { host, key }: Founding,
+  installation: Installation,
+): Goal {
+  return {
+    buildUserData: () => Promise.resolve(buildUserData(installation, { name: host.name, handOverKey: key })),
+    async findMissing({ addresses = [] }) {
+      const problems = await Promise.all(
+        (existsSync(kubeconfig) ? [] : addresses.slice(0, mostAddresses)).map((address) =>
+          fetchKubeconfig({ key, port: handOverPort }, address, (text) => writeAnew(kubeconfig, text)).then(
+            () => '',
+            (error: unknown) => `no kubeconfig from ${address} yet (${describeError(error).trim()})`,
+          ),
+        ),
+      );
+      return existsSync(kubeconfig) ? undefined : problems.join('; ');
+    },
+    isUnderway: () => Promise.resolve(existsSync(kubeconfig)),
+    forget: () => endFounding(kubeconfig),
+  };
+}
+
+/** Whole or not at all, and never over another file. */
+async function writeAnew(file: string, text: string): Promise<void> {
+  const draft = `${file}.${randomBytes(4).toString('hex')}`;
+  try {
+    await writeFile(draft, text, { mode: 0o600, flag: 'wx', flush: true });
+    await link(draft, file);
+  } finally {
+    await rm(draft, { force: true });
+  }
+}
+
+function parseFields(text: string): Readonly<Record<string, unknown>> {
+  try {
+    const fields: unknown = JSON.parse(text);
+    return isRecord(fields) ? fields : {};
+  } catch {
+    return {}; // The parser's message would quote the key.
+  }
+}
+
+function fileOf(kubeconfig: string): string {
+  return `${kubeconfig}.founding`;
+}

@@ -1,0 +1,69 @@
+// The way of a new cluster's kubeconfig from its first host to who has asked for that host (ADR 197).
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import { connect, createServer } from 'node:tls';
+
+export const handOverPort = 9445;
+
+// With no other suite, nobody gets by with a certificate in place of the key.
+const byKeyAlone = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', maxVersion: 'TLSv1.2' } as const;
+const exchangeMs = 20_000;
+const mostChars = 1024 * 1024;
+const end = '\0';
+
+export interface HandOver {
+  /** 64 hex digits. */
+  readonly key: string;
+  readonly port: number;
+}
+
+/** Serves until somebody who knows the key says that he has kept it. */
+export async function offerKubeconfig(
+  { key, port }: HandOver,
+  kubeconfig: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const options = { ...byKeyAlone, pskCallback: () => Buffer.from(key, 'hex'), handshakeTimeout: exchangeMs };
+  const server = createServer(options, (socket) => {
+    socket.on('error', () => undefined); // it is offered to the next one
+    socket.once('data', () => server.emit('kept'));
+    socket.setTimeout(exchangeMs, () => socket.destroy());
+    socket.write(kubeconfig + end);
+  });
+  const open = new Set<Socket>();
+  server.on('connection', (socket: Socket) => open.add(socket.once('close', () => open.delete(socket))));
+  server.on('tlsClientError', (_error, socket) => socket.destroy());
+  try {
+    await once(server.listen(port), 'kept', { signal });
+  } finally {
+    server.close();
+    for (const socket of open) socket.destroy();
+  }
+}
+
+/** The host is told only after `keep` has succeeded: until then it can be fetched again. */
+export async function fetchKubeconfig(
+  { key, port }: HandOver,
+  host: string,
+  keep: (kubeconfig: string) => Promise<void>,
+): Promise<void> {
+  const pskCallback = () => ({ psk: Buffer.from(key, 'hex'), identity: 'muster' });
+  const socket = connect({ ...byKeyAlone, host, port, pskCallback, checkServerIdentity: () => undefined });
+  const limit = AbortSignal.timeout(exchangeMs);
+  const giveUp = (): void => void socket.destroy(new Error(`no answer within ${exchangeMs / 1_000} s`));
+  limit.addEventListener('abort', giveUp);
+  try {
+    let text = '';
+    for await (const chunk of socket.setEncoding('utf8').iterator({ destroyOnReturn: false })) {
+      text += String(chunk);
+      if (text.endsWith(end) || text.length > mostChars) break;
+    }
+    if (!text.endsWith(end)) throw new Error('what it has sent is no whole kubeconfig');
+    socket.on('error', () => undefined); // the host ends the offer by itself, later
+    await keep(text.slice(0, -1));
+    if (!socket.destroyed) await once(socket.end('kept').resume(), 'close').catch(() => undefined);
+  } finally {
+    limit.removeEventListener('abort', giveUp);
+    socket.destroy();
+  }
+}

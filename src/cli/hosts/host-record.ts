@@ -1,0 +1,63 @@
+import { configMaps, type ConfigMap } from '../../api/builtin.ts';
+import { systemNamespace } from '../../api/names.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+
+export const sourceKinds = ['vm', 'maas'] as const;
+export type SourceKind = (typeof sourceKinds)[number];
+
+/** That a host was asked for. It is written before anything is made, so that all can be found again. */
+export interface HostRecord {
+  readonly name: string;
+  readonly source: SourceKind;
+  /** Random. What is made carries it, and nothing else is ever deleted. */
+  readonly claim: string;
+  /** Where that is, as `HostSource` says: elsewhere, to find nothing proves nothing. */
+  readonly placeId: string;
+  readonly place: string;
+  /** Of a virtual machine. */
+  readonly namespace?: string;
+}
+
+type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
+
+const recordLabel = 'muster.dev/made-host';
+
+export async function listRecords({ clusterApi, signal }: Connection): Promise<readonly HostRecord[]> {
+  const scope = { namespace: systemNamespace, labelSelector: recordLabel };
+  return (await clusterApi.list(configMaps, scope, signal)).items.map(parseRecord);
+}
+
+/** Fails where there is one of that name: two commands at once must not both make the host. */
+export async function createRecord({ clusterApi, signal }: Connection, record: HostRecord): Promise<void> {
+  const metadata = { ...placeOf(record), labels: { [recordLabel]: 'true' } };
+  await clusterApi.create(
+    configMaps,
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { ...record } },
+    signal,
+  );
+}
+
+export async function deleteRecord({ clusterApi, signal }: Connection, record: HostRecord): Promise<void> {
+  await clusterApi.delete(configMaps, placeOf(record), {}, signal);
+}
+
+function placeOf({ name }: HostRecord) {
+  return { namespace: systemNamespace, name: `host-${name}` };
+}
+
+function parseRecord({ metadata, data = {} }: ConfigMap): HostRecord {
+  const record = readRecord(data);
+  if (record !== undefined) return record;
+  throw new Error(
+    `the ConfigMap ${systemNamespace}/${metadata.name} is no record of a host; mend or delete it`,
+  );
+}
+
+/** Undefined unless it is whole: an empty claim would match what is nobody's. */
+export function readRecord(fields: Readonly<Record<string, unknown>>): HostRecord | undefined {
+  const { name, claim, placeId, place, namespace } = fields;
+  const source = sourceKinds.find((kind) => kind === fields['source']);
+  if (typeof name !== 'string' || typeof placeId !== 'string' || typeof place !== 'string') return undefined;
+  if (source === undefined || typeof claim !== 'string' || !/^[0-9a-f-]{36}$/.test(claim)) return undefined;
+  return { name, source, claim, placeId, place, ...(typeof namespace === 'string' && { namespace }) };
+}

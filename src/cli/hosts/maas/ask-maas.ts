@@ -1,0 +1,79 @@
+import { randomUUID } from 'node:crypto';
+import { systemClock } from '../../../base/clock.ts';
+import { briefLine } from '../../../base/plain-line.ts';
+import { HostRefused } from '../host-source.ts';
+import type { MaasServer } from './maas-server.ts';
+
+export interface MaasRequest {
+  /** Below `api/2.0/`, with its query. */
+  readonly path: string;
+  /** Makes it a POST. */
+  readonly form?: readonly (readonly [string, string])[];
+}
+
+const mostBytes = 8 * 1024 * 1024;
+
+/** One call of the API 2.0; answers its JSON. */
+export async function askMaas(server: MaasServer, request: MaasRequest, limitMs = 120_000): Promise<unknown> {
+  const doing = `asking MAAS at ${server.url} for ${/\bop=(\w+)/.exec(request.path)?.[1] ?? 'machines'}`;
+  const { status, text } = await exchange(server, request, limitMs).catch((error: unknown) => {
+    throw new Error(doing, { cause: error });
+  });
+  if (status === 200) return parseAnswer(text, doing);
+  const advice = status === 401 ? ' (the key is not taken, or the clocks differ)' : '';
+  const message = `${doing}: it answers ${status}${advice}: ${cleanMaasText(server, text)}`;
+  // A gateway that fails says nothing of what the server behind it has done.
+  throw status < 500 && status !== 408 && status !== 429 ? new HostRefused(message) : new Error(message);
+}
+
+/** What a server says may repeat what it was sent: the key, or user data with a token. */
+export function cleanMaasText({ key }: MaasServer, text: string): string {
+  const keyless = key.split(':').reduce((rest, part) => rest.replaceAll(part, '…'), text);
+  return briefLine(keyless.replace(/[A-Za-z0-9+/=%]{60,}/g, '…'), 300);
+}
+
+async function exchange(server: MaasServer, { path, form }: MaasRequest, limitMs: number) {
+  const body = new FormData();
+  for (const [name, value] of form ?? []) body.append(name, value);
+  const response = await fetch(`${server.url.replace(/(\/api\/2\.0)?\/*$/, '')}/api/2.0/${path}`, {
+    ...(form !== undefined && { method: 'POST', body }),
+    headers: { accept: 'application/json', authorization: sign(server.key) },
+    // The signature is the secret itself, and goes to nobody else.
+    redirect: 'manual',
+    signal: AbortSignal.timeout(limitMs),
+  });
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
+    // as fetch has it
+    bytes += chunk.length;
+    if (bytes > mostBytes) throw new Error(`the answer is larger than ${mostBytes} bytes`);
+    chunks.push(chunk);
+  }
+  return { status: response.status, text: Buffer.concat(chunks).toString() };
+}
+
+/** PLAINTEXT of RFC 5849, 3.4.4; the consumer has no secret. */
+function sign(key: string): string {
+  const [consumer = '', token = '', secret = ''] = key.split(':');
+  const fields = {
+    ...{
+      version: '1.0',
+      signature_method: 'PLAINTEXT',
+      consumer_key: consumer,
+      token,
+      signature: `&${secret}`,
+    },
+    ...{ nonce: randomUUID(), timestamp: String(Math.floor(systemClock.now() / 1_000)) },
+  };
+  const pairs = Object.entries(fields).map(([name, value]) => `oauth_${name}="${encodeURIComponent(value)}"`);
+  return `OAuth ${pairs.join(', ')}`;
+}
+
+function parseAnswer(text: string, doing: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new Error(`${doing}: the answer is no JSON; the URL of a MAAS server usually ends with /MAAS`);
+  }
+}

@@ -1,0 +1,157 @@
+import { randomUUID } from 'node:crypto';
+import { isIP } from 'node:net';
+import { isRecord } from '../../../base/is-record.ts';
+import type { HostRecord } from '../host-record.ts';
+import { HostRefused, type HostSource, type HostState } from '../host-source.ts';
+import { askMaas, cleanMaasText } from './ask-maas.ts';
+import type { MaasServer } from './maas-server.ts';
+
+type Form = readonly (readonly [string, string])[];
+
+export interface MaasWishes {
+  /** Of `allocate`. */
+  readonly constraints: Form;
+  /** Of `deploy`; MAAS has a default. */
+  readonly series?: string | undefined;
+}
+
+interface Machine {
+  readonly id: string;
+  readonly hostname: string;
+  readonly status: string;
+  readonly step: string;
+  readonly zone: string;
+  readonly addresses: readonly string[];
+}
+
+/** They keep the name of their agent until they are Ready, and are not ours any more. */
+const leaving = ['Releasing', 'Disk erasing', 'Ready'];
+const mostEvents = 15;
+
+/** Machines are allocated under the claim as `agent_name`, by which MAAS finds them again. */
+export async function openMaasSource(
+  server: MaasServer,
+  wishes: MaasWishes = { constraints: [] },
+): Promise<HostSource> {
+  // A server that passes over the filter would offer other people's machines for release.
+  if ((await listMachines(server, randomUUID())).length > 0)
+    throw new Error(
+      `MAAS at ${server.url} lists machines for an agent that has none; nothing is done with it`,
+    );
+  const change = (machine: Machine, op: string, form: Form) =>
+    askMaas(server, { path: `machines/${machine.id}/?op=${op}`, form });
+  return {
+    where: { source: 'maas', placeId: new URL(server.url).origin, place: server.url },
+    observe: async (host) => judgeMachine(await findMachine(server, host)),
+    async start(host, userData) {
+      const machine = (await findMachine(server, host)) ?? (await allocate(server, host, wishes));
+      const series: Form = wishes.series === undefined ? [] : [['distro_series', wishes.series]];
+      await change(machine, 'deploy', [['user_data', Buffer.from(userData).toString('base64')], ...series]);
+    },
+    async explain(host) {
+      const machine = await findMachine(server, host);
+      return machine === undefined ? [] : explainMachine(server, machine);
+    },
+    async remove(host) {
+      const machine = await findMachine(server, host);
+      if (machine !== undefined)
+        await change(machine, 'release', [['comment', `No longer the Muster host ${host.name}`]]);
+    },
+  };
+}
+
+async function allocate(
+  server: MaasServer,
+  { name, claim }: HostRecord,
+  { constraints }: MaasWishes,
+): Promise<Machine> {
+  const form: Form = [
+    ['agent_name', agentOf(claim)],
+    ['comment', `For the Muster host ${name}`],
+    ...constraints,
+  ];
+  return readMachine(server, await askMaas(server, { path: 'machines/?op=allocate', form }));
+}
+
+async function findMachine(server: MaasServer, { name, claim }: HostRecord): Promise<Machine | undefined> {
+  const [machine, other] = (await listMachines(server, claim)).filter(
+    ({ status }) => !leaving.includes(status),
+  );
+  if (machine === undefined || other === undefined) return machine;
+  throw new HostRefused(
+    `MAAS has both ${machine.hostname} and ${other.hostname} for ${name}; release one of them there`,
+  );
+}
+
+async function listMachines(server: MaasServer, claim: string): Promise<readonly Machine[]> {
+  const answer = await askMaas(server, { path: `machines/?agent_name=${agentOf(claim)}` });
+  if (!Array.isArray(answer)) throw new Error(`MAAS at ${server.url} answers with no list of machines`);
+  return answer.map((one) => readMachine(server, one));
+}
+
+function readMachine(server: MaasServer, answer: unknown): Machine {
+  const {
+    system_id: id,
+    status_name: status,
+    ip_addresses: addresses,
+    zone,
+    ...rest
+  } = isRecord(answer) ? answer : {};
+  // It becomes part of a path.
+  if (typeof id !== 'string' || !/^[\w-]{1,64}$/.test(id) || typeof status !== 'string')
+    throw new Error(
+      `MAAS at ${server.url} answers with a machine that has no proper system_id and status_name`,
+    );
+  return {
+    id,
+    hostname: readText(server, rest['hostname']) || id,
+    status: readText(server, status),
+    step: readText(server, rest['status_message']),
+    zone: readText(server, isRecord(zone) ? zone['name'] : undefined),
+    addresses: (Array.isArray(addresses) ? addresses : []).filter(
+      (one): one is string => typeof one === 'string' && isIP(one) !== 0,
+    ),
+  };
+}
+
+function judgeMachine(machine: Machine | undefined): HostState {
+  if (machine === undefined) return { kind: 'unstarted', message: 'MAAS has no machine for it' };
+  const { hostname, status, step, zone, addresses } = machine;
+  const message = `${hostname} is ${status}${step === '' || step === status ? '' : ` (${step})`}`;
+  const known = { message, maasMachine: hostname, ...(zone !== '' && { failureDomain: zone }) };
+  if (status === 'Allocated') return { ...known, kind: 'unstarted' };
+  if (status === 'Deployed') return { ...known, kind: 'started', addresses };
+  // What else there is, such as a rescue, is somebody's doing and may pass.
+  return { ...known, kind: ['Failed deployment', 'Broken'].includes(status) ? 'failed' : 'started' };
+}
+
+async function explainMachine(
+  server: MaasServer,
+  { id, hostname, status }: Machine,
+): Promise<readonly string[]> {
+  const answer = await askMaas(server, { path: `events/?op=query&id=${id}&limit=${mostEvents}` });
+  const events = isRecord(answer) && Array.isArray(answer['events']) ? answer['events'] : [];
+  const lines = events
+    .slice(0, mostEvents)
+    .filter(isRecord)
+    .map(({ created, type, description }) =>
+      [created, type, description]
+        .map((part) => readText(server, part))
+        .join(' ')
+        .trim(),
+    );
+  const log = `what cloud-init has said is in /var/log/cloud-init-output.log on ${hostname}`;
+  return [
+    `the last events of ${hostname} in MAAS:`,
+    ...lines.toReversed(),
+    ...(status === 'Deployed' ? [log] : []),
+  ];
+}
+
+function readText(server: MaasServer, value: unknown): string {
+  return typeof value === 'string' ? cleanMaasText(server, value) : '';
+}
+
+function agentOf(claim: string): string {
+  return `muster-${claim}`;
+}

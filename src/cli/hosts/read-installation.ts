@@ -1,0 +1,81 @@
+import { readFile } from 'node:fs/promises';
+import { UsageError } from '../usage-error.ts';
+
+export interface InstallFlags {
+  readonly package: readonly string[];
+  readonly bundle?: string;
+  readonly repository?: string;
+  readonly repositoryKey?: string;
+  readonly install: readonly string[];
+  readonly preinstalled?: true;
+}
+
+export interface Download {
+  readonly url: string;
+  readonly sha256?: string;
+}
+
+/** How a new host comes by Muster. */
+export interface Installation {
+  readonly repository?: { readonly url: string; readonly key: Buffer };
+  readonly bundle?: Download;
+  readonly files: readonly Download[];
+  /** For apt. */
+  readonly names: readonly string[];
+}
+
+/** How the packet of a public key begins (RFC 9580, 4.2). */
+const publicKeyTags = [0x98, 0x99, 0x9a, 0xc6];
+const mostKeyBytes = 32 * 1024;
+
+export async function readInstallation(flags: InstallFlags): Promise<Installation> {
+  const { bundle, repository, repositoryKey, install, preinstalled } = flags;
+  if ([repository, bundle, flags.package[0], preinstalled].filter((way) => way !== undefined).length !== 1)
+    throw new UsageError(
+      'say in one way how the hosts get Muster: --repository, --package, --bundle or --preinstalled',
+    );
+  if ((repository === undefined) !== (repositoryKey === undefined))
+    throw new UsageError('--repository URL and --repository-key FILE go together');
+  const odd = install.find((name) => !/^[a-z0-9][\w.+~:=-]+$/.test(name));
+  if (odd !== undefined) throw new UsageError(`--install "${odd}": write the name of one package`);
+  const names = install.some((name) => name.startsWith('muster=')) ? install : ['muster', ...install];
+  if (bundle !== undefined) return { bundle: readDownload(bundle, '--bundle'), files: [], names };
+  if (repository === undefined || repositoryKey === undefined)
+    return { files: flags.package.map((url) => readDownload(url, '--package')), names: install };
+  const url = readUrl(repository, '--repository').href;
+  return { repository: { url, key: await readKey(repositoryKey) }, files: [], names };
+}
+
+function readDownload(text: string, flag: string): Download {
+  const url = readUrl(text, flag);
+  const sha256 = /^#sha256=([0-9a-f]{64})$/.exec(url.hash)?.[1];
+  // It is installed by root, on a host that gets the keys of the cluster.
+  if (sha256 === undefined && (url.protocol === 'http:' || url.hash !== ''))
+    throw new UsageError(
+      `${flag}: end the URL with #sha256= and what sha256sum says; only https can do without`,
+    );
+  url.hash = '';
+  return { url: url.href, ...(sha256 !== undefined && { sha256 }) };
+}
+
+function readUrl(text: string, flag: string): URL {
+  const url = URL.parse(text);
+  if (url === null || !['http:', 'https:'].includes(url.protocol))
+    throw new UsageError(`${flag}: write a URL with http or https, which the hosts can reach`);
+  if (url.username + url.password !== '')
+    throw new UsageError(`${flag}: a password in the URL would stand in the log of each host`);
+  return url;
+}
+
+async function readKey(file: string): Promise<Buffer> {
+  const key = await readFile(file).catch((error: unknown) => {
+    throw new UsageError(`cannot read --repository-key ${file}`, { cause: error });
+  });
+  const isPublic = isArmored(key) ? !key.includes('PRIVATE KEY') : publicKeyTags.includes(key[0] ?? 0);
+  if (isPublic && key.length <= mostKeyBytes) return key;
+  throw new UsageError(`--repository-key ${file}: it has to be a public key, as "gpg --export" writes it`);
+}
+
+export function isArmored(key: Buffer): boolean {
+  return key.toString().startsWith('-----BEGIN PGP PUBLIC KEY BLOCK-----');
+}

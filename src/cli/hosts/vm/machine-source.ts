@@ -1,0 +1,124 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isApiError } from '../../../api/api-error.ts';
+import { namespaces } from '../../../api/builtin.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { instances, storageVolumes } from '../../../api/generated/resources.ts';
+import { judgeProgress } from '../../../api/instance-progress.ts';
+import type { KubernetesObject } from '../../../api/meta.ts';
+import type { Resource } from '../../../api/resource.ts';
+import { briefLine } from '../../../base/plain-line.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { UsageError } from '../../usage-error.ts';
+import type { HostRecord } from '../host-record.ts';
+import { HostRefused, type HostSource, type HostState } from '../host-source.ts';
+import { buildMachine, claimLabel, type MachineShape } from './build-machine.ts';
+import { readBootLog } from './read-boot-log.ts';
+
+const removalMs = 300_000;
+const lookEveryMs = 500;
+
+/** Virtual machines in the namespace of the connection. Without a shape it only looks and removes. */
+export async function openMachineSource(
+  connection: ClusterConnection,
+  shape?: MachineShape,
+): Promise<HostSource> {
+  const { clusterApi, endpoint, namespace, signal } = connection;
+  const placeId = (await clusterApi.get(namespaces, { name: namespace }, signal))?.metadata.uid;
+  if (placeId === undefined) throw new UsageError(`${endpoint.server} has no namespace "${namespace}"`);
+  const find = async (host: HostRecord) => (await listClaimed(connection, instances, host))[0];
+  return {
+    where: { source: 'vm', placeId, place: `namespace ${namespace} at ${endpoint.server}`, namespace },
+    observe: async (host) => judgeMachine(await find(host)),
+    async start(host, userData) {
+      if (shape === undefined) throw new Error('nobody has said what the machine is to be like');
+      const { volumes, instance } = buildMachine(host, shape, userData);
+      for (const volume of volumes) await ensure(connection, storageVolumes, volume);
+      await ensure(connection, instances, instance);
+    },
+    async explain(host) {
+      const instance = await find(host);
+      return instance?.status?.state === 'Running' ? readBootLog(connection, instance.metadata.name) : [];
+    },
+    async remove(host) {
+      await removeClaimed(connection, instances, host);
+      await removeClaimed(connection, storageVolumes, host);
+    },
+  };
+}
+
+function judgeMachine(instance: Instance | undefined): HostState {
+  if (instance === undefined) return { kind: 'unstarted', message: 'there is no machine' };
+  const { status, metadata } = instance;
+  const addresses = (status?.addresses ?? [])
+    .filter((one) => one.interface === 'eth0')
+    .map(({ address }) => address);
+  const known = { addresses, ...(status?.member !== undefined && { failureDomain: status.member }) };
+  if (metadata.deletionTimestamp !== undefined) return { kind: 'started', message: 'it is being deleted' };
+  if (findCondition(status, 'Ready')?.reason === 'CloudInitFailed')
+    return { ...known, kind: 'failed', message: 'cloud-init has failed' };
+  const progress = judgeProgress(instance);
+  if (progress.kind === 'done')
+    return { ...known, kind: 'started', message: `the machine is ${status?.state ?? 'there'}` };
+  return {
+    ...known,
+    kind: progress.isStalled ? 'failed' : 'started',
+    message: briefLine(progress.message, 300),
+  };
+}
+
+async function ensure<T extends KubernetesObject>(
+  { clusterApi, signal }: ClusterConnection,
+  resource: Resource<T>,
+  object: T,
+): Promise<void> {
+  const { name, labels } = object.metadata;
+  const found = await clusterApi.get(resource, object.metadata, signal);
+  if (found?.metadata.labels?.[claimLabel] === labels?.[claimLabel]) return;
+  if (found !== undefined)
+    throw new HostRefused(
+      `there is another ${resource.kind} ${name}; take another name, or another --namespace`,
+    );
+  try {
+    await clusterApi.create(resource, object, signal);
+  } catch (error) {
+    const isNo = (['BadRequest', 'Forbidden', 'Invalid'] as const).some((reason) =>
+      isApiError(error, reason),
+    );
+    throw isNo ? new HostRefused(`making ${resource.kind} ${name}`, { cause: error }) : error;
+  }
+}
+
+async function listClaimed<T extends KubernetesObject>(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  resource: Resource<T>,
+  { name, claim }: HostRecord,
+): Promise<readonly T[]> {
+  const { items } = await clusterApi.list(
+    resource,
+    { namespace, labelSelector: `${claimLabel}=${claim}` },
+    signal,
+  );
+  // A copy that somebody has made may have the label too.
+  return items.filter(
+    ({ metadata }) => metadata.name === name || metadata.name.replace(/-disk\d+$/, '') === name,
+  );
+}
+
+async function removeClaimed<T extends KubernetesObject>(
+  connection: ClusterConnection,
+  resource: Resource<T>,
+  host: HostRecord,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  for (const { metadata } of await listClaimed(connection, resource, host))
+    await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
+  for (const endMs = performance.now() + removalMs; ; await sleep(lookEveryMs, undefined, { signal })) {
+    const [left] = await listClaimed(connection, resource, host);
+    if (left === undefined) return;
+    if (performance.now() > endMs)
+      throw new Error(
+        `${resource.kind} ${left.metadata.name} is not gone after ${removalMs / 1_000} s; "kubectl describe" says why`,
+      );
+  }
+}

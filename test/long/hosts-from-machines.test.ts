@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+
+import { onHostOf } from '../../scripts/lab/member-process.ts';
+import { musterProgram } from '../../scripts/lab/musterd-program.ts';
+import { describeNetwork } from '../../scripts/lab/spec.ts';
+import { buildPackages } from '../../scripts/package/build-packages.ts';
+import { memberPrograms } from '../../scripts/package/relations.ts';
+import { instances, storageVolumes } from '../../src/api/generated/resources.ts';
+import { provideCloudImage } from '../support/cloud-image.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { runSection } from '../support/docs/run-section.ts';
+import { runMuster } from '../support/run-muster.ts';
+import { serveFolder } from '../support/serve-folder.ts';
+
+describe('long: hosts that are virtual machines', function () {
+  this.timeout(90 * 60_000);
+  const cluster = useTestCluster({ name: 'vmhost', subnet: 240, members: 1 });
+
+  before(async () => {
+    // They reach no mirror.
+    const image = await provideCloudImage([...memberPrograms, 'libdqlite0']);
+    await runMuster(cluster(), ['image', 'import', '--vm', '--alias=debian', image]);
+  });
+
+  it('found a cluster, join it and are deleted, as the page says', async () => {
+    const { lab, directory, kubectlEnv } = cluster();
+    const { muster } = await buildPackages(
+      { suite: 'bookworm', architecture: 'amd64' },
+      undefined,
+      directory,
+    );
+    await using served = await serveFolder(directory, `${describeNetwork(lab.spec)}.1`);
+    await runSection(
+      'docs/how-to/make-hosts.md',
+      'A cluster of virtual machines on one machine',
+      onHostOf(lab.member(1), musterProgram()),
+      {
+        directory: path.join(directory, 'reader'),
+        env: { ...kubectlEnv, PACKAGE: await served.locate(muster) },
+        stepSeconds: 3_700,
+      },
+    );
+    assert.deepEqual([await cluster().list(instances), await cluster().list(storageVolumes)], [[], []]);
+  });
+});
