@@ -7,9 +7,12 @@ import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { buildPackages } from '../../scripts/package/build-packages.ts';
 import { memberPrograms } from '../../scripts/package/relations.ts';
 import { instances, storageVolumes } from '../../src/api/generated/resources.ts';
+import { withCluster } from '../../src/cli/cluster-connection.ts';
+import { readBootLog } from '../../src/cli/hosts/vm/read-boot-log.ts';
 import { provideCloudImage } from '../support/cloud-image.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { runSection } from '../support/docs/run-section.ts';
+import { applyImage } from '../support/instances.ts';
 import { runMuster } from '../support/run-muster.ts';
 import { serveFolder } from '../support/serve-folder.ts';
 
@@ -21,6 +24,20 @@ describe('long: hosts that are virtual machines', function () {
     // They reach no mirror.
     const image = await provideCloudImage([...memberPrograms, 'libdqlite0']);
     await runMuster(cluster(), ['image', 'import', '--vm', '--alias=debian', image]);
+  });
+
+  it('are explained by the end of the log of cloud-init, else by their console', async () => {
+    await applyImage(cluster());
+    await runMuster(cluster(), ['launch', 'busybox', 'failed']);
+    const read = () =>
+      withCluster(cluster().kubectlEnv['KUBECONFIG'], (connection) => readBootLog(connection, 'failed'));
+    assert.equal((await read())[0], 'the end of its console:');
+    const write =
+      'mkdir -p /var/log; printf "%s\\n" $(seq 99) "\x1b[31mE: no muster" >/var/log/cloud-init-output.log';
+    await runMuster(cluster(), ['exec', 'failed', '--', 'sh', '-c', write]);
+    const lines = await read();
+    assert.deepEqual([lines.length, ...lines.slice(-2)], [26, '99', 'E: no muster']);
+    await runMuster(cluster(), ['delete', 'failed', '--force']);
   });
 
   it('found a cluster, join it and are deleted, as the page says', async () => {

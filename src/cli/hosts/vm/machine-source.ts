@@ -99,9 +99,11 @@ async function listClaimed<T extends KubernetesObject>(
     { namespace, labelSelector: `${claimLabel}=${claim}` },
     signal,
   );
-  // A copy that somebody has made may have the label too.
+  // The name too, because a copy that somebody has made may have the label.
   return items.filter(
-    ({ metadata }) => metadata.name === name || metadata.name.replace(/-disk\d+$/, '') === name,
+    ({ metadata }) =>
+      metadata.labels?.[claimLabel] === claim &&
+      [metadata.name, metadata.name.replace(/-disk\d+$/, '')].includes(name),
   );
 }
 
