@@ -37,14 +37,19 @@ export async function findAddress({ from, cert, key, serverCert }: SourceFlags):
 }
 
 function findSocket(): string {
-  const found = usualDirectories
+  // As their own clients take it.
+  const named = [process.env['LXD_DIR'], process.env['INCUS_DIR']].filter((one): one is string =>
+    Boolean(one),
+  );
+  const directories = named.length > 0 ? named : usualDirectories;
+  const found = directories
     .map((directory) => join(directory, socketName))
     .filter((path) => existsSync(path));
   const [only, other] = found;
   if (only !== undefined && other === undefined) return only;
   throw new UsageError(
     only === undefined
-      ? `there is no socket of LXD or Incus in ${usualDirectories.join(', ')}; name one, or an address, with --from`
+      ? `there is no socket of LXD or Incus in ${directories.join(', ')}; name one, or an address, with --from`
       : `say with --from which one is meant: ${found.join(' or ')}`,
   );
 }

@@ -1,0 +1,23 @@
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import { root } from '../../../scripts/demo/demo-lab.ts';
+import { readPage, type Page } from './parse-page.ts';
+
+/** Pages that need other hosts than those of a test cluster, each with the test that runs it. */
+export const runElsewhere: Readonly<Record<string, string>> = {};
+
+/** Records, reports, and what is made from the programs themselves. */
+const exclude = [
+  'docs/adr/**',
+  'docs/benchmarks/**',
+  'docs/reference/kinds/**',
+  'docs/reference/commands/**',
+];
+
+/** All that tell a reader what to do. */
+export function listPages(): readonly Page[] {
+  return globSync(['README.md', 'docs/**/*.md'], { cwd: root, exclude })
+    .toSorted()
+    .map((file) => readPage(file, readFileSync(path.join(root, file), 'utf8')));
+}

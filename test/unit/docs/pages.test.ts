@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import { Ajv } from 'ajv';
+import { loadAll } from 'js-yaml';
+
+import { checkGrammar } from '../../support/docs/check-grammar.ts';
+import { listPages, runElsewhere } from '../../support/docs/list-pages.ts';
+
+const root = path.join(import.meta.dirname, '../../..');
+const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
+
+describe('docs: what pages tell a reader to type', () => {
+  // test/long/pages.test.ts runs the steps of this same list, and making it fails at a block that would be passed over.
+  const pages = listPages();
+
+  it('is run, but for these few', () => {
+    const counts = pages.flatMap(({ file, excused }) =>
+      excused.length === 0 ? [] : `${file}: ${excused.length}`,
+    );
+    assert.deepEqual(counts, []);
+  });
+
+  it('is run by the test that the list names', () => {
+    const forgotten = Object.entries(runElsewhere).filter(([page, test]) => !read(test).includes(page));
+    assert.deepEqual(forgotten, []);
+  });
+
+  it('has only commands and flags that there are, also where it is not run', () => {
+    const problems = pages.flatMap(({ file, steps, excused, named }) =>
+      [...steps, ...excused, ...named].flatMap(({ command, line }) =>
+        checkGrammar(command).map((problem) => `${file}:${line}: ${problem}`),
+      ),
+    );
+    assert.deepEqual(problems, []);
+  });
+
+  for (const [line, want] of [
+    ['muster cluster evacuat n2', ['"cluster" has no "evacuat"']],
+    ['a=$(muster list --colour) | sudo musterd run -x', ['"list" has no "--colour"', '"run" has no "-x"']],
+    ['muster --cluster b exec web -n blue -- ls -l # or --other', []],
+  ] as const)
+    it(`is judged so: ${line}`, () => assert.deepEqual(checkGrammar(line), want));
+
+  it('has manifests that fit the schemas of their kinds', () => {
+    const ajv = new Ajv({ strict: false, logger: false });
+    for (const file of globSync('clients/schemas/*.json', { cwd: root }))
+      ajv.addSchema(JSON.parse(read(file)) as object, path.basename(file)); // they are generated
+    const manifests = pages.flatMap(({ file }) =>
+      [...read(file).matchAll(/^```yaml\n([^]*?)^```/gm)]
+        .filter(([block]) => block.includes('apiVersion: muster.dev/'))
+        .flatMap(([, yaml = '']) => loadAll(yaml).map((manifest) => ({ file, manifest }))),
+    );
+    assert.notEqual(manifests.length, 0);
+    const problems = manifests.flatMap(({ file, manifest }) =>
+      ajv.validate('all.json', manifest) ? [] : `${file}: ${ajv.errorsText()}`,
+    );
+    assert.deepEqual(problems, []);
+  });
+});
