@@ -1,26 +1,34 @@
-import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { buildCommandPages } from './generate/build-command-pages.ts';
+import { buildKindPages } from './generate/build-kind-pages.ts';
 import { buildModules, findStaleModules, readKinds } from './generate/build-modules.ts';
 import { buildSchemas } from './generate/build-schemas.ts';
 
 const root = join(import.meta.dirname, '..');
 const kinds = await readKinds(join(root, 'crds'));
-const outputs = new Map([
-  ['src/api/generated', await buildModules(kinds)],
-  ['clients/schemas', buildSchemas(kinds)],
-]);
-for (const [folder, files] of outputs) {
-  if (process.argv.includes('--check')) await check(folder, files);
-  else await write(folder, files);
-}
+const keep = process.argv.includes('--check') ? check : write;
+await keep('src/api/generated', await buildModules(kinds));
+await keep('clients/schemas', buildSchemas(kinds));
+await keep('docs/reference/kinds', buildKindPages(kinds));
+// Not before: the programs import what was just written.
+const muster = await import('../src/cli/program/build-program.ts');
+const musterd = await import('../src/daemon/build-program.ts');
+await keep('docs/reference/commands', buildCommandPages(muster.buildProgram(), musterd.buildProgram()));
 
 async function write(name: string, files: ReadonlyMap<string, string>): Promise<void> {
   const folder = join(root, name);
   await mkdir(folder, { recursive: true });
   const stale = (await readdir(folder)).filter((file) => !files.has(file));
   await Promise.all(stale.map((file) => rm(join(folder, file))));
-  await Promise.all([...files].map(([file, text]) => writeFile(join(folder, file), text)));
+  await Promise.all(
+    [...files].map(async ([file, text]) => {
+      // A file that is touched would make the bundle look old.
+      const target = join(folder, file);
+      if ((await readFile(target, 'utf8').catch(() => '')) !== text) await writeFile(target, text);
+    }),
+  );
   console.log(`wrote ${files.size} files to ${name}`);
 }
 

@@ -8,6 +8,9 @@ export interface Schema {
   items?: Schema;
   required?: string[];
   enum?: unknown[];
+  minimum?: number;
+  maximum?: number;
+  maxItems?: number;
   not?: object;
   tsType?: string;
   default?: unknown;
@@ -20,7 +23,11 @@ export interface KindDefinition {
   readonly crd: {
     readonly spec: {
       readonly group: string;
-      readonly names: { readonly kind: string; readonly plural: string };
+      readonly names: {
+        readonly kind: string;
+        readonly plural: string;
+        readonly shortNames?: readonly string[];
+      };
       readonly scope: 'Cluster' | 'Namespaced';
       readonly versions: readonly {
         readonly name: string;

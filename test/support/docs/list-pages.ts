@@ -5,7 +5,9 @@ import { root } from '../../../scripts/demo/demo-lab.ts';
 import { readPage, type Page } from './parse-page.ts';
 
 /** Pages that need other hosts than those of a test cluster, each with the test that runs it. */
-export const runElsewhere: Readonly<Record<string, string>> = {};
+export const runElsewhere: Readonly<Record<string, string>> = {
+'docs/how-to/make-hosts.md': 'test/long/hosts-from-machines.test.ts',
+};
 
 /** Records, reports, and what is made from the programs themselves. */
 const exclude = [

@@ -1,37 +1,63 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
-import { kubectlPath, startTestCluster, type TestClusterOptions } from '../cluster.ts';
-import { pageNeeds, type Stage } from './page-needs.ts';
-import { parsePage } from './parse-page.ts';
-import { runPage } from './run-page.ts';
+import { createDemoLab, demoDirectory, root } from '../../../scripts/demo/demo-lab.ts';
+import { musterdProgram, musterProgram } from '../../../scripts/lab/musterd-program.ts';
+import { kubectlPath, startTestCluster, type TestCluster, type TestClusterOptions } from '../cluster.ts';
+import { pageNeeds } from './page-needs.ts';
+import { parsePage, type Page } from './parse-page.ts';
+import { quoteWord, runPage } from './run-page.ts';
+import { describeHost, type Stage } from './stage.ts';
 
-const root = path.join(import.meta.dirname, '../../..');
 const membersPattern = /^(\d) members$/;
+// An editor that changes nothing, and a browser that shows nothing.
+const idlePrograms = { EDITOR: 'true', VISUAL: 'true', BROWSER: 'true' };
+const report = process.env['MUSTER_SHOW_STEPS'] === undefined ? undefined : console.log;
 
 /** Runs a page on a new cluster, of one member unless it needs more. `MUSTER_SHOW_STEPS=1` prints each command. */
 export async function tryPage(file: string, lab: Pick<TestClusterOptions, 'name' | 'subnet'>): Promise<void> {
   const page = parsePage(file, await readFile(path.join(root, file), 'utf8'));
+  await (page.needs.includes('the demo') ? tryInCheckout(page) : tryOnCluster(page, lab));
+}
+
+async function tryOnCluster(page: Page, lab: Pick<TestClusterOptions, 'name' | 'subnet'>): Promise<void> {
   const members = Math.max(1, ...page.needs.map((need) => Number(membersPattern.exec(need)?.[1] ?? 0)));
   const providers = page.needs
     .filter((need) => !membersPattern.test(need))
-    .map((need) => findNeed(file, need));
+    .map((need) => findNeed(page.file, need));
 
+  await using lasting = new AsyncDisposableStack();
   await using started = new AsyncDisposableStack();
   const cluster = await startTestCluster({ ...lab, members });
   started.defer(() => cluster.remove());
-  const stage = { cluster, started, programFolders: [await writeMuster(cluster.directory)] };
   try {
+    const stage: Stage = { cluster, started, lasting, ...(await furnishPrompt(cluster)) };
     for (const provide of providers) await provide(stage);
-    const folders = [...stage.programFolders, path.dirname(kubectlPath), process.env['PATH']];
-    // An editor that changes nothing.
-    const env = { ...cluster.kubectlEnv, PATH: folders.join(':'), EDITOR: 'true', VISUAL: 'true' };
-    const report = process.env['MUSTER_SHOW_STEPS'] === undefined ? undefined : console.log;
-    await runPage(page, { directory: path.join(cluster.directory, 'reader'), env }, report);
+    const PATH = [...stage.programFolders, path.dirname(kubectlPath), process.env['PATH']].join(':');
+    const env = { ...cluster.kubectlEnv, ...idlePrograms, ...stage.variables, PATH };
+    await runPage(page, { directory: stage.directory, env, places: stage.places }, report);
   } catch (error) {
     await cluster.printLogs();
     throw error;
+  }
+}
+
+/** The page makes its cluster itself, by `npm start`. */
+async function tryInCheckout(page: Page): Promise<void> {
+  assert(
+    !existsSync(demoDirectory),
+    `${page.file} would change your demo; remove it: npm run stop -- --purge`,
+  );
+  const home = path.join(root, 'build', 'reader');
+  const steps = [{ line: 0, command: `cd ${quoteWord(root)}`, isEndless: false }, ...page.steps];
+  try {
+    await runPage({ ...page, steps }, { directory: home, env: { ...process.env, ...idlePrograms } }, report);
+  } finally {
+    await createDemoLab().purge();
+    for (const left of [demoDirectory, home, `${home}.state`])
+      await rm(left, { recursive: true, force: true });
   }
 }
 
@@ -41,11 +67,21 @@ function findNeed(file: string, need: string): (stage: Stage) => Promise<void> {
   throw new Error(`${file} needs "${need}"; there are: N members, ${[...pageNeeds.keys()].join(', ')}`);
 }
 
-/** The bundle may be older than the sources. Answers the folder. */
-async function writeMuster(directory: string): Promise<string> {
-  const folder = path.join(directory, 'bin');
-  const words = musterProgram().map((word) => `'${word}'`);
-  await mkdir(folder);
-  await writeFile(path.join(folder, 'muster'), `#!/bin/sh\nexec ${words.join(' ')} "$@"\n`, { mode: 0o755 });
-  return folder;
+async function furnishPrompt({ directory, lab }: TestCluster) {
+  const [reader, bin] = [path.join(directory, 'reader'), path.join(directory, 'bin')];
+  await Promise.all([mkdir(reader), mkdir(bin)]);
+  // The bundles may be older than the sources.
+  const programs = {
+    muster: musterProgram(),
+    musterd: musterdProgram(),
+    member: [process.execPath, path.join(import.meta.dirname, 'member.ts'), JSON.stringify(lab.spec)],
+  };
+  for (const [name, words] of Object.entries(programs)) {
+    const script = `#!/bin/sh\nexec ${words.map(quoteWord).join(' ')} "$@"\n`;
+    await writeFile(path.join(bin, name), script, { mode: 0o755 });
+  }
+  const places = new Map((await lab.listMembers()).map((member) => [member.name, describeHost(member)]));
+  places.set('here', { ...describeHost(lab.member(1)), launcher: [] });
+  const variables = { BUSYBOX_IMAGE: path.join(root, 'build', 'images', 'busybox.tar.xz') };
+  return { directory: reader, programFolders: [bin], variables, places };
 }

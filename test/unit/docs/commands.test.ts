@@ -8,7 +8,8 @@ import { runPage } from '../../support/docs/run-page.ts';
 
 const fence = '```';
 const block = (language: string, ...lines: readonly string[]) => [fence + language, ...lines, fence];
-const parse = (lines: readonly string[]) => parsePage('page.md', `${lines.join('\n')}\n`);
+const parse = (lines: readonly string[], file = 'coming-from/page.md') =>
+  parsePage(file, `${lines.join('\n')}\n`);
 const table = ['| Theirs | Ours |', '| - | - |'];
 
 describe('docs: the commands of a page', () => {
@@ -46,6 +47,35 @@ describe('docs: the commands of a page', () => {
     });
   }
 
+  it('runs of sentences and tables elsewhere only what can be typed', () => {
+    const { steps, named } = parse(
+      [
+        '`muster cluster remove --force`, `kubectl apply`, `muster stop NAME`, `muster stop a`',
+        ...table,
+        '| | `b`, `kubectl get c` |',
+      ],
+      'page.md',
+    );
+    assert.deepEqual(
+      steps.map(({ command }) => command),
+      ['muster stop a', 'kubectl get c'],
+    );
+    assert.equal(named.length, 3);
+  });
+
+  it('leaves out one block for a reason that the reader sees', () => {
+    const { steps, excused } = parse([
+      '_Not run by a test: why._',
+      '',
+      ...block('sh', 'a'),
+      ...block('sh', 'b'),
+    ]);
+    assert.deepEqual(
+      [excused, steps].map((some) => some.map(({ command }) => command)),
+      [['a'], ['b']],
+    );
+  });
+
   const refused = [
     [block('bash', 'muster list'), /page\.md:1: this block has a command, and is not marked as sh/],
     [['', '<!-- skip -->'], /page\.md:2: a comment has to begin with/],
@@ -61,7 +91,11 @@ describe('docs: the commands of a page', () => {
 
   async function run(lines: readonly string[]): Promise<void> {
     const folder = await mkdtemp(path.join(tmpdir(), 'muster-page-'));
-    const terminal = { directory: path.join(folder, 'reader'), env: process.env };
+    const places = new Map([
+      ['here', { launcher: [], variables: { AT: 'home' } }],
+      ['n2', { launcher: ['env', 'HOST=n2'], variables: { AT: "n2's" } }],
+    ]);
+    const terminal = { directory: path.join(folder, 'reader'), env: process.env, places };
     await runPage(parse(lines), terminal).finally(() => rm(folder, { recursive: true }));
   }
 
@@ -70,6 +104,20 @@ describe('docs: the commands of a page', () => {
       ...['<!-- file: a.yaml -->', '', ...block('yaml', 'a: $b')],
       ...block('sh', 'mkdir d', 'cd d', 'word=$(cat ../a.yaml)', `test "$word" = 'a: $b'`),
     ]));
+
+  it('does what the comment of a command says', () =>
+    run(
+      block(
+        'sh',
+        `test "$HOST $AT" = "n2 n2's" # on n2`,
+        'test $AT = home # on second thought',
+        'test -t 0; read -r word; test "$word" = yes # answer "yes"',
+        'exit 3 # exit code 3',
+      ),
+    ));
+
+  it('fails at a place that is not there', () =>
+    assert.rejects(run(block('sh', 'true # in rome')), /there is no place "rome"/));
 
   it('names the file and line of a command that fails, also within a pipe', () =>
     assert.rejects(
