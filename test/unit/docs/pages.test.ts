@@ -11,7 +11,8 @@ import { listPages, runElsewhere } from '../../support/docs/list-pages.ts';
 const root = path.join(import.meta.dirname, '../../..');
 const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
 
-describe('docs: what pages tell a reader to type', () => {
+describe('docs: what pages tell a reader to type', function () {
+  this.timeout(30_000); // the schemas of all kinds are compiled
   // test/long/pages.test.ts runs the steps of this same list, and making it fails at a block that would be passed over.
   const pages = listPages();
 
