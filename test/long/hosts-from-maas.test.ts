@@ -69,7 +69,9 @@ describe('long: hosts from MAAS', function () {
     const [folder, keys] = [path.join(reader, '..', 'served'), path.join(reader, '..', 'keys')];
     for (const made of [reader, keys]) await mkdir(made, { mode: 0o700 });
     const gpgEnv = { ...process.env, GNUPGHOME: keys };
-    started.defer(async () => void (await tryCommand('gpgconf', ['--kill', 'all'], { env: gpgEnv })));
+    started.defer(async () => {
+      await tryCommand('gpgconf', ['--kill', 'all'], { env: gpgEnv });
+    });
     await runCommand(
       'gpg',
       ['--batch', '--passphrase=', '--quick-generate-key', 'test@example.com', 'ed25519'],

@@ -1,13 +1,16 @@
 import { existsSync } from 'node:fs';
+import { clientAddressOf } from '../../api/client-address.ts';
 import { members } from '../../api/generated/resources.ts';
 import { confirm } from '../ask.ts';
-import { withCluster } from '../cluster-connection.ts';
+import { readAccess, withCluster } from '../cluster-connection.ts';
 import { endFounding, readFounding } from '../hosts/founding.ts';
 import { listRecords, type HostRecord } from '../hosts/host-record.ts';
 import { forgetHost } from '../hosts/join-goal.ts';
 import { withSourceOf, type PlaceFlags } from '../hosts/open-source.ts';
+import { findKubeconfigFiles } from '../kubeconfig-files.ts';
 import { UsageError } from '../usage-error.ts';
 import { removeMember } from './cluster-remove.ts';
+import { refreshKubeconfig } from './kubeconfig-refresh.ts';
 
 interface DeleteFlags extends PlaceFlags {
   readonly newCluster?: string;
@@ -33,11 +36,16 @@ export async function deleteHosts(given: readonly string[], flags: DeleteFlags):
   if (orphan !== undefined)
     throw new UsageError(`only this cluster knows of the host ${orphan.name}; name that too`);
   await requireConsent(names, flags);
+  // Or it might lead to none of those that are left.
+  const isOutdated = await namesOneOf(kubeconfig, names);
+  const own = kubeconfig === undefined ? {} : { kubeconfig };
+  if (isOutdated) await refreshKubeconfig(own);
   // The last member keeps the records of all others.
   for (const host of hosts.toSorted(
     (a, b) => Number(joined.includes(a.name)) - Number(joined.includes(b.name)),
   ))
     await deleteHost(host, kubeconfig, flags);
+  if (isOutdated && !isEnd) await refreshKubeconfig(own);
 }
 
 async function deleteHost(
@@ -84,6 +92,16 @@ async function abandonFounding(
 function listMembers(kubeconfig: string | undefined): Promise<readonly string[]> {
   return withCluster(kubeconfig, async ({ clusterApi, signal }) =>
     (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => metadata.name),
+  );
+}
+
+/** Whether the kubeconfig leads to one of these members. */
+function namesOneOf(kubeconfig: string | undefined, names: readonly string[]): Promise<boolean> {
+  const { endpoints } = readAccess(findKubeconfigFiles(kubeconfig, process.env));
+  return withCluster(kubeconfig, async ({ clusterApi, signal }) =>
+    (await clusterApi.list(members, {}, signal)).items
+      .filter(({ metadata }) => names.includes(metadata.name))
+      .some((member) => endpoints.some(({ server }) => server === `https://${clientAddressOf(member)}`)),
   );
 }
 

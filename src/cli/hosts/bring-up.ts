@@ -61,7 +61,7 @@ async function follow(
   run: { isStartedHere: boolean },
 ): Promise<HostState> {
   const { signal } = new AbortController();
-  for (let told = '', failedLooks = 0; clock.now() < endMs; await clock.sleep(lookEveryMs, signal)) {
+  for (let told = '', failedLooks = 0; clock.now() < endMs;) {
     const { state, message, isReached } = await look(host, goal, source);
     if (isReached) return state;
     failedLooks = state === undefined ? failedLooks + 1 : 0;
@@ -74,6 +74,7 @@ async function follow(
       tell('asking for it');
       await source.start(host, await goal.buildUserData());
     } else if (message !== told) tell((told = message));
+    await clock.sleep(lookEveryMs, signal);
   }
   throw new Error('it has not come in the time that --timeout allows');
 }

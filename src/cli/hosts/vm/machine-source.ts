@@ -115,12 +115,14 @@ async function removeClaimed<T extends KubernetesObject>(
   const { clusterApi, signal } = connection;
   for (const { metadata } of await listClaimed(connection, resource, host))
     await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
-  for (const endMs = performance.now() + removalMs; ; await sleep(lookEveryMs, undefined, { signal })) {
+  const endMs = performance.now() + removalMs;
+  for (;;) {
     const [left] = await listClaimed(connection, resource, host);
     if (left === undefined) return;
     if (performance.now() > endMs)
       throw new Error(
         `${resource.kind} ${left.metadata.name} is not gone after ${removalMs / 1_000} s; "kubectl describe" says why`,
       );
+    await sleep(lookEveryMs, undefined, { signal });
   }
 }

@@ -27,9 +27,7 @@ export async function readBootLog(
       done();
     },
   });
-  const command = ['tail', `--lines=${mostLines}`, logFile].map(
-    (word) => `command=${encodeURIComponent(word)}`,
-  );
+  const command = ['tail', `-n${mostLines}`, logFile].map((word) => `command=${encodeURIComponent(word)}`);
   const isRead = await runRemote(endpoint, `${path}/exec?${command.join('&')}&stdout=true&stderr=true`, {
     stdout: sink,
     stderr: sink,
@@ -40,6 +38,7 @@ export async function readBootLog(
       () => false,
     );
   if (!isRead) {
+    text = '';
     const asked = { method: 'GET', path: `${path}/log?tailLines=${mostLines}` } as const;
     await pipeline(await sendContent(endpoint, asked, AbortSignal.timeout(readMs)), sink);
   }
