@@ -10,14 +10,15 @@ const table = {
   hostagent: ['api', 'base', 'runtime'],
   subresources: ['api', 'apiserver', 'base', 'consensus', 'hostagent', 'runtime'],
   manifests: ['api', 'base', 'runtime'],
+  backup: ['api', 'base', 'runtime'],
   membership: ['api', 'apiserver', 'base', 'consensus', 'reconcilers', 'runtime'],
   // What the command line takes along.
   'membership/client': ['api', 'base', 'membership/pki', 'runtime'],
   'membership/pki': ['api', 'base'],
-  cli: ['api', 'base', 'membership/client', 'runtime'],
+  cli: ['api', 'backup', 'base', 'membership/client', 'runtime'],
   daemon: [
     ...['api', 'apiserver', 'base', 'consensus', 'controllers', 'hostagent', 'manifests', 'membership'],
-    ...['reconcilers', 'runtime', 'subresources'],
+    ...['backup', 'reconcilers', 'runtime', 'subresources'],
   ],
 };
 // Every mandatory package has one home, so that it can be replaced and its types do not spread.
@@ -28,6 +29,8 @@ const homes = {
   'js-yaml': ['src/apiserver/', 'src/daemon/', 'src/manifests/', 'src/membership/'],
   chokidar: ['src/manifests/', 'src/hostagent/sensors/'],
   'acme-client': ['src/membership/acme/'],
+  s3mini: ['src/backup/s3-shelf.ts'],
+  'age-encryption': ['src/backup/encryption.ts'],
   pino: ['src/base/logger.ts'],
 };
 const backends = {

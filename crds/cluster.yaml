@@ -552,6 +552,21 @@ spec:
                         type: string
                         maxLength: 300
                         pattern: ^(ssl|tcp):(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9.-]+):[0-9]{1,5}$
+                upgrade:
+                  description: >-
+                    Updates the packages of all hosts, one after the other: each is evacuated, updated, rebooted if that is needed, and
+                    restored. Taken away, it ends where it is.
+                  type: object
+                  required: [request]
+                  properties:
+                    request:
+                      description: Any text, such as the time. A new one begins an upgrade, or lets one go on that has paused.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    allowDowntime:
+                      description: Whether a cluster of one member is upgraded, whose instances and API stop meanwhile. Default false.
+                      type: boolean
                 oidc:
                   description: >-
                     An identity provider whose ID tokens log people in, besides client certificates and tokens of
@@ -724,6 +739,38 @@ spec:
                         The directory that has itself asked for the pause until nextAttemptAt, which no change of other
                         settings ends.
                       type: string
+                upgrade:
+                  description: What has become of spec.upgrade.
+                  type: object
+                  required: [request, state, since, message]
+                  properties:
+                    request:
+                      description: What spec.upgrade.request said.
+                      type: string
+                    state:
+                      description: Paused means that something has failed or taken too long; a new request lets it go on.
+                      type: string
+                      enum: [Running, Paused, Completed]
+                    member:
+                      description: The member whose turn it is. Absent between two of them.
+                      type: string
+                    step:
+                      description: What is being done to that member.
+                      type: string
+                      enum: [Evacuating, Updating, Rebooting, Restoring]
+                    since:
+                      description: When this step, or the wait for the next member, began.
+                      type: string
+                      format: date-time
+                    message:
+                      description: What it does, what it waits for, or why it has paused.
+                      type: string
+                    done:
+                      description: The members that are upgraded.
+                      type: array
+                      items:
+                        description: The name of one.
+                        type: string
                 voterCount:
                   description: How many members vote in the database, the leader included.
                   type: integer

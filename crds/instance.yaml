@@ -1823,6 +1823,20 @@ spec:
                 sharedPool:
                   description: The StoragePool that holds its root disk, if that is one which all members share.
                   type: string
+                recovery:
+                  description: >-
+                    Set by "muster backup restore": if its root disk is gone, it is made from this one. One that is there is never touched. Its member
+                    takes this away once it has one.
+                  type: object
+                  required: [backup, digest]
+                  properties:
+                    backup:
+                      description: The name of the backup, for people.
+                      type: string
+                    digest:
+                      description: That of the disk in it, which is brought to the member as the content of an Image.
+                      type: string
+                      pattern: ^sha256:[0-9a-f]{64}$
                 imageDigest:
                   description: The digest of the image that it was really made from; "none" for a machine that began empty.
                   type: string

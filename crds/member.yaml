@@ -195,6 +195,13 @@ spec:
                       minLength: 2
                       maxLength: 45
                       pattern: ^[0-9A-Fa-f:.]+$
+                update:
+                  description: >-
+                    Set by "muster cluster upgrade": any text. Once for each, while it is evacuated, the host updates its packages and reboots
+                    if that is needed. Only where status.canUpdate says so.
+                  type: string
+                  minLength: 1
+                  maxLength: 64
                 watchdog:
                   description: >-
                     A watchdog device of the host that nothing else uses, such as /dev/watchdog. It is armed while healable
@@ -508,6 +515,24 @@ spec:
                     The fingerprint by which the other members know it: SHA-256 in hex over its public key (DER,
                     SubjectPublicKeyInfo).
                   type: string
+                canUpdate:
+                  description: True where Muster was installed from its package and the host runs systemd; absent elsewhere.
+                  type: boolean
+                update:
+                  description: What has become of spec.update.
+                  type: object
+                  required: [request, state]
+                  properties:
+                    request:
+                      description: What spec.update said.
+                      type: string
+                    state:
+                      description: Whether the packages are being updated, the host is rebooting, or how it has ended.
+                      type: string
+                      enum: [Updating, Rebooting, Done, Failed]
+                    message:
+                      description: What went wrong, or what it waits for.
+                      type: string
                 strays:
                   description: >-
                     Instances that are on this host and that the cluster does not know there, as after its database was
@@ -548,7 +573,7 @@ spec:
                         type: string
                 conditions:
                   description: >-
-                    Online is True while the leader hears from the member in time; DiskPressure while the disk of its
+                    Online is True while the leader hears from the member in time; NeedsReboot while its host has updates that wait for one; DiskPressure while the disk of its
                     database is nearly full; InstancesBounded while instances cannot take the memory and the processes
                     that the host itself needs; Strays while its host has instances that the cluster does not know there.
                     Each condition has one owner and says in its message what is missing and what would help.

@@ -273,6 +273,20 @@ spec:
                     request:
                       description: The text that was given with it.
                       type: string
+                recovery:
+                  description: >-
+                    Set by "muster backup restore": if its content is gone, it is made from this one. One that is there is never touched. Its member
+                    takes this away once it has one.
+                  type: object
+                  required: [backup, digest]
+                  properties:
+                    backup:
+                      description: The name of the backup, for people.
+                      type: string
+                    digest:
+                      description: That of the disk in it, which is brought to the member as the content of an Image.
+                      type: string
+                      pattern: ^sha256:[0-9a-f]{64}$
                 path:
                   description: Where its files are on that member. Absent until it is made.
                   type: string

@@ -17,6 +17,7 @@ type PlainSettings = Omit<
   | 'ovn'
   | 'rebalancing'
   | 'placement'
+  | 'upgrade'
   | 'virtualAddress'
 >;
 

@@ -6,7 +6,7 @@ export class ScheduleError extends Error {
 }
 
 /** Whether something is due in the minute that begins then. */
-export type Schedule = (minuteMs: number) => boolean;
+export type Schedule = (atMs: number) => boolean;
 
 interface Field {
   readonly title: string;
@@ -15,6 +15,9 @@ interface Field {
   /** Three letters each, from `first` on. */
   readonly names?: readonly string[];
 }
+
+const minuteMs = 60_000;
+const yearMinutes = 367 * 24 * 60;
 
 const fields: readonly Field[] = [
   { title: 'minute', first: 0, last: 59 },
@@ -38,7 +41,17 @@ export function parseSchedule(text: string, seed: string): Schedule {
     .map((pattern) => pattern.trim())
     .filter((pattern) => pattern !== '')
     .map((pattern) => parsePattern(pattern, seed));
-  return (minuteMs) => patterns.some((isDue) => isDue(minuteMs));
+  return (atMs) => patterns.some((isDue) => isDue(atMs));
+}
+
+/** The nearest minute that is due, after the given time or (`direction` -1) not after it; undefined when none is within a year. */
+export function findDueMs(isDue: Schedule, fromMs: number, direction: -1 | 1): number | undefined {
+  const startMs = Math.floor(fromMs / minuteMs) * minuteMs + (direction === 1 ? minuteMs : 0);
+  for (let minutes = 0; minutes < yearMinutes; minutes += 1) {
+    const atMs = startMs + direction * minutes * minuteMs;
+    if (isDue(atMs)) return atMs;
+  }
+  return undefined;
 }
 
 function parsePattern(pattern: string, seed: string): Schedule {
@@ -52,8 +65,8 @@ function parsePattern(pattern: string, seed: string): Schedule {
     parseField(words[index] ?? '', field),
   );
   const isAny = (index: number): boolean => /^[*?]/.test(words[index] ?? '');
-  return (minuteMs) => {
-    const date = new Date(minuteMs);
+  return (atMs) => {
+    const date = new Date(atMs);
     const isDay = days?.has(date.getUTCDate()) === true;
     const isWeekday = weekdays?.has(date.getUTCDay()) === true;
     return (

@@ -45,6 +45,7 @@ import { createReplicatorController } from './transfer/replicator.ts';
 import type { Clusters } from './transfer/side.ts';
 import { createTransferController } from './transfer/transfer.ts';
 import { createUnknownInstancesController } from './unknown-instances.ts';
+import { createUpgradeController } from './upgrade.ts';
 import { createDatabaseView, type DatabaseControl } from './views/database-view.ts';
 import { createWorld } from './views/world.ts';
 
@@ -116,6 +117,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createRenameController(world, clusterApi, tools),
     createMaintenanceController(world, tools),
     createMaintenanceReviewController(world, tools),
+    createUpgradeController(informers.clusters, { ...tools, clusterApi }),
     createDisruptionBudgetController(world, tools),
     createUnknownInstancesController(world, tools),
     createHealingController(world, fenceAgents, { ...tools, clusterApi }),

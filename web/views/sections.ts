@@ -88,7 +88,11 @@ const groupView: View = {
 };
 const cephView: View = {
   resource: kinds.cephClusters,
-  columns: [stateColumn, fieldColumn('Copies', 'status.report.copies'), fieldColumn('Data', 'status.report.data')],
+  columns: [
+    stateColumn,
+    fieldColumn('Copies', 'status.report.copies'),
+    fieldColumn('Data', 'status.report.data'),
+  ],
 };
 const cephDiskView: View = {
   resource: kinds.cephDisks,
@@ -107,6 +111,16 @@ const fenceView: View = {
     fieldColumn('Agent', 'spec.agent'),
   ],
 };
+const backupView: View = {
+  resource: kinds.backupSchedules,
+  title: 'Backups',
+  columns: [
+    stateColumn,
+    fieldColumn('To', 'spec.to'),
+    fieldColumn('Schedule', 'spec.schedule', { width: 8 }),
+    fieldColumn('Newest complete', 'status.lastComplete.id'),
+  ],
+};
 
 export const sections: readonly Section[] = [
   { title: 'Cluster', icon: LayoutDashboard, places: [page('Cluster', '')] },
@@ -123,7 +137,11 @@ export const sections: readonly Section[] = [
     places: [...[memberView, groupView, fenceView].map(list), page('Balance', 'balance')],
   },
   { title: 'Images', icon: Layers, places: [imageView, remoteView].map(list) },
-  { title: 'Storage', icon: HardDrive, places: [poolView, volumeView, cephView, cephDiskView].map(list) },
+  {
+    title: 'Storage',
+    icon: HardDrive,
+    places: [poolView, volumeView, cephView, cephDiskView, backupView].map(list),
+  },
   {
     title: 'Networks',
     icon: Network,

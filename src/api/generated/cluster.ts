@@ -75,6 +75,7 @@ export interface ClusterSpec {
   acme?: ClusterAcme | undefined;
   virtualAddress?: ClusterVirtualAddress | undefined;
   ovn?: ClusterOvn | undefined;
+  upgrade?: ClusterUpgrade | undefined;
   oidc?: ClusterOidc | undefined;
 }
 /**
@@ -341,6 +342,19 @@ export interface ClusterOvn {
   southbound: string[];
 }
 /**
+ * Updates the packages of all hosts, one after the other: each is evacuated, updated, rebooted if that is needed, and restored. Taken away, it ends where it is.
+ */
+export interface ClusterUpgrade {
+  /**
+   * Any text, such as the time. A new one begins an upgrade, or lets one go on that has paused.
+   */
+  request: string;
+  /**
+   * Whether a cluster of one member is upgraded, whose instances and API stop meanwhile. Default false.
+   */
+  allowDowntime?: boolean | undefined;
+}
+/**
  * An identity provider whose ID tokens log people in, besides client certificates and tokens of ServiceAccounts. Names and groups that begin with "system:" are never taken from it. LXD: oidc.*.
  */
 export interface ClusterOidc {
@@ -420,6 +434,7 @@ export interface ClusterStatus {
   memberCount?: number | undefined;
   ovn?: ClusterStatusOvn | undefined;
   acme?: ClusterStatusAcme | undefined;
+  upgrade?: ClusterStatusUpgrade | undefined;
   /**
    * How many members vote in the database, the leader included.
    */
@@ -499,4 +514,37 @@ export interface ClusterStatusAcme {
    * The directory that has itself asked for the pause until nextAttemptAt, which no change of other settings ends.
    */
   limitedBy?: string | undefined;
+}
+/**
+ * What has become of spec.upgrade.
+ */
+export interface ClusterStatusUpgrade {
+  /**
+   * What spec.upgrade.request said.
+   */
+  request: string;
+  /**
+   * Paused means that something has failed or taken too long; a new request lets it go on.
+   */
+  state: 'Running' | 'Paused' | 'Completed';
+  /**
+   * The member whose turn it is. Absent between two of them.
+   */
+  member?: string | undefined;
+  /**
+   * What is being done to that member.
+   */
+  step?: ('Evacuating' | 'Updating' | 'Rebooting' | 'Restoring') | undefined;
+  /**
+   * When this step, or the wait for the next member, began.
+   */
+  since: string;
+  /**
+   * What it does, what it waits for, or why it has paused.
+   */
+  message: string;
+  /**
+   * The members that are upgraded.
+   */
+  done?: string[] | undefined;
 }

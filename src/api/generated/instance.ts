@@ -1014,6 +1014,7 @@ export interface InstanceStatus {
    * The StoragePool that holds its root disk, if that is one which all members share.
    */
   sharedPool?: string | undefined;
+  recovery?: InstanceStatusRecovery | undefined;
   /**
    * The digest of the image that it was really made from; "none" for a machine that began empty.
    */
@@ -1437,6 +1438,19 @@ export interface InstanceStatusSpareDisk {
    * The StoragePool.
    */
   pool: string;
+}
+/**
+ * Set by "muster backup restore": if its root disk is gone, it is made from this one. One that is there is never touched. Its member takes this away once it has one.
+ */
+export interface InstanceStatusRecovery {
+  /**
+   * The name of the backup, for people.
+   */
+  backup: string;
+  /**
+   * That of the disk in it, which is brought to the member as the content of an Image.
+   */
+  digest: string;
 }
 /**
  * What spec.restore said when that was last carried out, or when the root disk was made. While the two differ, it is being restored.

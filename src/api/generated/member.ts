@@ -57,6 +57,10 @@ export interface MemberSpec {
   evacuation?: MemberEvacuation | undefined;
   ovn?: MemberOvn | undefined;
   /**
+   * Set by "muster cluster upgrade": any text. Once for each, while it is evacuated, the host updates its packages and reboots if that is needed. Only where status.canUpdate says so.
+   */
+  update?: string | undefined;
+  /**
    * A watchdog device of the host that nothing else uses, such as /dev/watchdog. It is armed while healable instances are here, and resets the host when they cannot be stopped at the end of their run leases. The condition WatchdogArmed says how it stands. Default: none.
    */
   watchdog?: string | undefined;
@@ -181,13 +185,18 @@ export interface MemberStatus {
    */
   publicKeySha256?: string | undefined;
   /**
+   * True where Muster was installed from its package and the host runs systemd; absent elsewhere.
+   */
+  canUpdate?: boolean | undefined;
+  update?: MemberStatusUpdate | undefined;
+  /**
    * Instances that are on this host and that the cluster does not know there, as after its database was recovered from a copy that lagged. Nothing of them is removed until somebody says so: see "muster stray". At most 100 are listed; the condition Strays counts them.
    *
    * @maxItems 100
    */
   strays?: MemberStatusStray[] | undefined;
   /**
-   * Online is True while the leader hears from the member in time; DiskPressure while the disk of its database is nearly full; InstancesBounded while instances cannot take the memory and the processes that the host itself needs; Strays while its host has instances that the cluster does not know there. Each condition has one owner and says in its message what is missing and what would help.
+   * Online is True while the leader hears from the member in time; NeedsReboot while its host has updates that wait for one; DiskPressure while the disk of its database is nearly full; InstancesBounded while instances cannot take the memory and the processes that the host itself needs; Strays while its host has instances that the cluster does not know there. Each condition has one owner and says in its message what is missing and what would help.
    */
   conditions?: Condition[] | undefined;
 }
@@ -414,6 +423,23 @@ export interface MemberStatusHealing {
    * The member's own word, in quarantine, that it has removed the instances that were healed.
    */
   reconciled?: boolean | undefined;
+}
+/**
+ * What has become of spec.update.
+ */
+export interface MemberStatusUpdate {
+  /**
+   * What spec.update said.
+   */
+  request: string;
+  /**
+   * Whether the packages are being updated, the host is rebooting, or how it has ended.
+   */
+  state: 'Updating' | 'Rebooting' | 'Done' | 'Failed';
+  /**
+   * What went wrong, or what it waits for.
+   */
+  message?: string | undefined;
 }
 /**
  * One instance that is here and should not be, or not so.

@@ -1,5 +1,6 @@
 // generated from crds/; do not edit
 import type { Resource } from '../resource.ts';
+import type { BackupSchedule } from './backup-schedule.ts';
 import type { CephCluster } from './ceph-cluster.ts';
 import type { CephDisk } from './ceph-disk.ts';
 import type { ClusterGroup } from './cluster-group.ts';
@@ -30,6 +31,13 @@ import type { Snapshot } from './snapshot.ts';
 import type { StoragePool } from './storage-pool.ts';
 import type { StorageVolume } from './storage-volume.ts';
 import type { Transfer } from './transfer.ts';
+
+export const backupSchedules: Resource<BackupSchedule> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'BackupSchedule',
+  plural: 'backupschedules',
+  namespaced: false,
+};
 
 export const cephClusters: Resource<CephCluster> = {
   apiVersion: 'muster.dev/v1alpha1',

@@ -121,6 +121,7 @@ export interface StorageVolumeStatus {
    */
   diskBytes?: number | undefined;
   restored?: StorageVolumeStatusRestored | undefined;
+  recovery?: StorageVolumeStatusRecovery | undefined;
   /**
    * Where its files are on that member. Absent until it is made.
    */
@@ -172,4 +173,17 @@ export interface StorageVolumeStatusRestored {
    * The text that was given with it.
    */
   request?: string | undefined;
+}
+/**
+ * Set by "muster backup restore": if its content is gone, it is made from this one. One that is there is never touched. Its member takes this away once it has one.
+ */
+export interface StorageVolumeStatusRecovery {
+  /**
+   * The name of the backup, for people.
+   */
+  backup: string;
+  /**
+   * That of the disk in it, which is brought to the member as the content of an Image.
+   */
+  digest: string;
 }

@@ -4,6 +4,7 @@ import type { Condition } from '../../consensus/store/store.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
+import { admitBackupSchedule } from './backup-schedule.ts';
 import { admitDefinition } from './definition.ts';
 import { admitEvacuation } from './evacuation.ts';
 import { admitFeatureLevel } from './feature-level.ts';
@@ -60,6 +61,7 @@ const rules: readonly AdmissionRule[] = [
   admitSession,
   admitTokenSecret,
   admitGitRepository,
+  admitBackupSchedule,
   admitOwnership,
   admitEvacuation,
   admitInstanceSet,

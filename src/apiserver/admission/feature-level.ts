@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
 import { heirAnnotation } from '../../api/failover.ts';
 import {
+  backupSchedules,
   cephClusters,
   cephDisks,
   clusterLinks,
@@ -39,6 +40,8 @@ const novelties: readonly Novelty[] = [
   [2, transfers],
   [2, replicators],
   [2, restrictions],
+  [3, backupSchedules],
+  [3, clusters, 'spec', 'upgrade'],
   [3, cephClusters],
   [3, cephDisks],
   [3, storagePools, 'spec', 'ceph', 'managed'],

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { backupLabel } from '../../api/backup.ts';
 import { members, profiles, restrictions, snapshots } from '../../api/generated/resources.ts';
 import type { RestrictionSpec } from '../../api/generated/restriction.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
@@ -101,6 +102,7 @@ function isExcused({ rule }: Violation, request: AdmissionRequest, deps: WriteDe
     const paths = [
       ['spec', 'renamedFrom'],
       ['metadata', 'labels', standbyLabel],
+      ['metadata', 'labels', backupLabel],
     ];
     return paths.some((path) => valueAt(object, path) !== undefined);
   }

@@ -5,7 +5,8 @@ import { formatObject, formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { getMember } from '../member-access.ts';
 import { exchangeCondition } from '../../api/authority.ts';
-import { findCondition } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { needsRebootCondition } from '../../api/upgrade.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { memberSettings } from '../../api/defaults.ts';
@@ -43,7 +44,11 @@ export const memberColumns: readonly Column<Member>[] = [
   { title: 'FAILURE DOMAIN', cell: ({ spec }) => memberSettings(spec).failureDomain },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
   { title: 'STATE', cell: ({ status }) => status?.state ?? 'Unknown' },
-  { title: 'MESSAGE', cell: ({ status }) => status?.message },
+  {
+    title: 'MESSAGE',
+    cell: ({ status }) =>
+      `${status?.message ?? ''}${isTrue(status, needsRebootCondition) ? '; needs a reboot' : ''}`,
+  },
 ];
 
 const clusterColumns: readonly Column<Cluster>[] = [

@@ -19,10 +19,14 @@ interface DoctorFlags extends GlobalFlags {
 
 /** Says what is wrong with this host and the cluster, and what to do; the exit code says how bad it is. */
 export async function examine(flags: DoctorFlags): Promise<void> {
-  const findings = [...judgeHost(await readHost(flags.dataDir)), ...(await examineCluster(flags))];
+  const findings = await listFindings(flags);
   const { output } = flags;
   process.stdout.write(output === 'table' ? formatFindings(findings) : formatWhole({ findings }, output));
   process.exitCode = exitCodeOf(findings);
+}
+
+export async function listFindings(flags: Omit<DoctorFlags, 'output'>): Promise<readonly Finding[]> {
+  return [...judgeHost(await readHost(flags.dataDir)), ...(await examineCluster(flags))];
 }
 
 async function examineCluster({ kubeconfig }: GlobalFlags): Promise<readonly Finding[]> {

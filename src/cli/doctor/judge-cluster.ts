@@ -1,5 +1,6 @@
 import { exchangeCondition, memberExchangeCondition } from '../../api/authority.ts';
 import { findCondition } from '../../api/conditions.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
@@ -13,6 +14,7 @@ import { keyOf } from '../../api/resource.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { judgeCeph } from './judge-ceph.ts';
 import { judgeNetworks } from './judge-networks.ts';
+import { judgeBackups, judgeUpgrade } from './judge-upkeep.ts';
 
 export interface ClusterReading {
   readonly cluster: Cluster | undefined;
@@ -22,6 +24,7 @@ export interface ClusterReading {
   readonly cephDisks?: readonly CephDisk[];
   readonly networks?: readonly Network[];
   readonly replicators?: readonly Replicator[];
+  readonly backups?: { readonly schedules: readonly BackupSchedule[]; readonly nowMs: number };
   /** Pools, networks, images, links and Git repositories. */
   readonly others: readonly Conditioned[];
   /** The member's clock minus this host's, by name, as far as members could be asked. */
@@ -48,6 +51,8 @@ export function judgeCluster(reading: ClusterReading): readonly Finding[] {
     ...judgeCeph(reading.ceph, reading.cephDisks ?? []),
     ...judgeNetworks(reading.networks ?? []),
     ...(reading.replicators ?? []).flatMap(judgeReplicator),
+    ...(reading.backups === undefined ? [] : judgeBackups(reading.backups.schedules, reading.backups.nowMs)),
+    ...judgeUpgrade(reading.cluster, reading.members),
     ...judgeDrift(reading),
   ];
 }

@@ -1,5 +1,6 @@
 import { request } from 'node:https';
 import {
+  backupSchedules,
   cephClusters,
   cephDisks,
   clusterLinks,
@@ -38,6 +39,8 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     clusterApi.list(gitRepositories, anyState, signal),
     clusterApi.list(replicators, anyState, signal),
   ]);
+  // A cluster of an earlier release has no such kind, and not all who may see the rest may see it.
+  const schedules = await clusterApi.list(backupSchedules, anyState, signal).catch(() => undefined);
   // A cluster of an earlier release does not know them.
   const [cephs, disks] = await Promise.all([
     clusterApi.list(cephClusters, anyState, signal).catch(() => undefined),
@@ -54,6 +57,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     cephDisks: disks?.items ?? [],
     others: [...pools.items, ...nets.items, ...foundImages.items, ...links.items, ...kept],
     replicators: foundReplicators.items,
+    ...(schedules && { backups: { schedules: schedules.items, nowMs: systemClock.now() } }),
     clockSkewMs: new Map(
       clocks.flatMap(({ name, skewMs }) => (skewMs === undefined ? [] : [[name, skewMs]])),
     ),

@@ -8,9 +8,10 @@ import { waitUntil } from '../wait-until-ready.ts';
 import { waitForImage } from './fetch-image.ts';
 import type { Image } from '../../api/generated/image.ts';
 
-export interface SentImage extends Pick<Image['spec'], 'type'> {
+export interface SentImage extends Pick<Image['spec'], 'expiresAt' | 'type'> {
   readonly digest: string;
   readonly annotations?: Readonly<Record<string, string>>;
+  readonly labels?: Readonly<Record<string, string>>;
   /** Of an image that is two files, the size of the first one. */
   readonly metadataBytes?: number | undefined;
   readonly open: () => Readable;
@@ -24,14 +25,19 @@ export interface SentImage extends Pick<Image['spec'], 'type'> {
 export async function sendImage(
   connection: ClusterConnection,
   name: string,
-  { annotations, digest, metadataBytes, open, file, member, type }: SentImage,
+  { annotations, labels, digest, expiresAt, metadataBytes, open, file, member, type }: SentImage,
 ): Promise<string | undefined> {
   const { clusterApi, endpoint, namespace, signal } = connection;
   const { apiVersion, kind } = images;
-  const spec = { source: { file, member }, digest, type };
+  const spec = { source: { file, member }, digest, expiresAt, type };
   const image = await clusterApi.create(
     images,
-    { apiVersion, kind, metadata: { name, namespace, ...(annotations && { annotations }) }, spec },
+    {
+      apiVersion,
+      kind,
+      metadata: { name, namespace, ...(annotations && { annotations }), ...(labels && { labels }) },
+      spec,
+    },
     signal,
   );
   const query = metadataBytes === undefined ? '' : `?metadataBytes=${metadataBytes}`;

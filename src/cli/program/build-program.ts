@@ -3,6 +3,7 @@ import { readVersion } from '../../base/release-root.ts';
 import { addAdoptCommands } from './adopt-commands.ts';
 import { addAuditCommand } from './audit-commands.ts';
 import { addAuthCommands } from './auth-commands.ts';
+import { addBackupCommands } from './backup-commands.ts';
 import { addCloudCommands } from './cloud-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import { addCompletionCommands } from './completion-commands.ts';
@@ -67,11 +68,9 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addStrayCommands(program);
   addKubeconfigCommands(program);
   addDoctorCommand(program);
+  addSupportCommand(program);
   addExplainCommands(program);
-  program
-    .command('backup <file>')
-    .description('write a backup of the whole cluster, for "musterd cluster restore"')
-    .action(does(async () => (await import('../commands/backup.ts')).takeBackup));
+  addBackupCommands(program);
   program
     .command('version')
     .description('print the version of this program')
@@ -115,4 +114,14 @@ function addDoctorCommand(program: Command): void {
     )
     .addHelpText('after', '\nExit code: 0 all is well, 1 something is bad, 3 there are warnings only.')
     .action(does(async () => (await import('../commands/doctor.ts')).examine));
+}
+
+function addSupportCommand(program: Command): void {
+  program
+    .command('support-bundle [file]')
+    .description(
+      "write what helps others to find a fault into one tar file, without secrets: versions, findings, objects, events, metrics, this host's log",
+    )
+    .addOption(dataDirOption())
+    .action(does(async () => (await import('../commands/support-bundle.ts')).writeSupportBundle));
 }

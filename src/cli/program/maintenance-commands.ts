@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { doesInCluster, longestMs, noWaitOption } from './flags.ts';
 
-/** `muster cluster evacuate`, `restore` and `balance`. */
+/** `muster cluster evacuate`, `restore`, `upgrade` and `balance`. */
 export function addMaintenanceCommands(cluster: Command): void {
   const load = () => import('../commands/cluster-maintenance.ts');
   addSharedFlags(cluster.command('evacuate <member>'))
@@ -16,6 +16,18 @@ export function addMaintenanceCommands(cluster: Command): void {
     .description('put a member back into service, and bring its instances home')
     .addOption(new Option('--action <mode>', 'leave those that moved where they are').choices(['skip']))
     .action(doesInCluster(async () => (await load()).restoreMember, longestMs));
+  cluster
+    .command('upgrade')
+    .description(
+      'update the packages of all hosts, one after the other: evacuate, update, reboot if needed, restore',
+    )
+    .option('--dry-run', 'only show the plan')
+    .addOption(new Option('--cancel', 'end an upgrade where it is').conflicts('dryRun'))
+    .option('-y, --yes', 'do not ask')
+    .addOption(noWaitOption())
+    .action(
+      doesInCluster(async () => (await import('../commands/cluster-upgrade.ts')).upgradeCluster, longestMs),
+    );
   cluster
     .command('balance')
     .description('show what the next round of rebalancing would move')

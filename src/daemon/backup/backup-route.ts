@@ -8,7 +8,7 @@ import { sendHead, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { createBackup } from '../../consensus/backup/write-backup.ts';
+import { createBackup, type Backup } from '../../consensus/backup/write-backup.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
 import { epochOf } from '../../membership/standing/standing-route.ts';
@@ -41,13 +41,14 @@ export function createBackupRoute(deps: BackupRouteDeps): ExtraRoute {
   };
 }
 
-async function sendBackup(deps: BackupRouteDeps, exchange: Exchange): Promise<void> {
-  const { store, authority, clusterId, memberName, version, featureLevel, clock, logger } = deps;
-  // Nothing that was acknowledged before the request may be missing, also on a member that is behind.
-  await store.readBarrier(exchange.signal);
+/** The store as it is now, with the authority. */
+export async function packStore(deps: Omit<BackupRouteDeps, 'logger'>, signal: AbortSignal): Promise<Backup> {
+  const { store, authority, clusterId, memberName, version, featureLevel, clock } = deps;
+  // Nothing that was acknowledged before may be missing, also on a member that is behind.
+  await store.readBarrier(signal);
   const { revision, entries } = store.range('');
   const nowMs = clock.now();
-  const { manifest, sizeBytes, chunks } = await createBackup({
+  return createBackup({
     manifest: {
       ...{ format: 'muster-backup/1', clusterId, epoch: epochOf(store), revision, featureLevel, version },
       ...{ createdAt: new Date(nowMs).toISOString(), member: memberName },
@@ -59,6 +60,10 @@ async function sendBackup(deps: BackupRouteDeps, exchange: Exchange): Promise<vo
     ]),
     nowMs,
   });
+}
+
+async function sendBackup(deps: BackupRouteDeps, exchange: Exchange): Promise<void> {
+  const { manifest, sizeBytes, chunks } = await packStore(deps, exchange.signal);
   const { files: _files, ...summary } = manifest;
   sendHead(exchange.response, 200, {
     ...commonHeaders(exchange),
@@ -66,7 +71,7 @@ async function sendBackup(deps: BackupRouteDeps, exchange: Exchange): Promise<vo
     'content-length': String(sizeBytes),
     [backupHeader]: JSON.stringify(summary),
   });
-  logger.info({ ...summary, sizeBytes, user: exchange.log.user }, 'a backup is taken');
+  deps.logger.info({ ...summary, sizeBytes, user: exchange.log.user }, 'a backup is taken');
   // HTTP/2 responses are streams as well; only their common type does not say so.
   await pipeline(Readable.from(chunks), exchange.response as ServerResponse);
 }

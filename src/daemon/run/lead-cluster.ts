@@ -24,6 +24,7 @@ import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
 import { leaderHeaders } from '../../runtime/leader-run.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
+import { runBackups } from '../backup/run-backups.ts';
 import type { MemberContext } from './member-context.ts';
 import { openClusters } from './open-clusters.ts';
 import { runTogether } from './run-together.ts';
@@ -95,6 +96,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       (until) =>
         keepAcme({ ...common, clusters: informers.clusters, memberName: config.name, dnsHook }, until),
       (until) => keepEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
+      (until) => runBackups({ ...deps, member: undefined }, until),
     ]);
   } finally {
     await clusterApi.close();

@@ -18,6 +18,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { runWhileLeading } from '../../runtime/leader-run.ts';
 import { createEventRecorder } from '../../runtime/record-event.ts';
+import { runBackups } from '../backup/run-backups.ts';
 import { applyOwnManifests } from './apply-own-manifests.ts';
 import { followSelf } from './follow-self.ts';
 import { leadCluster } from './lead-cluster.ts';
@@ -159,6 +160,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Readonly<Record<string
     manifests: underOwnName((until) =>
       applyOwnManifests(context, { clusterApi, events, revision: () => store.revision }, until),
     ),
+    backups: underOwnName((until) => runBackups({ ...lead, member: config.name }, until)),
     leader: (until) =>
       runWhileLeading(
         {

@@ -18,6 +18,7 @@ import { createRaftNodesRoute } from '../../membership/standing/raft-nodes-route
 import { createStandingRoutes } from '../../membership/standing/standing-route.ts';
 import { createTrustRoute } from '../../membership/trust/trust-route.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { formatCluster } from '../../subresources/format-cluster.ts';
 import { formatPools } from '../../subresources/format-pools.ts';
 import { formatReplicators } from '../../subresources/format-replicators.ts';
 import { formatUsage } from '../../subresources/format-usage.ts';
@@ -70,7 +71,8 @@ export async function serveApi(
     formatMetrics: async () =>
       formatUsage(memberName, await hostAgent.usage.readOwn()) +
       formatPools(memberName, hostAgent.listPools()) +
-      formatReplicators(viewStore(store).list(replicators), clock.now()),
+      formatReplicators(viewStore(store).list(replicators), clock.now()) +
+      (store.readStatistics().isLeading ? formatCluster(viewStore(store), clock.now()) : ''),
     extraRoutes: [
       createReachRoute(deps),
       createJoinRoute(deps),

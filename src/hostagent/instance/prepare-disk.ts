@@ -1,4 +1,5 @@
 import { beginsEmpty } from '../../api/adoption.ts';
+import { sayAwaitedBackup } from '../../api/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
@@ -21,7 +22,7 @@ import { judgeDisk } from './judge-disk.ts';
 import { volumeName } from './names.ts';
 import { findUpdate, shutDownForUpdate } from './follow-image.ts';
 import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
-import type { InstanceParts, Resolution } from './resolve-instance.ts';
+import type { Blocked, InstanceParts, Resolution } from './resolve-instance.ts';
 import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
 import { roomOf, rootSizeOf } from './root-size.ts';
 
@@ -104,12 +105,13 @@ export async function prepareDisk(
     };
     await remember(disk);
     if (known?.isMade === false && stored.spec.renamedFrom === undefined) {
-      deps.events.record(stored, 'Normal', 'Created', `made its root disk from ${sayOrigin(stored.spec)}`);
+      deps.events.record(stored, 'Normal', 'Created', `made its root disk from ${sayOrigin(stored)}`);
     }
     return { kind: 'ready', rootfs, disk };
   }
-  if (verdict === 'missing') return sayMissing(deps, stored, poolName);
-  const origin = await findOrigin(deps, stored, imageDigest, signal);
+  const origin = await (verdict === 'missing'
+    ? findReplacement(deps, stored, poolName)
+    : findOrigin(deps, stored, imageDigest, signal));
   if (origin.kind === 'blocked') return origin;
   await remember({ pool: poolName, imageDigest: origin.digest, isMade: false });
   const progress = disks.create(poolName, volume, origin.from, {
@@ -176,7 +178,8 @@ async function trySizing(
   }
 }
 
-function sayOrigin({ from, image }: Instance['spec']): string {
+function sayOrigin({ spec: { from, image }, status }: Instance): string {
+  if (status?.recovery !== undefined) return `backup ${status.recovery.backup}`;
   if (from !== undefined) return `${from.kind.toLowerCase()} ${from.name}`;
   return image === undefined ? 'nothing' : `image ${image}`;
 }
@@ -233,11 +236,29 @@ function diskOf(record: FoundRecord | undefined): DiskRecord | undefined {
   return record === 'unreadable' ? undefined : record?.disk;
 }
 
-function sayMissing({ events }: PrepareDiskDeps, stored: Instance, pool: string): PreparedDisk {
+/** Of a disk that is gone: only that of a backup, and only when somebody has said so. */
+async function findReplacement(
+  deps: PrepareDiskDeps,
+  stored: Instance,
+  pool: string,
+): Promise<Blocked | FoundOrigin> {
+  const { recovery, imageDigest } = stored.status ?? {};
+  if (recovery === undefined) return sayMissing(deps, stored, pool);
+  const image = await deps.disks.findImage(recovery.digest);
+  if (image === undefined) return { kind: 'blocked', ...sayAwaitedBackup(recovery.backup) };
+  // It is still of the image that it was made from: with another digest, one that follows its image would be rebuilt.
+  return {
+    kind: 'found',
+    from: { kind: 'image', digest: image.digest, image: image.file },
+    digest: imageDigest,
+  };
+}
+
+function sayMissing({ events }: PrepareDiskDeps, stored: Instance, pool: string): Blocked {
   const reason = 'RootDiskGone';
   const message =
     `its root disk was made here and is not in pool ${pool} now. None is made anew: it would be empty. ` +
-    'It goes on when the disk is back; if it is lost, delete the instance and make it again';
+    'It goes on when the disk is back; if it is lost, "muster backup restore" brings that of a backup, or delete the instance and make it again';
   if (findCondition(stored.status, 'Prepared')?.reason !== reason) {
     events.record(stored, 'Warning', reason, message);
   }

@@ -62,7 +62,8 @@ export async function tellStatus(
   status.state = report.state;
   writeRunStatus(status, facts);
   status.imageDigest = pass.disk?.imageDigest ?? status.imageDigest;
-  if (pass.disk !== undefined) Object.assign(status, sayCarriedOut(stored, pass.disk));
+  if (pass.disk !== undefined)
+    Object.assign(status, sayCarriedOut(stored, pass.disk), { recovery: undefined });
   if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))
     status.sharedPool = pass.disk.pool;
   say(draft, status, 'Prepared', facts.prepared, clock.now());

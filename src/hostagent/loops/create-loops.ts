@@ -27,6 +27,7 @@ import { queueOf, type LoopDeps } from './loop.ts';
 import { createNetworkLoop } from './network-loop.ts';
 import { createOvnLoop } from './ovn-loop.ts';
 import { createStandbyLoop } from './standby-loop.ts';
+import { createUpdateLoop } from './update-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId } from '../volume/volume-id.ts';
 import { createZoneLoop } from './zone-loop.ts';
@@ -60,7 +61,10 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     checkSmart: createSmartCheck(host.commands, clock),
     pools: informers.pools,
     defaultDirectory: places.pools,
-    ceph: { configFile: configFileOf(places.ceph), isReady: () => isCephReady(informers.cephClusters.get(cephName)) },
+    ceph: {
+      configFile: configFileOf(places.ceph),
+      isReady: () => isCephReady(informers.cephClusters.get(cephName)),
+    },
     hasImage: async (digest) => (await host.imageStore.find(digest)) !== undefined,
     isImageKnown: (digest) => informers.images.list().some(({ status }) => status?.digest === digest),
     onSevered(volume) {
@@ -132,6 +136,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     directories: createDirectoryLoop(deps, informers),
     bgp,
     zones: createZoneLoop(deps, informers),
+    update: createUpdateLoop(deps, informers),
     virtualAddress: {
       queue: queueOf(deps, 'virtual address', 1, reconcileVirtualAddress),
       keys: ownKeys(informers.clusters),

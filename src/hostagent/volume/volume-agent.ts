@@ -1,4 +1,5 @@
 import { beginsEmpty } from '../../api/adoption.ts';
+import { sayAwaitedBackup } from '../../api/backup.ts';
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { storageVolumes as resource } from '../../api/generated/resources.ts';
@@ -114,10 +115,11 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
       path,
       restored,
       diskBytes: diskBytesOf(stored.spec),
+      recovery: undefined,
     });
     return { recheckMs: resyncMs };
   }
-  if (wasMade) {
+  if (wasMade && stored.status?.recovery === undefined) {
     const message = `it was made here and is not in pool ${pool} now; none is made anew: it would be empty`;
     await tell(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: unreachableRecheckMs };
@@ -171,20 +173,22 @@ function recordSize({ events }: VolumeAgentDeps, stored: StorageVolume, reason: 
   events.record(stored, 'Normal', reason, `may hold ${size} in pool ${pool}`);
 }
 
-/** Nothing, the files of an image, or a snapshot of another volume. */
+/** Nothing, the files of an image or of a backup, or a snapshot of another volume. */
 async function findOrigin(
   deps: VolumeAgentDeps,
-  { metadata: { namespace = 'default' }, spec }: StorageVolume,
+  { metadata: { namespace = 'default' }, spec, status }: StorageVolume,
   signal: AbortSignal,
 ): Promise<DiskOrigin | Saying> {
+  if (status?.recovery !== undefined) {
+    const { backup, digest } = status.recovery;
+    return (await findFiles(deps, digest)) ?? { status: 'False', ...sayAwaitedBackup(backup) };
+  }
   if (spec.from === undefined || beginsEmpty(spec)) return { kind: 'nothing' };
   const { kind, name } = spec.from;
   if (kind === 'Image') {
     const digest = deps.images.get(formatKey({ namespace, name }))?.status?.digest;
-    const found = digest === undefined ? undefined : await deps.disks.findImage(digest);
-    if (found !== undefined)
-      return { kind: 'image', digest: found.digest, image: { ...found.file, isData: true } };
-    return { status: 'False', reason: 'ImageNotHere', message: `image ${name} is not on this member yet` };
+    const message = `image ${name} is not on this member yet`;
+    return (await findFiles(deps, digest)) ?? { status: 'False', reason: 'ImageNotHere', message };
   }
   const found = await findSnapshotOrigin(
     deps,
@@ -195,6 +199,14 @@ async function findOrigin(
   return 'reason' in found
     ? { status: 'False', ...found, isStalled: found.reason === 'SnapshotNotFound' }
     : found.from;
+}
+
+async function findFiles(
+  { disks }: VolumeAgentDeps,
+  digest: string | undefined,
+): Promise<DiskOrigin | undefined> {
+  const found = digest === undefined ? undefined : await disks.findImage(digest);
+  return found && { kind: 'image', digest: found.digest, image: { ...found.file, isData: true } };
 }
 
 async function remove(
@@ -228,7 +240,7 @@ async function tell(
   stored: StorageVolume,
   ready: Saying,
   signal: AbortSignal,
-  made?: Pick<NonNullable<StorageVolume['status']>, 'diskBytes' | 'path' | 'restored'>,
+  made?: Pick<NonNullable<StorageVolume['status']>, 'diskBytes' | 'path' | 'recovery' | 'restored'>,
 ): Promise<void> {
   const { clock, events } = deps;
   const draft = structuredClone(stored);

@@ -1,6 +1,7 @@
 import { isApiError } from '../../api/api-error.ts';
 import { configMaps } from '../../api/builtin.ts';
 import {
+  backupSchedules,
   cephClusters,
   cephDisks,
   clusters,
@@ -48,7 +49,8 @@ const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = 
   [snapshots, 'status.member'],
   [storageVolumes, 'spec.member', 'status.member', 'status.move.to', 'status.formerMembers.[]'],
   [placementGroups, 'status.memberCounts.[].member'],
-  [clusters, 'status.leader'],
+  [backupSchedules, 'spec.member'],
+  [clusters, 'status.leader', 'status.upgrade.member', 'status.upgrade.done.[]'],
 ];
 
 export interface RenamingDeps {

@@ -1,22 +1,10 @@
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
 import type { Transfer } from '../../api/generated/transfer.ts';
-import type { Schedule } from '../../api/schedule.ts';
 
 const minuteMs = 60_000;
-const yearMinutes = 367 * 24 * 60;
 // For the copying itself.
 const allowanceMs = 5 * minuteMs;
-
-/** The nearest minute that is due, after the given time or (`direction` -1) not after it; undefined when none is within a year. */
-export function findDueMs(isDue: Schedule, fromMs: number, direction: -1 | 1): number | undefined {
-  const startMs = Math.floor(fromMs / minuteMs) * minuteMs + (direction === 1 ? minuteMs : 0);
-  for (let minutes = 0; minutes < yearMinutes; minutes += 1) {
-    const atMs = startMs + direction * minutes * minuteMs;
-    if (isDue(atMs)) return atMs;
-  }
-  return undefined;
-}
 
 export interface RunReport {
   readonly lastRunStatus: NonNullable<ReplicatorStatus['lastRunStatus']>;

@@ -6,7 +6,8 @@ import { readPage, type Page } from './parse-page.ts';
 
 /** Pages that need other hosts than those of a test cluster, each with the test that runs it. */
 export const runElsewhere: Readonly<Record<string, string>> = {
-'docs/how-to/make-hosts.md': 'test/long/hosts-from-machines.test.ts',
+  'docs/how-to/upgrade.md': 'test/long/cluster-upgrade.test.ts',
+  'docs/how-to/make-hosts.md': 'test/long/hosts-from-machines.test.ts',
 };
 
 /** Records, reports, and what is made from the programs themselves. */

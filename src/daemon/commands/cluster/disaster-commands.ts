@@ -30,12 +30,16 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
       await recoverFromQuorumLoss(flags);
     });
   cluster
-    .command('restore <file>')
-    .description('bring the cluster of a backup up on this host, as its first member')
+    .command('restore <backup>')
+    .description(
+      'bring a cluster up on this host, as its first member: from a directory or bucket of backups, or a file of the store',
+    )
     .addOption(dataDirOption())
     .requiredOption('--name <name>', 'name of this member; that of a member of the backup takes its place')
     .requiredOption('--address <host:port>', 'where the others and clients reach this member')
     .option('--listen <host:port>', 'where to listen, when that differs from the address')
+    .option('--id <backup>', 'which of the backups there; by default the newest complete one')
+    .option('--key-file <file>', 'the key of an encrypted backup')
     .action(async (file: string, flags: RestoreFlags) => {
       const { restoreBackup } = await import('./restore.ts');
       await restoreBackup(file, flags);

@@ -1,10 +1,12 @@
-import { readFile, rename, rm } from 'node:fs/promises';
+import { readFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { openBackup, type BackupChoice } from '../../../backup/open-backup.ts';
+import { isBucket } from '../../../backup/shelf.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { createLogger } from '../../../base/logger.ts';
-import { findLevelProblem } from '../../../api/feature-level.ts';
-import { readBackup, type ReadBackup } from '../../../consensus/backup/read-backup.ts';
+import type { ReadBackup } from '../../../consensus/backup/read-backup.ts';
 import { makeSoleVoter } from '../../../consensus/engine/helper-command.ts';
 import type { Peer } from '../../../consensus/membership/membership.ts';
 import { createNodeId } from '../../../consensus/membership/peer-entry.ts';
@@ -26,48 +28,51 @@ import {
 } from '../../../membership/pki/keys.ts';
 import { findReleasePaths } from '../../run/paths.ts';
 import { tell } from '../../tell.ts';
-import { readFeatureLevels } from '../../feature-levels.ts';
+import { openStore } from '../../backup/open-store.ts';
 import { removeMember, writeMember } from '../../../membership/files/write-member.ts';
 import { prepareMember, type PrepareFlags } from '../prepare.ts';
 import { reviseMembers } from './revise-members.ts';
+import { reviseObjects } from './revise-objects.ts';
 
-export interface RestoreFlags extends PrepareFlags {
+export interface RestoreFlags extends BackupChoice, PrepareFlags {
   readonly name: string;
 }
 
 /** Brings the cluster of a backup up on one host, as a new epoch; the other hosts join it with tokens. */
-export async function restoreBackup(file: string, flags: RestoreFlags): Promise<void> {
+export async function restoreBackup(place: string, flags: RestoreFlags): Promise<void> {
   const problem = findNameProblem(flags.name);
   if (problem !== undefined) throw new OperatorError(problem);
-  const backup = await readBackupFile(file);
+  const { store, id } = await readStore(place, flags);
   await prepareMember(flags, { mayHoldInstances: true }, async (dataDir) => {
     try {
-      await restore(dataDir, backup, flags);
+      await restore(dataDir, store, flags);
     } catch (error) {
       await removeMember(dataDir);
       await rm(dataDir.database, { recursive: true, force: true });
       throw error;
     }
   });
+  if (id === undefined) return;
+  const key = flags.keyFile === undefined ? '' : ` --key-file ${flags.keyFile}`;
+  tell(`after that, "muster backup restore ${place} --id ${id}${key}" brings the disks back`);
 }
 
-async function readBackupFile(file: string): Promise<ReadBackup> {
-  let archive: Buffer;
+async function readStore(place: string, flags: RestoreFlags): Promise<{ store: ReadBackup; id?: string }> {
+  const { archive, id } = await readArchive(place, flags).catch((cause: unknown) => {
+    throw new OperatorError(`cannot read ${place}`, { cause });
+  });
   try {
-    archive = await readFile(file);
+    return { store: openStore(archive), ...(id === undefined ? {} : { id }) };
   } catch (error) {
-    throw new OperatorError(`cannot read ${file}`, { cause: error });
+    throw new OperatorError(`the file ${place} cannot be restored: ${describeError(error)}`);
   }
-  try {
-    const backup = readBackup(archive);
-    const { version, featureLevel } = backup.manifest;
-    const problem = findLevelProblem(readFeatureLevels(), featureLevel);
-    if (problem !== undefined)
-      throw new Error(`it was written by Muster ${version}, and this release ${problem}`);
-    return backup;
-  } catch (error) {
-    throw new OperatorError(`the file ${file} cannot be restored: ${describeError(error)}`);
-  }
+}
+
+async function readArchive(place: string, flags: RestoreFlags): Promise<{ archive: Buffer; id?: string }> {
+  if (!isBucket(place) && (await stat(place)).isFile()) return { archive: await readFile(place) };
+  const { signal } = new AbortController(); // what stands still ends by itself
+  const { folder, label, index } = await openBackup(place, flags, { environment: process.env, tell }, signal);
+  return { archive: await buffer(folder.read(index.store, signal)), id: label.id };
 }
 
 async function restore(
@@ -100,7 +105,7 @@ async function restore(
     const range = (prefix: string) => entries.filter(({ key }) => key.startsWith(prefix));
     const stored = { get: find, range };
     const plan = planEpoch(stored, { reason: 'restored', peers: [self], nowMs });
-    await beginAnew([...plan.operations, ...reviseMembers(entries, self)]);
+    await beginAnew([...plan.operations, ...reviseMembers(entries, self, nowMs), ...reviseObjects(entries)]);
     return plan.epoch;
   });
   await makeSoleVoter({ helperPath, directory: draft, id });

@@ -1,5 +1,7 @@
+import { setCondition } from '../../../api/conditions.ts';
 import { members } from '../../../api/generated/resources.ts';
 import type { Member } from '../../../api/generated/member.ts';
+import { formatTimestamp } from '../../../api/timestamp.ts';
 import type { Peer } from '../../../consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
 
@@ -9,12 +11,16 @@ const prefix = `/registry/${members.apiVersion.split('/')[0] ?? ''}/${members.pl
  * The Members of a backup as they are after it is restored: nobody is in the database but `self`, which may have
  * another address than the member whose name it takes. The others are offline until a host joins under their name.
  */
-export function reviseMembers(entries: readonly StoredEntry[], self: Peer): readonly WriteOperation[] {
+export function reviseMembers(
+  entries: readonly StoredEntry[],
+  self: Peer,
+  nowMs: number,
+): readonly WriteOperation[] {
   return entries
     .filter(({ key }) => key.startsWith(prefix))
     .map(({ key, value }): WriteOperation => {
       const member = JSON.parse(Buffer.from(value).toString()) as Member; // validated when it was stored
-      const revised = member.metadata.name === self.name ? takeOver(member, self) : strike(member);
+      const revised = member.metadata.name === self.name ? takeOver(member, self) : strike(member, nowMs);
       return { kind: 'put', key, value: Buffer.from(JSON.stringify(revised)) };
     });
 }
@@ -23,8 +29,11 @@ function takeOver(member: Member, { address }: Peer): Member {
   return { ...member, spec: { ...member.spec, address } };
 }
 
-function strike(member: Member): Member {
+/** No controller looks whether a member without a host is online. Nor has it failed: nothing is healed, and no host switched off. */
+function strike(member: Member, nowMs: number): Member {
   const { id: _id, databaseRole: _role, publicKeySha256: _key, ...status } = member.status ?? {};
   const message = 'Not back since the cluster was restored from a backup';
-  return { ...member, status: { ...status, state: 'Offline', message, roles: [] } };
+  setCondition(status, { type: 'Online', status: 'False', reason: 'NoHeartbeat', message }, nowMs);
+  const shutDownAt = formatTimestamp(nowMs);
+  return { ...member, status: { ...status, state: 'Offline', message, roles: [], shutDownAt } };
 }

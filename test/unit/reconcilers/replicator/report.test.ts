@@ -1,13 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Replicator, ReplicatorStatus } from '../../../../src/api/generated/replicator.ts';
 import type { Transfer, TransferStatus } from '../../../../src/api/generated/transfer.ts';
-import { parseSchedule } from '../../../../src/api/schedule.ts';
-import {
-  findDueMs,
-  findOldestCopy,
-  judgeLag,
-  reportRun,
-} from '../../../../src/reconcilers/replicator/report.ts';
+import { findDueMs, parseSchedule } from '../../../../src/api/schedule.ts';
+import { findOldestCopy, judgeLag, reportRun } from '../../../../src/reconcilers/replicator/report.ts';
 import { buildCondition } from '../../../support/build-objects.ts';
 
 const at = (time: string): string => `2026-01-02T${time}:00Z`;

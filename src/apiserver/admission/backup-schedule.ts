@@ -1,0 +1,27 @@
+import { backupPath } from '../../api/backup.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import { backupSchedules } from '../../api/generated/resources.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
+import { checkRight } from '../authz/authorizer.ts';
+import { storagePrefix } from '../registry/storage-key.ts';
+import { fieldCause, invalidObject } from '../schema/field-cause.ts';
+import type { AdmissionRule } from './admission-rule.ts';
+
+const prefix = storagePrefix(musterGroup, backupSchedules.plural);
+
+/** Who says where backups go gets every Secret and the key of the authority: no right on the kind alone gives that. */
+export const admitBackupSchedule: AdmissionRule = ({ kind, place, object, user }, { authorizer }) => {
+  if (kind.prefix !== prefix || object === undefined) return undefined;
+  checkRight(authorizer, user, { verb: 'get', path: backupPath });
+  const { schedule = '' } = (object as unknown as BackupSchedule).spec; // validated before admission
+  try {
+    parseSchedule(schedule, '');
+  } catch (error) {
+    if (!(error instanceof ScheduleError)) throw error;
+    throw invalidObject(kind.served, place.name, [
+      fieldCause.invalid('spec.schedule', schedule, error.message),
+    ]);
+  }
+  return undefined;
+};

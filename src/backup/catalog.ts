@@ -1,0 +1,62 @@
+import { randomBytes } from 'node:crypto';
+import { formatTimestamp } from '../api/timestamp.ts';
+import { compareText } from '../base/compare-text.ts';
+import { BackupFolder } from './backup-folder.ts';
+import type { BackupLabel } from './backup-index.ts';
+import type { Shelf } from './shelf.ts';
+
+const idPattern = /^[a-z][a-z\d-]*-\d{8}-\d{6}-[\da-f]{6}$/;
+
+/** Two clusters may write to one place, under one name and in the same second. */
+export function nameBackup(schedule: string, nowMs: number): string {
+  const stamp = formatTimestamp(nowMs).replaceAll(/[-:Z]/g, '').replace('T', '-');
+  return `${schedule}-${stamp}-${randomBytes(3).toString('hex')}`;
+}
+
+/** Newest first. */
+export async function listBackups(shelf: Shelf, signal: AbortSignal): Promise<readonly BackupLabel[]> {
+  const labels: BackupLabel[] = [];
+  for (const id of await shelf.listFolders(signal)) {
+    const label = idPattern.test(id) ? await new BackupFolder(shelf, id).readLabel(signal) : undefined;
+    if (label !== undefined) labels.push(label);
+  }
+  return labels.toSorted((a, b) => compareText(b.startedAt, a.startedAt));
+}
+
+/** Of those of one place, newest first: the one that is named, else the newest complete one, else the newest. */
+export function chooseBackup(labels: readonly BackupLabel[], id: string | undefined): BackupLabel {
+  const usable = labels.filter((one) => one.state !== 'Unfinished' && (id ?? one.id) === one.id);
+  const chosen = usable.find(({ state }) => state === 'Complete') ?? usable[0];
+  const advice = '"muster backup list PLACE" shows what is there';
+  if (chosen === undefined)
+    throw new Error(`there is no finished backup${id === undefined ? '' : ` ${id}`}; ${advice}`);
+  if (usable.some(({ clusterId }) => clusterId !== chosen.clusterId))
+    throw new Error(`there are backups of several clusters, so name one with --id; ${advice}`);
+  return chosen;
+}
+
+/**
+ * What may go once `current` is finished, of all in a place, newest first. Partial backups never push out a complete one, and
+ * the current one stays whatever the clock has done.
+ */
+export function listExpired(
+  labels: readonly BackupLabel[],
+  current: BackupLabel,
+  keep: number,
+): readonly BackupLabel[] {
+  const all = [current, ...listSiblings(labels, current)];
+  const newer = { Complete: 0, Partial: 0, Unfinished: 0 };
+  return all.filter(({ state }) => {
+    const isExpired = state === 'Unfinished' || newer[state] >= keep || newer.Complete >= keep;
+    newer[state] += 1;
+    return isExpired;
+  });
+}
+
+/** The others that the same schedule of the same cluster has made: nothing else is ever removed. */
+export function listSiblings(labels: readonly BackupLabel[], own: BackupLabel): readonly BackupLabel[] {
+  return labels.filter(
+    ({ id, clusterId, schedule }) =>
+      id !== own.id && clusterId === own.clusterId && schedule === own.schedule,
+  );
+}

@@ -1,0 +1,36 @@
+import type { Chunks } from './shelf.ts';
+
+/** An identity of age, so that `age --decrypt` reads a backup where there is no Muster. */
+export interface BackupKey {
+  encrypt(chunks: Chunks): Promise<Chunks>;
+  decrypt(chunks: Chunks): Promise<Chunks>;
+}
+
+const load = () => import('age-encryption');
+
+/** As `age-keygen` writes it. */
+export async function createKeyText(): Promise<string> {
+  return `${await (await load()).generateX25519Identity()}\n`;
+}
+
+/** `what` completes "… holds no key". */
+export async function parseKey(text: string, what: string): Promise<BackupKey> {
+  const { Decrypter, Encrypter, identityToRecipient } = await load();
+  const identity = /^AGE-SECRET-KEY-\S+/m.exec(text)?.[0] ?? '';
+  // Without its cause: the library repeats what it cannot read.
+  const recipient = await identityToRecipient(identity).catch(() => {
+    throw new Error(`${what} holds no key: a line AGE-SECRET-KEY-1… is wanted, as age-keygen writes it`);
+  });
+  return {
+    encrypt(chunks) {
+      const encrypter = new Encrypter();
+      encrypter.addRecipient(recipient);
+      return encrypter.encrypt(ReadableStream.from(chunks));
+    },
+    decrypt(chunks) {
+      const decrypter = new Decrypter();
+      decrypter.addIdentity(identity);
+      return decrypter.decrypt(ReadableStream.from(chunks));
+    },
+  };
+}

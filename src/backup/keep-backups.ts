@@ -1,0 +1,155 @@
+import { isApiError } from '../api/api-error.ts';
+import { keptBackups } from '../api/backup.ts';
+import { secrets } from '../api/builtin.ts';
+import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
+import { backupSchedules as resource } from '../api/generated/resources.ts';
+import { systemNamespace } from '../api/names.ts';
+import { decodeSecretText } from '../api/secret-text.ts';
+import { describeError } from '../base/describe-error.ts';
+import type { Logger } from '../base/logger.ts';
+import { briefLine } from '../base/plain-line.ts';
+import type { Random } from '../runtime/backoff.ts';
+import { commit } from '../runtime/commit.ts';
+import { createInformer } from '../runtime/create-informer.ts';
+import { ownKeys } from '../runtime/key-stream.ts';
+import type { EventRecorder } from '../runtime/record-event.ts';
+import { isOtherSpec } from '../runtime/what-changed.ts';
+import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
+import { labelFormat } from './backup-index.ts';
+import { nameBackup } from './catalog.ts';
+import { parseKey } from './encryption.ts';
+import { openShelf } from './open-shelf.ts';
+import { planSchedule, reportRun } from './plan-schedule.ts';
+import { removeExpired, takeBackup, type TakenBackup, type TakingDeps } from './take-backup.ts';
+import { whileMoving } from './while-moving.ts';
+
+export interface BackupDeps extends TakingDeps {
+  /** The `spec.member` of the schedules that are carried out here: the leader has those without one. */
+  readonly member: string | undefined;
+  readonly clusterId: string;
+  readonly events: Pick<EventRecorder, 'record'>;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+type Running = NonNullable<BackupScheduleStatus['running']>;
+
+const fieldManager = 'muster-backup';
+const longestRunMs = 7 * 24 * 3_600_000;
+// The clock of the host may be set meanwhile.
+const longestRestMs = 10 * 60_000;
+const reportTries = 10;
+const reportAgainMs = 3_000;
+
+/** Writes the backups that are due, until the signal aborts. */
+export async function keepBackups(deps: BackupDeps, signal: AbortSignal): Promise<void> {
+  const { clusterApi, clock, random, logger } = deps;
+  const informer = createInformer(resource, { clusterApi, clock, random, logger });
+  const queue = createWorkQueue({
+    ...{ name: resource.plural, workers: 4, deadlineMs: longestRunMs, clock, random, logger },
+    handle: (name, until) => reconcile(deps, name, until),
+  });
+  informer.start(signal);
+  ownKeys(informer, isOtherSpec).feed(queue, signal);
+  await queue.run(signal);
+}
+
+async function reconcile(
+  deps: BackupDeps,
+  name: string,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { clusterApi, clock } = deps;
+  // Not from the cache: a run must not begin twice.
+  const stored = await clusterApi.get(resource, { name }, signal);
+  if (stored === undefined || stored.spec.member !== deps.member) return undefined;
+  const status = planSchedule(stored, nameBackup(name, clock.now()), clock.now());
+  await commit(clusterApi, { resource, stored, draft: { ...stored, status }, fieldManager }, signal);
+  const { running, nextRunAt } = status;
+  if (running === undefined)
+    return nextRunAt === undefined
+      ? undefined
+      : { recheckMs: Math.min(Date.parse(nextRunAt) - clock.now(), longestRestMs) };
+  const outcome = await run(deps, stored, running, signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    return { failure: briefLine(describeError(error), 1_000) };
+  });
+  await report(deps, name, (current) => reportRun(current, running, outcome, clock.now()), running, signal);
+  return { recheckMs: 0 };
+}
+
+async function run(
+  deps: BackupDeps,
+  stored: BackupSchedule,
+  running: Running,
+  signal: AbortSignal,
+): Promise<TakenBackup> {
+  const { clusterId, clock, events } = deps;
+  const { to, region, credentialsSecretName = '', keySecretName, keep = keptBackups } = stored.spec;
+  const shelf = await openShelf(to, async () => ({
+    accessKeyId: await readSecret(deps, credentialsSecretName, 'accessKeyId', signal),
+    secretAccessKey: await readSecret(deps, credentialsSecretName, 'secretAccessKey', signal),
+    region,
+  }));
+  const key =
+    keySecretName === undefined
+      ? undefined
+      : await parseKey(await readSecret(deps, keySecretName, 'key', signal), `Secret ${keySecretName}`);
+  const { name } = stored.metadata;
+  const label = {
+    ...({ format: labelFormat, id: running.id, clusterId, schedule: name, state: 'Unfinished' } as const),
+    // To the millisecond: it is what backups are put in order by.
+    ...{ startedAt: new Date(clock.now()).toISOString(), isEncrypted: key !== undefined },
+  };
+  const tell = (message: string): Promise<void> =>
+    report(deps, name, ({ status }) => ({ ...status, running: { ...running, message } }), running, signal);
+  const taken = await takeBackup(deps, { shelf, key, label, tell }, signal);
+  await whileMoving(clock, (_, until) => removeExpired(shelf, taken.label, keep, until), signal).catch(
+    (error: unknown) =>
+      events.record(stored, 'Warning', 'RemovalFailed', `older backups stay: ${describeError(error)}`),
+  );
+  return taken;
+}
+
+/** Patiently: hours of work are not to be lost to an election. Throws once the run is not this schedule's any more. */
+async function report(
+  { clusterApi, clock, events }: BackupDeps,
+  name: string,
+  change: (current: BackupSchedule) => BackupScheduleStatus,
+  { id }: Running,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      const stored = await clusterApi.get(resource, { name }, signal);
+      if (stored?.status?.running?.id !== id)
+        throw new Error(`schedule ${name} was deleted, or given to another member`);
+      const status = change(stored);
+      await commit(clusterApi, { resource, stored, draft: { ...stored, status }, fieldManager }, signal);
+      if (status.lastRun?.id !== id) return;
+      const { state, message } = status.lastRun;
+      events.record(
+        stored,
+        state === 'Complete' ? 'Normal' : 'Warning',
+        `Backup${state}`,
+        `${id}: ${message}`,
+      );
+      return;
+    } catch (error) {
+      if (!isApiError(error) || tries === reportTries) throw error;
+      await clock.sleep(reportAgainMs, signal);
+    }
+  }
+}
+
+async function readSecret(
+  { clusterApi }: BackupDeps,
+  name: string,
+  key: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal);
+  const text = decodeSecretText(secret?.data?.[key]).trim();
+  if (text === '') throw new Error(`there is no Secret ${name} in ${systemNamespace} with the key "${key}"`);
+  return text;
+}

@@ -1,0 +1,45 @@
+import type { Image } from '../api/generated/image.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { backupLabel } from '../api/backup.ts';
+import { defaultNamespace } from '../api/names.ts';
+import { keyBeside, keyOf } from '../api/resource.ts';
+import type { BackupItem, Subject } from './backup-index.ts';
+
+export type Wanted = Pick<BackupItem, 'type'> & Subject;
+
+interface Objects {
+  readonly instances: readonly Instance[];
+  readonly volumes: readonly StorageVolume[];
+  readonly images: readonly Image[];
+}
+
+/**
+ * What a backup has to hold besides the store. Also what is being deleted, which may be in use for long. An image of a remote
+ * is left to that while nothing refers to it: remotes drop their old versions.
+ */
+export function listWanted({ instances, volumes, images }: Objects): readonly Wanted[] {
+  const used = new Set(instances.map((one) => keyBeside(one, one.spec.image ?? '')));
+  const isNowhereElse = (image: Image): boolean =>
+    (image.spec.source.remote ?? image.spec.source.url) === undefined || used.has(keyOf(image));
+  return [
+    ...instances
+      .filter(({ status }) => status?.imageDigest !== undefined)
+      .map((one) => ({ ...describe('Instance', one), type: one.spec.type })),
+    ...volumes
+      .filter(({ status }) => status?.path !== undefined)
+      .map((one) => describe('StorageVolume', one)),
+    ...images
+      .filter(
+        ({ metadata, status }) =>
+          status?.digest !== undefined && metadata.labels?.[backupLabel] === undefined,
+      )
+      .filter(isNowhereElse)
+      .map((one) => ({ ...describe('Image', one), type: one.spec.type })),
+  ];
+}
+
+function describe(kind: Subject['kind'], { metadata }: Image | Instance | StorageVolume): Subject {
+  const { namespace = defaultNamespace, name, uid = '' } = metadata;
+  return { kind, namespace, name, uid };
+}

@@ -1,0 +1,44 @@
+import { readFile } from 'node:fs/promises';
+import { BackupFolder } from './backup-folder.ts';
+import { listMissing, type BackupIndex, type BackupLabel } from './backup-index.ts';
+import { chooseBackup, listBackups } from './catalog.ts';
+import { parseKey } from './encryption.ts';
+import { openShelf, readBucketAccess } from './open-shelf.ts';
+
+/** Flags of the commands that read a backup. */
+export interface BackupChoice {
+  readonly id?: string;
+  readonly keyFile?: string;
+}
+
+export interface OpenedBackup {
+  readonly label: BackupLabel;
+  readonly index: BackupIndex;
+  readonly folder: BackupFolder;
+}
+
+/** For a person at a terminal, and without a cluster. Tells which one it is, and what that lacks. */
+export async function openBackup(
+  place: string,
+  { id, keyFile }: BackupChoice,
+  { environment, tell }: { readonly environment: NodeJS.ProcessEnv; readonly tell: (line: string) => void },
+  signal: AbortSignal,
+): Promise<OpenedBackup> {
+  const shelf = await openShelf(place, () => readBucketAccess(environment));
+  const labels = await listBackups(shelf, signal);
+  const label = chooseBackup(labels, id);
+  if (label.isEncrypted && keyFile === undefined)
+    throw new Error(`${label.id} is encrypted: pass --key-file`);
+  // Whoever can write to the place could put one of their own there.
+  if (!label.isEncrypted && keyFile !== undefined)
+    throw new Error(`${label.id} is not encrypted; if that is as you expect it, leave out --key-file`);
+  const key = keyFile === undefined ? undefined : await parseKey(await readFile(keyFile, 'utf8'), keyFile);
+  const folder = new BackupFolder(shelf, label.id, key);
+  const index = await folder.readIndex(signal);
+  tell(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
+  for (const line of listMissing(index)) tell(`it lacks ${line}`);
+  const newest = labels.find(({ state }) => state !== 'Unfinished');
+  if (id === undefined && newest !== label)
+    tell(`${newest?.id ?? ''} is newer, but partial; --id takes that one`);
+  return { label, index, folder };
+}

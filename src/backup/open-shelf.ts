@@ -1,0 +1,23 @@
+import { openDirectoryShelf } from './directory-shelf.ts';
+import { isBucket, type BucketAccess, type Shelf } from './shelf.ts';
+
+/** A directory, or a bucket, for which alone the access is asked for. */
+export async function openShelf(
+  place: string,
+  readAccess: () => BucketAccess | Promise<BucketAccess>,
+): Promise<Shelf> {
+  if (!isBucket(place)) return openDirectoryShelf(place);
+  return (await import('./s3-shelf.ts')).openS3Shelf(place, await readAccess());
+}
+
+/** By the names that all tools for S3 use: keys do not belong on a command line. */
+export function readBucketAccess(environment: NodeJS.ProcessEnv): BucketAccess {
+  const {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_REGION: region,
+  } = environment;
+  if (!accessKeyId || !secretAccessKey)
+    throw new Error('a bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment');
+  return { accessKeyId, secretAccessKey, region: region || undefined };
+}

@@ -1,0 +1,100 @@
+import type { Saying } from '../api/conditions.ts';
+import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
+import { sayBytes } from '../api/quantity.ts';
+import { readyCondition, reportCondition } from '../api/report-condition.ts';
+import { findDueMs, parseSchedule } from '../api/schedule.ts';
+import { formatTimestamp } from '../api/timestamp.ts';
+import { listMissing } from './backup-index.ts';
+import type { TakenBackup } from './take-backup.ts';
+
+type Running = NonNullable<BackupScheduleStatus['running']>;
+
+const mostNamed = 20;
+
+/**
+ * The status of a schedule for which no backup is being written here. It has `running`, under the name `id`, if one is to begin.
+ * Times that were missed are made up for by one run.
+ */
+export function planSchedule(stored: BackupSchedule, id: string, nowMs: number): BackupScheduleStatus {
+  const { spec } = stored;
+  const { running, ...status } = structuredClone(stored.status ?? {});
+  // Only once: it may be the backup that ends its member.
+  const isRepeated = running !== undefined && status.lastRun?.state !== 'Interrupted';
+  if (running !== undefined)
+    status.lastRun = endRun(running, 'Interrupted', 'its member stopped, or another took over', nowMs);
+  const isDue = spec.suspend !== true && (isRepeated || Date.parse(status.nextRunAt ?? '') <= nowMs);
+  if (!isDue && (spec.run ?? status.request) === status.request) return complete(stored, status, nowMs);
+  const begun = { id, startedAt: formatTimestamp(nowMs), message: 'the store' };
+  return complete(stored, { ...status, request: spec.run, running: begun }, nowMs);
+}
+
+/** The status after a run: with its backup, or with why there is none. */
+export function reportRun(
+  stored: BackupSchedule,
+  running: Running,
+  outcome: TakenBackup | { readonly failure: string },
+  nowMs: number,
+): BackupScheduleStatus {
+  const { running: _ended, ...status } = structuredClone(stored.status ?? {});
+  if ('failure' in outcome) {
+    status.lastRun = endRun(running, 'Failed', outcome.failure, nowMs);
+    return complete(stored, status, nowMs);
+  }
+  const {
+    label: { sizeBytes = 0 },
+    index,
+  } = outcome;
+  const missing = listMissing(index);
+  const held = `the store and ${index.items.length} disks and images, ${sayBytes(sizeBytes)}, read back and checked`;
+  if (missing.length === 0) {
+    status.lastRun = endRun(running, 'Complete', held, nowMs);
+    status.lastComplete = {
+      id: running.id,
+      startedAt: running.startedAt,
+      verifiedAt: formatTimestamp(nowMs),
+      sizeBytes,
+    };
+  } else {
+    const message = `it lacks ${missing.length}, first ${missing[0] ?? ''}; it has ${held}`;
+    status.lastRun = { ...endRun(running, 'Partial', message, nowMs), missing: missing.slice(0, mostNamed) };
+  }
+  return complete(stored, status, nowMs);
+}
+
+type LastRun = NonNullable<BackupScheduleStatus['lastRun']>;
+
+function endRun(
+  { id, startedAt }: Running,
+  state: LastRun['state'],
+  message: string,
+  nowMs: number,
+): LastRun {
+  return { id, state, startedAt, endedAt: formatTimestamp(nowMs), message };
+}
+
+/** With all that follows from the runs. */
+function complete(
+  { metadata, spec }: BackupSchedule,
+  status: BackupScheduleStatus,
+  nowMs: number,
+): BackupScheduleStatus {
+  const { schedule = '', suspend = false } = spec;
+  const isDue = parseSchedule(schedule, metadata.uid ?? '');
+  const after = (ms: number | undefined) =>
+    ms === undefined || schedule === '' ? undefined : findDueMs(isDue, ms, 1);
+  const format = (ms: number | undefined) => (ms === undefined ? undefined : formatTimestamp(ms));
+  status.nextRunAt = suspend ? undefined : format(after(nowMs));
+  // Also of one that is suspended: its backups grow old all the same.
+  status.overdueAt = format(
+    after(after(Date.parse(status.lastComplete?.verifiedAt ?? metadata.creationTimestamp ?? ''))),
+  );
+  reportCondition(metadata, status, readyCondition, sayReady(status), nowMs);
+  return status;
+}
+
+function sayReady({ lastRun }: BackupScheduleStatus): Saying {
+  if (lastRun === undefined)
+    return { status: 'True', reason: 'Pending', message: 'it has made no backup yet' };
+  const { id, state, message } = lastRun;
+  return { status: state === 'Complete' ? 'True' : 'False', reason: state, message: `${id}: ${message}` };
+}

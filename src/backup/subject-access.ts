@@ -1,0 +1,25 @@
+import type { InstanceStatus } from '../api/generated/instance.ts';
+import { images, instances, storageVolumes } from '../api/generated/resources.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import type { Resource } from '../api/resource.ts';
+import type { ClusterReader } from '../runtime/cluster-api.ts';
+import type { Subject } from './backup-index.ts';
+
+/** What instances and volumes have in common; an image has the conditions alone. */
+export interface SubjectObject extends KubernetesObject {
+  readonly status?: Pick<InstanceStatus, 'conditions' | 'member' | 'recovery'> | undefined;
+}
+
+export const subjectResources: Readonly<Record<Subject['kind'], Resource<SubjectObject>>> = {
+  Image: images,
+  Instance: instances,
+  StorageVolume: storageVolumes,
+};
+
+export function getSubject(
+  clusterApi: Pick<ClusterReader, 'get'>,
+  { kind, namespace, name }: Omit<Subject, 'uid'>,
+  signal: AbortSignal,
+): Promise<SubjectObject | undefined> {
+  return clusterApi.get(subjectResources[kind], { namespace, name }, signal);
+}

@@ -1,0 +1,154 @@
+import { buffer } from 'node:stream/consumers';
+import { backupLabel } from '../api/backup.ts';
+import { images, instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
+import { describeError } from '../base/describe-error.ts';
+import { briefLine } from '../base/plain-line.ts';
+import { BackupFolder, nameDiskFile, storeFile } from './backup-folder.ts';
+import { nameSubject, type BackupIndex, type BackupItem, type BackupLabel } from './backup-index.ts';
+import { listBackups, listExpired, listSiblings } from './catalog.ts';
+import type { BackupKey } from './encryption.ts';
+import { listWanted, type Wanted } from './list-wanted.ts';
+import { openImage, openSnapshot, takeSnapshot, type Content, type ContentDeps } from './open-content.ts';
+import type { Chunks, Shelf } from './shelf.ts';
+import { getSubject } from './subject-access.ts';
+import { whileMoving } from './while-moving.ts';
+
+export interface TakingDeps extends ContentDeps {
+  readonly packStore: (signal: AbortSignal) => Promise<Chunks>;
+  /** Does with it what a restore does, aside; throws what that would. */
+  readonly tryStore: (archive: Buffer) => Promise<void>;
+}
+
+export interface BackupOrder {
+  readonly shelf: Shelf;
+  readonly key: BackupKey | undefined;
+  /** Of the unfinished backup. */
+  readonly label: BackupLabel;
+  /** Throws when the backup is not wanted any more. */
+  readonly tell: (message: string) => Promise<void>;
+}
+
+export interface TakenBackup {
+  readonly label: BackupLabel;
+  readonly index: BackupIndex;
+}
+
+/** Writes one backup and reads all of it back. Only without the store is there none: whatever else fails is named in it. */
+export async function takeBackup(
+  deps: TakingDeps,
+  order: BackupOrder,
+  signal: AbortSignal,
+): Promise<TakenBackup> {
+  const { shelf, key, label, tell } = order;
+  const folder = new BackupFolder(shelf, label.id, key);
+  const inTime = <T>(work: (until: AbortSignal) => Promise<T>) =>
+    whileMoving(deps.clock, (_, until) => work(until), signal);
+  await inTime(async (until) => {
+    const leftovers = listSiblings(await listBackups(shelf, until), label).filter(
+      ({ state }) => state === 'Unfinished',
+    );
+    for (const one of leftovers) await new BackupFolder(shelf, one.id).remove(one, until);
+    await folder.writeLabel(label, until);
+  });
+  // First: every disk that it knows of is then in the list below, and it knows of none of our snapshots.
+  const store = await inTime(async (until) => {
+    const written = await folder.write(storeFile, await deps.packStore(until), until);
+    await deps.tryStore(await buffer(folder.read(written, until)));
+    return written;
+  });
+  const wanted = await findWanted(deps, signal);
+  const items: BackupItem[] = [];
+  const missing: BackupIndex['missing'][number][] = [];
+  for (const [at, one] of wanted.entries()) {
+    await tell(`${at + 1} of ${wanted.length}: ${nameSubject(one)}`);
+    try {
+      items.push(await save(deps, folder, { ...one, schedule: label.schedule }, signal));
+    } catch (error) {
+      signal.throwIfAborted();
+      if (await isStillThere(deps, one, signal))
+        missing.push({ ...one, reason: briefLine(describeError(error), 500) });
+    }
+    // What cannot be deleted now goes with the next disk, or expires.
+    await removeSnapshots(deps, label.schedule, signal).catch(() => undefined);
+  }
+  const index = { store, items, missing };
+  const sizeBytes = items.reduce((sum, item) => sum + item.sizeBytes, store.sizeBytes);
+  const finished = { ...label, state: missing.length === 0 ? 'Complete' : 'Partial', sizeBytes } as const;
+  await tell('finishing');
+  await inTime(async (until) => {
+    await folder.writeIndex(index, until);
+    await folder.writeLabel(finished, until);
+  });
+  return { label: finished, index };
+}
+
+/** Removes the backups that `current` makes too many. */
+export async function removeExpired(
+  shelf: Shelf,
+  current: BackupLabel,
+  keep: number,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const one of listExpired(await listBackups(shelf, signal), current, keep))
+    await new BackupFolder(shelf, one.id).remove(one, signal);
+}
+
+async function findWanted({ clusterApi }: TakingDeps, signal: AbortSignal): Promise<readonly Wanted[]> {
+  return listWanted({
+    instances: (await clusterApi.list(instances, {}, signal)).items,
+    volumes: (await clusterApi.list(storageVolumes, {}, signal)).items,
+    images: (await clusterApi.list(images, {}, signal)).items,
+  });
+}
+
+async function save(
+  deps: TakingDeps,
+  folder: BackupFolder,
+  { schedule, ...wanted }: Wanted & { readonly schedule: string },
+  signal: AbortSignal,
+): Promise<BackupItem> {
+  const { kind, namespace, name, uid } = wanted;
+  const snapshot =
+    kind === 'Image' ? undefined : await takeSnapshot(deps, { kind, namespace, name }, schedule, signal);
+  const open = (until: AbortSignal): Promise<Content> =>
+    snapshot === undefined ? openImage(deps, wanted, until) : openSnapshot(deps, snapshot, until);
+  return whileMoving(
+    deps.clock,
+    async (moved, until) => {
+      const { chunks, metadataBytes } = await open(until);
+      const stored = await folder.write(nameDiskFile(uid), watched(chunks, moved), until);
+      await folder.check(stored, until, moved);
+      return { ...wanted, ...stored, metadataBytes };
+    },
+    signal,
+  );
+}
+
+async function* watched(chunks: Chunks, moved: () => void): Chunks {
+  for await (const chunk of chunks) {
+    moved();
+    yield chunk;
+  }
+}
+
+/** What has been deleted since the backup began is not missed. */
+async function isStillThere(
+  { clusterApi }: TakingDeps,
+  wanted: Wanted,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return getSubject(clusterApi, wanted, signal).then(
+    (found) => found?.metadata.uid === wanted.uid,
+    () => true,
+  );
+}
+
+async function removeSnapshots(
+  { clusterApi }: TakingDeps,
+  schedule: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { items } = await clusterApi.list(snapshots, { labelSelector: `${backupLabel}=${schedule}` }, signal);
+  for (const { metadata } of items.filter((one) => one.metadata.deletionTimestamp === undefined))
+    await clusterApi.delete(snapshots, metadata, {}, signal);
+}

@@ -1,0 +1,38 @@
+import type { Clock } from '../base/clock.ts';
+import { orAborted } from '../base/or-aborted.ts';
+
+const stillMinutes = 15;
+const minuteMs = 60_000;
+
+/**
+ * For work whose length nobody knows: it may take as long as it keeps calling `moved`. Does not wait for work that ignores its
+ * signal, as a call to a file server that is gone does.
+ */
+export async function whileMoving<T>(
+  clock: Clock,
+  work: (moved: () => void, signal: AbortSignal) => Promise<T>,
+  parent: AbortSignal,
+): Promise<T> {
+  const ending = new AbortController();
+  const signal = AbortSignal.any([parent, ending.signal]);
+  let minutes = 0;
+  const count = (): (() => void) =>
+    clock.after(minuteMs, () => {
+      minutes += 1;
+      if (minutes > stillMinutes) ending.abort(new Error(`nothing has moved for ${stillMinutes} minutes`));
+      else cancel = count();
+    });
+  let cancel = count();
+  try {
+    return await orAborted(
+      work(() => (minutes = 0), signal),
+      signal,
+    );
+  } catch (error) {
+    // A member would go on sending what nobody reads.
+    ending.abort(error);
+    throw error;
+  } finally {
+    cancel();
+  }
+}

@@ -1,0 +1,79 @@
+import { isTrue } from '../../api/conditions.ts';
+import { instances, members, storagePools, storageVolumes } from '../../api/generated/resources.ts';
+import { isSharedDriver } from '../../api/is-shared-driver.ts';
+import { isUnheard } from '../../api/is-unheard.ts';
+import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
+import { subjectResources } from '../../backup/subject-access.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { getMember } from '../member-access.ts';
+import { UsageError } from '../usage-error.ts';
+
+const ofStatus = { subresource: 'status' } as const;
+
+/** Reads `LOST=MEMBER`. Only a person knows that a member does not return, and even then it must not be heard from. */
+export async function readReplacements(
+  { clusterApi, signal }: ClusterConnection,
+  words: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const replacements = new Map<string, string>();
+  for (const word of words) {
+    const [, lost, heir] = /^([^=]+)=([^=]+)$/.exec(word) ?? [];
+    if (lost === undefined || heir === undefined)
+      throw new UsageError(`--replace ${word}: write LOST=MEMBER, such as n3=n1`);
+    const former = await clusterApi.get(members, { name: lost }, signal);
+    // One that has not joined since a restore has no id.
+    if (former?.status?.id !== undefined && !isUnheard(former))
+      throw new UsageError(`--replace ${word}: ${lost} is online, and keeps what it has`);
+    if (!isTrue((await getMember(clusterApi, heir, signal)).status, 'Online'))
+      throw new UsageError(`--replace ${word}: ${heir} is not online`);
+    replacements.set(lost, heir);
+  }
+  return replacements;
+}
+
+/** Gives an instance or a volume to the member that takes the place of its own. Should that return, it keeps its disk as a stray. */
+export async function replaceMember(
+  { clusterApi, signal }: ClusterConnection,
+  item: BackupItem,
+  replacements: ReadonlyMap<string, string>,
+): Promise<void> {
+  const name = { namespace: item.namespace, name: item.name };
+  const instance = item.kind === 'Instance' ? await clusterApi.get(instances, name, signal) : undefined;
+  const volume =
+    item.kind === 'StorageVolume' ? await clusterApi.get(storageVolumes, name, signal) : undefined;
+  const { metadata, status: { member: lost = '', epoch = 0 } = {} } = instance ?? volume ?? {};
+  const member = replacements.get(lost);
+  if (member === undefined || metadata?.uid !== item.uid) return;
+  const patch = (change: object, options = {}) =>
+    clusterApi.mergePatch(subjectResources[item.kind], name, change, options, signal);
+  // The spec first: cut short between the two, the status still says that there is something to do.
+  if (instance?.spec.placement?.member === lost) await patch({ spec: { placement: { member } } });
+  if (volume?.spec.member === lost) await patch({ spec: { member } });
+  const ofKind = instance === undefined ? { formerMembers: null } : { evacuation: null };
+  await patch({ status: { member, epoch: epoch + 1, move: null, ...ofKind } }, ofStatus);
+  console.error(`${nameSubject(item)} goes from ${lost} to ${member}`);
+}
+
+/** Lets the cluster forget that a shared pool was made. What is there after all is taken as it is, and nothing of it removed. */
+export async function forgetPool({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
+  const pool = await clusterApi.get(storagePools, { name }, signal);
+  if (pool === undefined || !isSharedDriver(pool.spec.driver))
+    throw new UsageError(
+      `--new-pool ${name}: there is no shared pool of that name; a new host makes its own pools by itself`,
+    );
+  const online = (await clusterApi.list(members, {}, signal)).items.filter(({ status }) =>
+    isTrue(status, 'Online'),
+  );
+  const parts =
+    pool.status?.members?.filter((part) => online.some(({ metadata }) => metadata.name === part.name)) ?? [];
+  const isThere = parts.some(({ state }) => state === 'Created');
+  if (!isThere)
+    await clusterApi.mergePatch(
+      storagePools,
+      { name },
+      { status: { made: null, members: null } },
+      ofStatus,
+      signal,
+    );
+  console.error(`pool ${name} is ${isThere ? 'there' : 'made anew'}`);
+}

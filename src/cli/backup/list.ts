@@ -1,0 +1,61 @@
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import { backupSchedules } from '../../api/generated/resources.ts';
+import { sayBytes } from '../../api/quantity.ts';
+import type { BackupLabel } from '../../backup/backup-index.ts';
+import { listBackups } from '../../backup/catalog.ts';
+import { openShelf, readBucketAccess } from '../../backup/open-shelf.ts';
+import { withCluster } from '../cluster-connection.ts';
+import { formatObjects, type Column } from '../output.ts';
+import type { OutputFlags } from '../program/flags.ts';
+
+const listingMs = 10 * 60_000;
+
+/** A place is read from here, so that also works when the cluster is gone. */
+export async function listSchedulesOrBackups(
+  place: string | undefined,
+  { kubeconfig, output }: OutputFlags,
+): Promise<void> {
+  if (place === undefined) {
+    const { items } = await withCluster(kubeconfig, ({ clusterApi, signal }) =>
+      clusterApi.list(backupSchedules, {}, signal),
+    );
+    process.stdout.write(formatObjects(items, scheduleColumns, output));
+    return;
+  }
+  const labels = await listBackups(
+    await openShelf(place, () => readBucketAccess(process.env)),
+    AbortSignal.timeout(listingMs),
+  );
+  const rows = labels.map((label) => ({
+    apiVersion: 'v1',
+    kind: 'Backup',
+    metadata: { name: label.id },
+    ...label,
+  }));
+  process.stdout.write(formatObjects<(typeof rows)[number]>(rows, backupColumns, output));
+}
+
+const scheduleColumns: readonly Column<BackupSchedule>[] = [
+  { title: 'NAME', cell: ({ metadata }) => metadata.name },
+  { title: 'TO', cell: ({ spec }) => spec.to },
+  { title: 'MEMBER', cell: ({ spec }) => spec.member },
+  {
+    title: 'NEXT RUN',
+    cell: ({ spec, status }) => (spec.suspend === true ? 'suspended' : status?.nextRunAt),
+  },
+  {
+    title: 'LAST RUN',
+    cell: ({ status }) => (status?.running === undefined ? status?.lastRun?.state : 'Running'),
+  },
+  { title: 'LAST COMPLETE', cell: ({ status }) => status?.lastComplete?.startedAt },
+  { title: 'SIZE', cell: ({ status }) => status?.lastComplete && sayBytes(status.lastComplete.sizeBytes) },
+  { title: 'MESSAGE', cell: ({ status }) => (status?.running ?? status?.lastRun)?.message, isWide: true },
+];
+
+const backupColumns: readonly Column<BackupLabel>[] = [
+  { title: 'ID', cell: ({ id }) => id },
+  { title: 'STATE', cell: ({ state }) => state },
+  { title: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? '' : sayBytes(sizeBytes)) },
+  { title: 'ENCRYPTED', cell: ({ isEncrypted }) => (isEncrypted ? 'yes' : 'no') },
+  { title: 'CLUSTER', cell: ({ clusterId }) => clusterId },
+];

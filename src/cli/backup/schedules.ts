@@ -1,0 +1,165 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { secrets } from '../../api/builtin.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import { backupSchedules, members } from '../../api/generated/resources.ts';
+import { isUnheard } from '../../api/is-unheard.ts';
+import { systemNamespace } from '../../api/names.ts';
+import { createKeyText, parseKey } from '../../backup/encryption.ts';
+import { readBucketAccess } from '../../backup/open-shelf.ts';
+import { isBucket } from '../../backup/shelf.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { getMember } from '../member-access.ts';
+import type { WaitFlags } from '../program/flags.ts';
+import { openProgressLine } from '../progress-line.ts';
+import { UsageError } from '../usage-error.ts';
+
+interface CreateFlags extends Pick<BackupSchedule['spec'], 'keep' | 'member' | 'schedule'> {
+  readonly keyFile?: string;
+}
+
+const lookEveryMs = 300;
+
+export async function createSchedule(
+  connection: ClusterConnection,
+  name: string,
+  to: string,
+  { schedule, keep, keyFile, ...flags }: CreateFlags,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  if (!isBucket(to) && !to.startsWith('/'))
+    throw new UsageError(
+      `"${to}" is no place: write the absolute path of a directory, or https://HOST/BUCKET`,
+    );
+  if ((await clusterApi.get(backupSchedules, { name }, signal)) !== undefined)
+    throw new UsageError(
+      `there is a schedule "${name}" already; "kubectl edit backupschedule ${name}" changes it`,
+    );
+  const member = await chooseMember(connection, to, flags.member);
+  const { region, ...access } = isBucket(to) ? readBucketAccess(process.env) : { region: undefined };
+  const secretName = `backup-${name}`;
+  const spec = {
+    ...{ to, member, region, schedule, keep },
+    credentialsSecretName: isBucket(to) ? secretName : undefined,
+    keySecretName: keyFile === undefined ? undefined : secretName,
+  };
+  const wanted = {
+    apiVersion: backupSchedules.apiVersion,
+    kind: backupSchedules.kind,
+    metadata: { name },
+    spec,
+  };
+  const options = { fieldManager: 'muster', isForced: false };
+  // Whatever is refused is so before a key is made.
+  await clusterApi.apply(backupSchedules, wanted, { ...options, isDryRun: true }, signal);
+  const stringData = { ...access, ...(keyFile === undefined ? {} : { key: await provideKey(keyFile) }) };
+  const {
+    metadata: { uid = '' },
+  } = await clusterApi.create(backupSchedules, wanted, signal);
+  if (Object.keys(stringData).length > 0) {
+    const ownerReferences = [{ apiVersion: wanted.apiVersion, kind: wanted.kind, name, uid }];
+    const metadata = { namespace: systemNamespace, name: secretName, ownerReferences };
+    await clusterApi.apply(
+      secrets,
+      { apiVersion: 'v1', kind: secrets.kind, metadata, stringData },
+      options,
+      signal,
+    );
+  }
+  if (keyFile === undefined)
+    console.error(
+      `Whoever can read ${to} has every Secret and the cluster's keys; --key-file encrypts backups.`,
+    );
+  console.error(`Schedule ${name} is made; "muster backup run ${name}" tries it now`);
+}
+
+async function chooseMember(
+  { clusterApi, signal }: ClusterConnection,
+  to: string,
+  named: string | undefined,
+): Promise<string | undefined> {
+  if (named !== undefined) return (await getMember(clusterApi, named, signal)).metadata.name;
+  if (isBucket(to)) return undefined;
+  const names = (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => metadata.name);
+  if (names.length === 1) return names[0];
+  throw new UsageError(`say with --member which of ${names.join(', ')} has the directory ${to}`);
+}
+
+async function provideKey(file: string): Promise<string> {
+  if (!existsSync(file)) {
+    await writeFile(file, await createKeyText(), { flag: 'wx', mode: 0o600, flush: true });
+    console.error(
+      `${file} has a new key. Keep a copy away from the cluster: there is no restore without it.`,
+    );
+  }
+  const text = await readFile(file, 'utf8');
+  await parseKey(text, file);
+  return text;
+}
+
+/** Only watches: the cluster goes on when this program ends. */
+export async function runSchedule(
+  connection: ClusterConnection,
+  name: string,
+  { wait }: WaitFlags,
+): Promise<void> {
+  const run = randomBytes(6).toString('hex');
+  await change(connection, name, { run });
+  if (wait === false) return;
+  using line = openProgressLine();
+  for (;;) {
+    await sleep(lookEveryMs);
+    const { spec, status: { request, running, lastRun } = {} } = await getSchedule(connection, name);
+    // One that somebody else has asked for since is as good.
+    if (request === spec.run && running === undefined && lastRun !== undefined) {
+      line.clear();
+      tellRun(lastRun);
+      return;
+    }
+    if (
+      spec.member !== undefined &&
+      isUnheard(await getMember(connection.clusterApi, spec.member, connection.signal))
+    )
+      throw new Error(`member ${spec.member} is offline; it makes the backup when it is back`);
+    if (running !== undefined) line.show(`${running.id}: ${running.message ?? ''}`);
+  }
+}
+
+function tellRun({
+  id,
+  state,
+  message,
+  missing = [],
+}: NonNullable<NonNullable<BackupSchedule['status']>['lastRun']>): void {
+  const said = `${id} ${state === 'Failed' ? 'has' : 'is'} ${state.toLowerCase()}: ${message}`;
+  if (state !== 'Complete') throw new Error([said, ...missing.slice(1)].join('\n'));
+  console.log(said);
+}
+
+export function suspendSchedule(connection: ClusterConnection, name: string): Promise<void> {
+  return change(connection, name, { suspend: true });
+}
+
+export function resumeSchedule(connection: ClusterConnection, name: string): Promise<void> {
+  return change(connection, name, { suspend: null });
+}
+
+export async function deleteSchedule(connection: ClusterConnection, name: string): Promise<void> {
+  const { spec } = await getSchedule(connection, name);
+  await connection.clusterApi.delete(backupSchedules, { name }, {}, connection.signal);
+  console.error(`Schedule ${name} is deleted; its backups stay in ${spec.to}`);
+}
+
+async function change(connection: ClusterConnection, name: string, spec: object): Promise<void> {
+  await getSchedule(connection, name);
+  await connection.clusterApi.mergePatch(backupSchedules, { name }, { spec }, {}, connection.signal);
+}
+
+async function getSchedule({ clusterApi, signal }: ClusterConnection, name: string): Promise<BackupSchedule> {
+  const found = await clusterApi.get(backupSchedules, { name }, signal);
+  if (found === undefined)
+    throw new UsageError(`there is no schedule "${name}"; "muster backup list" shows them`);
+  return found;
+}

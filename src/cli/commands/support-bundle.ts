@@ -1,0 +1,64 @@
+import { writeFile } from 'node:fs/promises';
+import { hostname, machine, release } from 'node:os';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import { systemClock } from '../../base/clock.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { readVersion } from '../../base/release-root.ts';
+import { formatTarHeader, tarEnd, tarPadding } from '../../base/tar.ts';
+import { withCluster } from '../cluster-connection.ts';
+import { formatFindings } from '../doctor/finding.ts';
+import type { GlobalFlags } from '../program/flags.ts';
+import { readLog } from '../support/read-log.ts';
+import { readObjects, type Gathered } from '../support/read-objects.ts';
+import { createScrub, formatScrubbed, scrubLog } from '../support/scrub.ts';
+import { listFindings } from './doctor.ts';
+
+const patienceMs = 120_000;
+
+/** Writes what can be had, also of a cluster that does not answer: that is when it is wanted. */
+export async function writeSupportBundle(
+  given: string | undefined,
+  flags: GlobalFlags & { readonly dataDir: string },
+): Promise<void> {
+  const nowMs = systemClock.now();
+  const file = given ?? `muster-support-${formatTimestamp(nowMs).replaceAll(/[-:]/g, '')}.tar`;
+  const gathered: Gathered = { files: new Map(), problems: [], kept: [hostname()], withheld: [] };
+  const { files, problems } = gathered;
+  const note = (what: string) => (error: unknown) => void problems.push(`${what}: ${describeError(error)}`);
+  const [findings, log] = await Promise.all([
+    listFindings(flags).catch(note('doctor')),
+    readLog(flags.dataDir).catch(note('log')),
+    withCluster(flags.kubeconfig, (connection) => readObjects(connection, gathered), patienceMs).catch(
+      note('cluster'),
+    ),
+  ]);
+  const host = { name: hostname(), kernel: release(), architecture: machine() };
+  files.set('about.json', {
+    createdAt: formatTimestamp(nowMs),
+    muster: readVersion(),
+    node: process.version,
+    host,
+    problems,
+  });
+  if (findings !== undefined) files.set('doctor.txt', formatFindings(findings));
+  // The names of series are Muster's words, too.
+  gathered.kept.push(...(String(files.get('metrics.txt')).match(/^\w+/gm) ?? []));
+  const scrub = createScrub(gathered);
+  const texts = [...files].map(
+    ([name, one]) => [name, typeof one === 'string' ? scrub(one) : formatScrubbed(one, scrub)] as const,
+  );
+  if (log !== undefined) texts.push(['musterd.log', scrubLog(log, scrub)]);
+  const blocks = texts.flatMap(([name, text]) => {
+    const bytes = Buffer.from(text);
+    return [
+      formatTarHeader({ name: `muster-support/${name}`, sizeBytes: bytes.length }, nowMs),
+      bytes,
+      tarPadding(bytes.length),
+    ];
+  });
+  await writeFile(file, [...blocks, tarEnd], { mode: 0o600 });
+  for (const problem of problems) console.error(`left out: ${problem}`);
+  console.log(
+    `wrote ${file} with ${texts.length} files. It shows names and addresses: read it before you pass it on.`,
+  );
+}

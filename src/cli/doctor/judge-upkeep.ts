@@ -1,0 +1,48 @@
+import { isOverdue } from '../../api/backup.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { needsRebootCondition } from '../../api/upgrade.ts';
+import { bad, good, warning, type Finding } from './finding.ts';
+
+/** To have no schedule is a choice, and is only said. */
+export function judgeBackups(schedules: readonly BackupSchedule[], nowMs: number): readonly Finding[] {
+  if (schedules.length > 0) return schedules.map((one) => judgeSchedule(one, nowMs));
+  return [good('backups', 'none are scheduled; "muster backup create" does that')];
+}
+
+function judgeSchedule(schedule: BackupSchedule, nowMs: number): Finding {
+  const {
+    metadata: { name },
+    spec,
+    status: { lastComplete, lastRun } = {},
+  } = schedule;
+  const subject = `backup ${name}`;
+  const newest =
+    lastComplete === undefined
+      ? 'there is no complete one'
+      : `the newest complete one is of ${lastComplete.startedAt}`;
+  if (spec.suspend === true) return warning(subject, `suspended; ${newest}`, `muster backup resume ${name}`);
+  const trouble =
+    lastRun === undefined || lastRun.state === 'Complete' ? '' : `; ${lastRun.id}: ${lastRun.message}`;
+  const help = `mend what is in the way, then: muster backup run ${name}`;
+  if (isOverdue(schedule, nowMs)) return bad(subject, `overdue: ${newest}${trouble}`, help);
+  return trouble === '' ? good(subject, newest) : warning(subject, `${newest}${trouble}`, help);
+}
+
+export function judgeUpgrade(cluster: Cluster | undefined, members: readonly Member[]): readonly Finding[] {
+  const { state, message = '' } = cluster?.status?.upgrade ?? {};
+  const reboots = members.flatMap(({ metadata: { name }, status }) => {
+    const said = findCondition(status, needsRebootCondition);
+    const help =
+      status?.canUpdate === true
+        ? 'muster cluster upgrade'
+        : `muster cluster evacuate ${name}, and reboot it`;
+    return said?.status === 'True'
+      ? [warning(`member ${name}`, `needs a reboot: ${said.message}`, help)]
+      : [];
+  });
+  if (state !== 'Paused') return reboots;
+  return [warning('upgrade', `paused: ${message}`, 'mend that, then: muster cluster upgrade'), ...reboots];
+}

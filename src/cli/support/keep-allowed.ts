@@ -1,0 +1,137 @@
+import { isRecord } from '../../base/is-record.ts';
+
+/** As much of OpenAPI as it takes to tell a field of Muster from a key that somebody has made up. */
+export interface Schema {
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly additionalProperties?: Schema | boolean;
+  readonly items?: Schema;
+  readonly enum?: readonly unknown[];
+  readonly format?: string;
+}
+
+/** Where the texts go that were looked at. */
+export interface Tally {
+  readonly kept: string[];
+  readonly withheld: string[];
+}
+
+/** Fields that hold the name of something, a size or an address. A field that is not here is withheld, also a new one. */
+const plainFields: ReadonlySet<string> = new Set([
+  ...[
+    'apiVersion',
+    'kind',
+    'name',
+    'namespace',
+    'uid',
+    'id',
+    'type',
+    'reason',
+    'finalizers',
+    'component',
+    'host',
+  ],
+  ...[
+    'member',
+    'members',
+    'leader',
+    'keeper',
+    'importer',
+    'wantedMembers',
+    'formerMembers',
+    'from',
+    'done',
+    'roles',
+    'groups',
+  ],
+  ...[
+    'image',
+    'profiles',
+    'pool',
+    'sharedPool',
+    'volume',
+    'network',
+    'parent',
+    'interface',
+    'instance',
+    'snapshot',
+    'cluster',
+  ],
+  ...[
+    'placementGroup',
+    'clusterGroup',
+    'failureDomain',
+    'remote',
+    'alias',
+    'digest',
+    'imageDigest',
+    'backup',
+    'schedule',
+  ],
+  ...['address', 'addresses', 'clientAddresses', 'ipv4Address', 'ipv6Address', 'hwaddr', 'size', 'memory'],
+  ...['version', 'kernel', 'architecture'],
+]);
+
+/** Sentences of Muster. They may quote what it was given, so they still have to be scrubbed. */
+const sentenceFields: ReadonlySet<string> = new Set(['message']);
+
+const withheld = '(withheld)';
+const text: Schema = {};
+const time: Schema = { format: 'date-time' };
+const reference: Schema = { properties: { kind: text, name: text, namespace: text, uid: text } };
+
+/** Neither labels nor annotations, of which one repeats the whole manifest. */
+export const metadataSchema: Schema = {
+  properties: {
+    ...{
+      name: text,
+      namespace: text,
+      uid: text,
+      generation: {},
+      creationTimestamp: time,
+      deletionTimestamp: time,
+    },
+    ...{ finalizers: { items: text }, ownerReferences: { items: reference } },
+  },
+};
+
+export const eventSchema: Schema = {
+  properties: {
+    ...{ involvedObject: reference, type: text, reason: text, message: text, count: {} },
+    ...{ firstTimestamp: time, lastTimestamp: time, source: { properties: { component: text, host: text } } },
+  },
+};
+
+/** What of a value may be shown: numbers, truths, and those texts that are known to be harmless, all only in fields of the schema. */
+export function keepAllowed(value: unknown, schema: Schema | undefined, tally: Tally, field = ''): unknown {
+  if (schema === undefined) return withhold(value, tally);
+  if (Array.isArray(value)) return value.map((item) => keepAllowed(item, schema.items, tally, field));
+  if (isRecord(value)) return keepFields(value, schema, tally);
+  if (typeof value !== 'string' || sentenceFields.has(field)) return value;
+  if (schema.enum === undefined && schema.format !== 'date-time' && !plainFields.has(field))
+    return withhold(value, tally);
+  tally.kept.push(value);
+  return value;
+}
+
+function keepFields(
+  value: Readonly<Record<string, unknown>>,
+  { properties, additionalProperties: each }: Schema,
+  tally: Tally,
+): unknown {
+  // A map of things, as devices are, has names for keys. In a map of texts both sides are the user's.
+  const ofEach = typeof each === 'object' && each.properties !== undefined ? each : undefined;
+  if (properties === undefined && ofEach === undefined) return withhold(value, tally);
+  const entries = Object.entries(value).flatMap(([key, child]) => {
+    const schema = properties !== undefined && Object.hasOwn(properties, key) ? properties[key] : ofEach;
+    const kept = keepAllowed(child, schema, tally, key);
+    return schema === undefined ? [] : [[key, kept] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+function withhold(value: unknown, tally: Tally): string {
+  if (typeof value === 'string') tally.withheld.push(value);
+  else if (typeof value === 'object' && value !== null)
+    for (const child of Object.values(value)) withhold(child, tally);
+  return withheld;
+}

@@ -1,0 +1,24 @@
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+
+const mostLines = 20_000;
+const mostBytes = 8 * 1024 * 1024;
+
+/** The end of the log of this host's musterd, from where `muster init` has sent it. */
+export async function readLog(dataDir: string): Promise<string> {
+  const file = path.join(dataDir, 'musterd.log');
+  if (!existsSync(file)) {
+    const words = ['--unit=muster', '--output=cat', '--quiet', '--no-pager', `--lines=${mostLines}`];
+    return (await promisify(execFile)('journalctl', words, { timeout: 60_000, maxBuffer: 16 * mostBytes }))
+      .stdout;
+  }
+  const handle = await open(file);
+  const start = Math.max(0, (await handle.stat()).size - mostBytes);
+  const end = await text(handle.createReadStream({ start }));
+  // Half a line would not be known for one of musterd's.
+  return start === 0 ? end : end.slice(end.indexOf('\n') + 1);
+}

@@ -1,0 +1,78 @@
+import { text } from 'node:stream/consumers';
+import {
+  configMaps,
+  customResourceDefinitions,
+  events,
+  secrets,
+  type CustomResourceDefinition,
+} from '../../api/builtin.ts';
+import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
+import type { Resource } from '../../api/resource.ts';
+import { decodeSecretText } from '../../api/secret-text.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { sendContent } from '../../runtime/send-content.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { eventSchema, keepAllowed, metadataSchema, type Schema, type Tally } from './keep-allowed.ts';
+
+/** What goes into a bundle, not scrubbed yet. */
+export interface Gathered extends Tally {
+  /** By the names of their files: texts, or what becomes JSON. */
+  readonly files: Map<string, unknown>;
+  readonly problems: string[];
+}
+
+// Whatever the member has: that also works without a majority.
+const anyState = { resourceVersion: '0' };
+// Their names are what a browser signs in with.
+const leftOut = new Set(['sessions']);
+
+/** Adds what one member knows of the cluster. What cannot be read is noted, and the rest is read all the same. */
+export async function readObjects(
+  { clusterApi, endpoint, signal }: ClusterConnection,
+  gathered: Gathered,
+): Promise<void> {
+  const note = (what: string) => (error: unknown) =>
+    void gathered.problems.push(`${what}: ${describeError(error)}`);
+  const list = async <T extends KubernetesObject>(resource: Resource<T>): Promise<readonly T[]> =>
+    (await clusterApi.list(resource, anyState, signal).catch(note(resource.plural)))?.items ?? [];
+  const definitions = (await list(customResourceDefinitions)).filter(
+    ({ spec }) => spec.group === musterGroup,
+  );
+  // Muster's own words are no secret, wherever else they stand.
+  gathered.kept.push(JSON.stringify(definitions.map(({ spec }) => spec)));
+  for (const { resource, schema } of definitions
+    .map(describeKind)
+    .filter((one) => !leftOut.has(one.resource.plural))) {
+    const objects = (await list(resource)).map((object) => keepAllowed(object, schema, gathered));
+    if (objects.length > 0) gathered.files.set(`objects/${resource.plural}.json`, objects);
+  }
+  // What else an Event has is ours, and must not be taken for a secret.
+  gathered.files.set(
+    'events.json',
+    (await list(events)).map((event) =>
+      keepAllowed(event, eventSchema, { kept: gathered.kept, withheld: [] }),
+    ),
+  );
+  // Read only to be found in sentences.
+  for (const { data = {} } of await list(secrets))
+    for (const value of Object.values(data)) gathered.withheld.push(value, decodeSecretText(value));
+  for (const { data = {} } of await list(configMaps))
+    for (const value of Object.values(data)) gathered.withheld.push(value);
+  for (const [file, path] of [
+    ['metrics.txt', '/metrics'],
+    ['server-version.json', '/version'],
+  ] as const)
+    await sendContent(endpoint, { method: 'GET', path }, signal)
+      .then(async (answer) => gathered.files.set(file, await text(answer)))
+      .catch(note(path));
+}
+
+function describeKind({ spec: { names, scope, versions } }: CustomResourceDefinition) {
+  const { name = '', schema } = versions.find(({ storage }) => storage) ?? {};
+  const { properties }: Schema = schema?.openAPIV3Schema ?? {};
+  const resource: Resource<KubernetesObject> = {
+    ...{ apiVersion: `${musterGroup}/${name}`, kind: names.kind, plural: names.plural },
+    namespaced: scope === 'Namespaced',
+  };
+  return { resource, schema: { properties: { ...properties, metadata: metadataSchema } } };
+}

@@ -1,0 +1,58 @@
+import type { Cluster, ClusterStatusUpgrade } from '../api/generated/cluster.ts';
+import { clusters as resource, members } from '../api/generated/resources.ts';
+import { controllerComponent } from '../api/names.ts';
+import { planUpgrade } from '../reconcilers/cluster/upgrade.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { commit } from '../runtime/commit.ts';
+import type { Informer } from '../runtime/informer.ts';
+import { ownKeys } from '../runtime/key-stream.ts';
+import { readUpgradeWorld } from '../runtime/read-upgrade-world.ts';
+import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
+import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+
+type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
+
+const lookEveryMs = 2_000;
+
+/** Takes the members through `spec.upgrade` of the Cluster. */
+export function createUpgradeController(clusters: Informer<Cluster>, tools: Tools): Controller {
+  const { clock, random, logger } = tools;
+  const queue = createWorkQueue({
+    ...{ name: 'upgrade', workers: 1, deadlineMs: 60_000, clock, random, logger },
+    handle: (name, signal) =>
+      isAtRest(clusters.get(name)) ? Promise.resolve(undefined) : reconcile(tools, name, signal),
+  });
+  return createQueueController('upgrade', queue, ownKeys(clusters));
+}
+
+function isAtRest(cluster: Cluster | undefined): boolean {
+  const told = cluster?.status?.upgrade;
+  return cluster?.spec?.upgrade?.request === told?.request && told?.state !== 'Running';
+}
+
+async function reconcile(tools: Tools, name: string, signal: AbortSignal): Promise<WorkResult | undefined> {
+  const { clusterApi, clock } = tools;
+  const stored = await clusterApi.get(resource, { name }, signal);
+  if (stored === undefined) return undefined;
+  const world = await readUpgradeWorld(clusterApi, signal);
+  const { status: upgrade, order } = planUpgrade(stored, world, clock.now());
+  const fieldManager = controllerComponent;
+  if (order !== undefined && world.members.some(({ metadata }) => metadata.name === order.member))
+    await clusterApi.mergePatch(
+      members,
+      { name: order.member },
+      { spec: order.spec },
+      { fieldManager },
+      signal,
+    );
+  const draft = { ...stored, status: { ...stored.status, upgrade } };
+  await commit(clusterApi, { resource, stored, draft, fieldManager }, signal);
+  if (upgrade !== undefined) announce(tools, stored, upgrade);
+  return { recheckMs: lookEveryMs };
+}
+
+function announce({ events }: Tools, stored: Cluster, { state, step, message }: ClusterStatusUpgrade): void {
+  const before = stored.status?.upgrade;
+  if (before?.state === state && before.step === step) return;
+  events.record(stored, state === 'Paused' ? 'Warning' : 'Normal', `Upgrade${state}`, message);
+}

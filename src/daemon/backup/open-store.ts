@@ -1,0 +1,13 @@
+import { findLevelProblem } from '../../api/feature-level.ts';
+import { readBackup, type ReadBackup } from '../../consensus/backup/read-backup.ts';
+import { readFeatureLevels } from '../feature-levels.ts';
+
+/** The store of a backup, if it is whole and this release understands it; else throws one sentence. */
+export function openStore(archive: Buffer): ReadBackup {
+  const backup = readBackup(archive);
+  const { version, featureLevel } = backup.manifest;
+  const problem = findLevelProblem(readFeatureLevels(), featureLevel);
+  if (problem !== undefined)
+    throw new Error(`it was written by Muster ${version}, and this release ${problem}`);
+  return backup;
+}

@@ -1,0 +1,86 @@
+import { rm } from 'node:fs/promises';
+import path from 'node:path';
+import { keepBackups, type BackupDeps } from '../../backup/keep-backups.ts';
+import type { Membership } from '../../consensus/membership/membership.ts';
+import { withOfflineStore } from '../../consensus/recovery/offline-store.ts';
+import type { Store } from '../../consensus/store/store.ts';
+import type { ApiEndpoint } from '../../runtime/api-connection.ts';
+import { createClusterApi } from '../../runtime/create-cluster-api.ts';
+import type { MemberContext } from '../run/member-context.ts';
+import { packStore } from './backup-route.ts';
+import { openStore } from './open-store.ts';
+
+export interface RunBackupsDeps extends Pick<BackupDeps, 'events' | 'member'> {
+  readonly context: MemberContext;
+  /** Speaks for the cluster. */
+  readonly endpoint: ApiEndpoint;
+  readonly membership: Pick<Membership, 'peers'>;
+  readonly store: Store;
+}
+
+/** Carries out the BackupSchedules that name this member, or where it leads those that name none. */
+export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Promise<void> {
+  const { context, endpoint, membership, store, events, member } = deps;
+  const { config, clock, random, version } = context;
+  const { clusterId, name: memberName } = config;
+  const { connectInside: _inside, ...remote } = endpoint;
+  const findEndpoint = (name: string): ApiEndpoint | undefined => {
+    const peer = membership.peers.findByName(name);
+    return name === memberName ? endpoint : peer && { ...remote, server: `https://${peer.address}` };
+  };
+  const own = { store, clusterId, memberName, version, featureLevel: context.featureLevels.newest, clock };
+  const clusterApi = createClusterApi(endpoint);
+  let trying = Promise.resolve();
+  try {
+    await keepBackups(
+      {
+        ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
+        logger: context.logger.child({ part: 'backups' }),
+        packStore: async (until) =>
+          (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
+        // One at a time, and always in the same place: what a crash leaves there goes with the next one.
+        tryStore(archive) {
+          const next = () =>
+            tryStore(context, `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`, archive);
+          return (trying = trying.then(next, next));
+        },
+      },
+      signal,
+    );
+  } finally {
+    await clusterApi.close();
+  }
+}
+
+/** Loads it into a new database as a restore does, and opens that again as a member would. */
+async function tryStore(
+  { dataDir, paths, clock, logger }: MemberContext,
+  folder: string,
+  archive: Buffer,
+): Promise<void> {
+  const { entries } = openStore(archive);
+  const directory = path.join(dataDir.root, folder);
+  const offline = {
+    helperPath: paths.helper,
+    directory,
+    id: '1',
+    clock,
+    logger: logger.child({ part: 'trial database' }),
+  };
+  await rm(directory, { recursive: true, force: true });
+  try {
+    await withOfflineStore(offline, async ({ load, beginAnew }) => {
+      await load(entries);
+      // Where a restore writes its new epoch, something has to be written.
+      await beginAnew(entries.slice(0, 1).map(({ key, value }) => ({ kind: 'put', key, value })));
+    });
+    const lost = await withOfflineStore(offline, ({ state }) =>
+      Promise.resolve(
+        entries.find(({ key, value }) => Buffer.compare(state.get(key)?.value ?? Buffer.of(0), value) !== 0),
+      ),
+    );
+    if (lost !== undefined) throw new Error(`a database that was loaded from its store lacks ${lost.key}`);
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,42 @@
+import type { BackupSchedule } from '../../../api/generated/backup-schedule.ts';
+import type { Cluster } from '../../../api/generated/cluster.ts';
+import type { Image } from '../../../api/generated/image.ts';
+import { backupSchedules, clusters, images } from '../../../api/generated/resources.ts';
+import { musterGroup, type KubernetesObject } from '../../../api/meta.ts';
+import type { Resource } from '../../../api/resource.ts';
+import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
+import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
+
+/** What a restored cluster must not go on believing or doing. */
+export function reviseObjects(entries: readonly StoredEntry[]): readonly WriteOperation[] {
+  const revise = <T extends KubernetesObject>({ plural }: Resource<T>, change: (object: T) => T) =>
+    entries
+      .filter(({ key }) => key.startsWith(storagePrefix(musterGroup, plural)))
+      .map(({ key, value }): WriteOperation => {
+        const object = JSON.parse(Buffer.from(value).toString()) as T; // validated when it was stored
+        return { kind: 'put', key, value: Buffer.from(JSON.stringify(change(object))) };
+      });
+  return [
+    ...revise(backupSchedules, suspend),
+    ...revise(images, forgetCopies),
+    ...revise(clusters, endUpgrade),
+  ];
+}
+
+/** Its backups would push out those that are being restored from; in a drill, those of the real cluster. */
+function suspend({ spec, status, ...rest }: BackupSchedule): BackupSchedule {
+  return {
+    ...rest,
+    spec: { ...spec, suspend: true },
+    status: { ...status, running: undefined, request: spec.run },
+  };
+}
+
+/** A host that has its copy still says so at once. */
+function forgetCopies(image: Image): Image {
+  return { ...image, status: { ...image.status, members: undefined } };
+}
+
+function endUpgrade(cluster: Cluster): Cluster {
+  return { ...cluster, spec: { ...cluster.spec, upgrade: undefined } };
+}

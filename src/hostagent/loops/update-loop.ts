@@ -1,0 +1,19 @@
+import { join } from 'node:path';
+import { ownKeys } from '../../runtime/key-stream.ts';
+import { isOtherSpec } from '../../runtime/what-changed.ts';
+import type { AgentInformers } from '../informers.ts';
+import { createRecordStore } from '../record-store.ts';
+import { findRebootReason } from '../update/find-reboot-reason.ts';
+import { createHostSystem } from '../update/host-system.ts';
+import { createUpdateAgent } from '../update/update-agent.ts';
+import { queueOf, type LoopDeps } from './loop.ts';
+
+export function createUpdateLoop(deps: LoopDeps, { members }: AgentInformers) {
+  const { commands, places } = deps.host;
+  const reconcile = createUpdateAgent({
+    ...{ ...deps, members, findRebootReason },
+    records: createRecordStore(join(places.records, 'updates')),
+    system: createHostSystem(commands),
+  });
+  return { queue: queueOf(deps, 'update', 1, reconcile), keys: ownKeys(members, isOtherSpec) };
+}

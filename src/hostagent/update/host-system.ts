@@ -1,0 +1,74 @@
+import { briefLine } from '../../base/plain-line.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import { readText } from '../exec/read-text.ts';
+import { isThere } from '../is-there.ts';
+import type { UpdateRun } from './plan-update.ts';
+
+/** The packages and the power of this host. No word of it comes from the API. */
+export interface HostSystem {
+  /** Whether this very process is the service that the package has installed. Nothing else is called unless it is. */
+  isPackagedService(signal: AbortSignal): Promise<boolean>;
+  readBootId(): Promise<string>;
+  observeUpdate(signal: AbortSignal): Promise<UpdateRun>;
+  beginUpdate(signal: AbortSignal): Promise<void>;
+  reboot(signal: AbortSignal): Promise<void>;
+}
+
+const unit = 'muster-update.service';
+const apt =
+  'apt-get --yes -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold';
+// "upgrade" removes no package, and with that flag still brings new kernels. dpkg finishes what an earlier run has left.
+const script = `${apt} update --error-on=any && { dpkg --force-confdef --force-confold --configure --pending; ${apt} upgrade --with-new-pkgs; }`;
+
+export function createHostSystem(commands: CommandRunner): HostSystem {
+  const run = (signal: AbortSignal, program: string, ...args: readonly string[]) =>
+    commands.run({ program, args }, signal);
+  const show = async (name: string, property: string, signal: AbortSignal) =>
+    (await run(signal, 'systemctl', 'show', '--value', `--property=${property}`, name)).trim();
+  return {
+    async isPackagedService(signal) {
+      if (!(await isThere('/run/systemd/system')) || !(await isThere('/var/lib/dpkg/info/muster.list')))
+        return false;
+      return (await show('muster.service', 'MainPID', signal)) === String(process.pid);
+    },
+    readBootId: async () => (await readText('/proc/sys/kernel/random/boot_id')).trim(),
+    async observeUpdate(signal) {
+      const state = await show(unit, 'SubState', signal);
+      if (state === 'exited') return { state: 'Succeeded' };
+      if (state !== 'failed') return { state: state === 'dead' ? 'Absent' : 'Running' };
+      const own = `_SYSTEMD_INVOCATION_ID=${await show(unit, 'InvocationID', signal)}`;
+      const log = await run(signal, 'journalctl', '--output=cat', '--lines=200', own).catch(() => '');
+      return { state: 'Failed', message: describeFailure(log) };
+    },
+    async beginUpdate(signal) {
+      // The last one stays until now, so that its end can be read.
+      for (const verb of ['stop', 'reset-failed'])
+        await run(signal, 'systemctl', verb, unit).catch(() => undefined);
+      // A unit of its own: the package of Muster restarts musterd, which must not end dpkg.
+      const flags = [
+        `--unit=${unit}`,
+        '--description=Update of the packages for Muster',
+        '--remain-after-exit',
+      ];
+      await run(
+        signal,
+        'systemd-run',
+        ...flags,
+        '--setenv=DEBIAN_FRONTEND=noninteractive',
+        '/bin/sh',
+        '-c',
+        script,
+      );
+    },
+    async reboot(signal) {
+      await run(signal, 'systemctl', 'reboot', '--no-block');
+    },
+  };
+}
+
+/** The first complaint, without the login that the address of a repository may hold. */
+export function describeFailure(log: string): string {
+  const line =
+    /^(?:E: |dpkg: error ).*/m.exec(log)?.[0].replaceAll(/\/\/[^/\s]*@/g, '//') ?? 'apt has failed';
+  return `${briefLine(line, 300).replace(/[:.]$/, '')}; "journalctl -u muster-update" on that host has the rest`;
+}

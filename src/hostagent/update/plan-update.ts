@@ -1,0 +1,53 @@
+import type { MemberStatusUpdate } from '../../api/generated/member.ts';
+
+/** On the host's disk: musterd is itself restarted by an update, and a reboot must happen once. */
+export interface UpdateRecord extends MemberStatusUpdate {
+  /** Of the boot in which it came to this state. */
+  readonly bootId: string;
+}
+
+export type UpdateRun =
+  | { readonly state: 'Absent' | 'Running' | 'Succeeded' }
+  | { readonly state: 'Failed'; readonly message: string };
+
+export interface UpdateFacts {
+  readonly request: string;
+  readonly record: UpdateRecord | undefined;
+  readonly bootId: string;
+  readonly run: UpdateRun;
+  readonly isEvacuated: boolean;
+  readonly needsReboot: boolean;
+  /** Why the others cannot do without this host now. */
+  readonly obstacle: string | undefined;
+}
+
+/** An update is begun before it is written down, a reboot after: twice does no harm to the one, and never is better for the other. */
+export type UpdatePlan =
+  { readonly act?: 'reboot' | 'update'; readonly record: UpdateRecord } | { readonly wait: string };
+
+export function planUpdate(facts: UpdateFacts): UpdatePlan {
+  const { request, record, bootId, run, isEvacuated } = facts;
+  if (record?.request !== request) {
+    if (!isEvacuated) return { wait: 'waits until the member is evacuated' };
+    if (run.state === 'Running') return { wait: 'waits for an earlier update to end' };
+    return { act: 'update', record: { request, bootId, state: 'Updating' } };
+  }
+  if (record.state === 'Updating') return followRun(facts);
+  return {
+    record:
+      record.state === 'Rebooting' && record.bootId !== bootId ? { request, bootId, state: 'Done' } : record,
+  };
+}
+
+function followRun({ request, bootId, run, isEvacuated, needsReboot, obstacle }: UpdateFacts): UpdatePlan {
+  const own = { request, bootId };
+  if (run.state === 'Running') return { record: { ...own, state: 'Updating' } };
+  if (run.state === 'Failed') return { record: { ...own, state: 'Failed', message: run.message } };
+  if (run.state === 'Absent')
+    return { record: { ...own, state: 'Failed', message: 'its update was cut short' } };
+  if (!needsReboot) return { record: { ...own, state: 'Done' } };
+  const why = isEvacuated ? obstacle : 'the member is not evacuated';
+  return why === undefined
+    ? { act: 'reboot', record: { ...own, state: 'Rebooting' } }
+    : { wait: `its reboot waits: ${why}` };
+}

@@ -1,0 +1,100 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Member, MemberStatusUpdate } from '../../api/generated/member.ts';
+import { members as resource } from '../../api/generated/resources.ts';
+import { findOffline, needsRebootCondition } from '../../api/upgrade.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import type { RecordStore } from '../record-store.ts';
+import type { HostSystem } from './host-system.ts';
+import { planUpdate, type UpdateRecord } from './plan-update.ts';
+
+export interface UpdateAgentDeps extends AgentTools {
+  readonly members: Pick<Informer<Member>, 'get'>;
+  readonly records: RecordStore<UpdateRecord>;
+  readonly system: HostSystem;
+  readonly findRebootReason: () => Promise<string | undefined>;
+}
+
+const recordName = 'last';
+const busyRecheckMs = 2_000;
+const resyncMs = 60_000;
+
+/** Says whether this host needs a reboot, and carries out `spec.update` of its Member. */
+export function createUpdateAgent(deps: UpdateAgentDeps): Reconcile {
+  let canUpdate: boolean | undefined;
+  return async (name, signal) => {
+    const stored = name === deps.memberName ? deps.members.get(name) : undefined;
+    if (stored === undefined || stored.metadata.deletionTimestamp !== undefined) return undefined;
+    canUpdate ??= await deps.system.isPackagedService(signal);
+    const draft = structuredClone(stored);
+    const status = (draft.status ??= {});
+    status.canUpdate = canUpdate || undefined;
+    const { update: request } = stored.spec;
+    if (request !== undefined)
+      status.update = canUpdate ? await carryOut(deps, request, signal) : refuse(request);
+    sayReboot(draft, await deps.findRebootReason(), deps.clock.now());
+    await commitDraft(deps, resource, stored, draft, signal);
+    return { recheckMs: request === undefined ? resyncMs : busyRecheckMs };
+  };
+}
+
+function refuse(request: string): MemberStatusUpdate {
+  return {
+    request,
+    state: 'Failed',
+    message: 'it was not installed from the package, or its host has no systemd',
+  };
+}
+
+function sayReboot(draft: Member, reason: string | undefined, nowMs: number): void {
+  const status = (draft.status ??= {});
+  if (reason !== undefined)
+    say(draft, status, needsRebootCondition, { status: 'True', reason: 'Updated', message: reason }, nowMs);
+  else if (findCondition(status, needsRebootCondition) !== undefined)
+    say(draft, status, needsRebootCondition, { status: 'False', reason: 'Rebooted', message: '' }, nowMs);
+}
+
+async function carryOut(
+  deps: UpdateAgentDeps,
+  request: string,
+  signal: AbortSignal,
+): Promise<MemberStatusUpdate> {
+  const { clusterApi, memberName, records, system } = deps;
+  const record = await records.get(recordName);
+  // In this order: only once the packages are through is it known whether they want a reboot.
+  const run = await system.observeUpdate(signal);
+  const needsReboot = (await deps.findRebootReason()) !== undefined;
+  // Not the cache: a member that is cut off, or whose upgrade was cancelled, must not go down.
+  const { items } = await clusterApi.list(resource, {}, signal);
+  const { spec, status } = items.find(({ metadata }) => metadata.name === memberName) ?? {};
+  const plan = planUpdate({
+    ...{ request, record, run, needsReboot, bootId: await system.readBootId() },
+    isEvacuated: spec?.update === request && spec.evacuated === true && status?.state === 'Evacuated',
+    obstacle: findOffline(items, memberName),
+  });
+  if ('wait' in plan) return { request, state: 'Updating', message: plan.wait };
+  const { bootId: _bootId, ...told } = await act(deps, plan, record, signal);
+  return told;
+}
+
+async function act(
+  { logger, records, system }: UpdateAgentDeps,
+  { act: what, record }: { readonly act?: 'reboot' | 'update'; readonly record: UpdateRecord },
+  before: UpdateRecord | undefined,
+  signal: AbortSignal,
+): Promise<UpdateRecord> {
+  if (what !== undefined) logger.info({ request: record.request, step: what }, 'this host is upgraded');
+  try {
+    if (what === 'update') await system.beginUpdate(signal);
+    if (before?.request !== record.request || before.state !== record.state)
+      await records.put(recordName, record);
+    if (what === 'reboot') await system.reboot(signal);
+    return record;
+  } catch (error) {
+    signal.throwIfAborted();
+    const failed = { ...record, state: 'Failed', message: describeError(error) } as const;
+    await records.put(recordName, failed);
+    return failed;
+  }
+}

@@ -1,0 +1,168 @@
+import { isTrue } from '../../api/conditions.ts';
+import type { Cluster, ClusterStatusUpgrade, ClusterUpgrade } from '../../api/generated/cluster.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { formatTimestamp } from '../../api/timestamp.ts';
+import {
+  findUpgradeObstacle,
+  findUpgradeRefusal,
+  orderUpgrade,
+  type UpgradeWorld,
+} from '../../api/upgrade.ts';
+
+export interface UpgradePlan {
+  readonly status: ClusterStatusUpgrade | undefined;
+  /** A merge patch for the spec of a Member. It is asked for again until it shows. */
+  readonly order?: { readonly member: string; readonly spec: object };
+}
+
+type Step = NonNullable<ClusterStatusUpgrade['step']>;
+
+/** What one look at a step comes to. */
+type Move =
+  | { readonly wait: string; readonly spec?: object }
+  | { readonly next: Step | 'Done' }
+  | { readonly failure: string };
+
+const minuteMs = 60_000;
+const limitMinutes: Readonly<Record<Step | 'Between', number>> = {
+  Between: 60,
+  Evacuating: 360,
+  Updating: 120,
+  Rebooting: 30,
+  Restoring: 360,
+};
+// What is said of storage may be from before the last member came back.
+const settleMs = 15_000;
+
+/** The next thing to write for an upgrade. A step is in the status before anything is done for it, so any leader can go on. */
+export function planUpgrade({ spec, status }: Cluster, world: UpgradeWorld, nowMs: number): UpgradePlan {
+  const [wish, before] = [spec?.upgrade, status?.upgrade];
+  if (wish === undefined) return cancel(before);
+  if (before?.request !== wish.request) return { status: takeUp(wish, before, nowMs) };
+  if (before.state !== 'Running') return { status: before };
+  const member = world.members.find(({ metadata }) => metadata.name === before.member);
+  const plan =
+    member === undefined || before.step === undefined
+      ? { status: chooseNext(wish, before, world, nowMs) }
+      : carryOut(before, member.metadata.name, moves[before.step](member, wish, world), nowMs);
+  const limit = limitMinutes[plan.status.step ?? 'Between'];
+  if (plan.status.state !== 'Running' || nowMs - Date.parse(plan.status.since) < limit * minuteMs)
+    return plan;
+  return {
+    status: {
+      ...plan.status,
+      state: 'Paused',
+      message: `gave up after ${limit} minutes: ${plan.status.message}`,
+    },
+  };
+}
+
+/** A host that is at work does not reboot then. Whether it may serve again, a person has to say. */
+function cancel(before: ClusterStatusUpgrade | undefined): UpgradePlan {
+  const { member } = before ?? {};
+  return {
+    status: undefined,
+    ...(member === undefined ? {} : { order: { member, spec: { update: null } } }),
+  };
+}
+
+/** One that has not ended goes on with the member that it was at, whose update is tried again. */
+function takeUp(
+  { request }: ClusterUpgrade,
+  before: ClusterStatusUpgrade | undefined,
+  nowMs: number,
+): ClusterStatusUpgrade {
+  const begun = { request, state: 'Running', since: formatTimestamp(nowMs), message: 'begins' } as const;
+  if (before === undefined || before.state === 'Completed') return begun;
+  const step = before.step === 'Updating' || before.step === 'Rebooting' ? 'Evacuating' : before.step;
+  return { ...before, ...begun, step, message: 'goes on' };
+}
+
+function chooseNext(
+  { allowDowntime = false }: ClusterUpgrade,
+  { member: _gone, step: _step, ...before }: ClusterStatusUpgrade,
+  world: UpgradeWorld,
+  nowMs: number,
+): ClusterStatusUpgrade {
+  const { done = [] } = before;
+  const since = formatTimestamp(nowMs);
+  const member = orderUpgrade(world.members, done)[0]?.metadata.name;
+  if (member === undefined)
+    return { ...before, state: 'Completed', since, message: `upgraded: ${done.join(', ')}` };
+  const refusal = findUpgradeRefusal(world.members, allowDowntime);
+  if (refusal !== undefined) return { ...before, state: 'Paused', message: refusal };
+  const isSettling = done.length > 0 && nowMs - Date.parse(before.since) < settleMs;
+  const obstacle = findUpgradeObstacle(world) ?? (isSettling ? 'the cluster settles' : undefined);
+  if (obstacle !== undefined) return { ...before, message: `${member} waits: ${obstacle}` };
+  return { ...before, member, step: 'Evacuating', since, message: `${member}: evacuating` };
+}
+
+function carryOut(
+  before: ClusterStatusUpgrade,
+  member: string,
+  move: Move,
+  nowMs: number,
+): UpgradePlan & { readonly status: ClusterStatusUpgrade } {
+  if ('failure' in move)
+    return { status: { ...before, state: 'Paused', message: `${member}: ${move.failure}` } };
+  if ('wait' in move)
+    return {
+      status: { ...before, message: `${member}: ${move.wait}` },
+      ...(move.spec && { order: { member, spec: move.spec } }),
+    };
+  const moved = {
+    ...before,
+    since: formatTimestamp(nowMs),
+    message: `${member}: ${move.next.toLowerCase()}`,
+  };
+  if (move.next !== 'Done') return { status: { ...moved, step: move.next } };
+  return { status: { ...moved, member: undefined, step: undefined, done: [...(before.done ?? []), member] } };
+}
+
+const moves: Readonly<Record<Step, (member: Member, wish: ClusterUpgrade, world: UpgradeWorld) => Move>> = {
+  Evacuating(member, { allowDowntime }, world) {
+    const { metadata, spec } = member;
+    // Before, and once more after it: an evacuation may take hours.
+    const obstacle = findUpgradeObstacle(world, metadata.name);
+    if (obstacle !== undefined) return { wait: `waits: ${obstacle}` };
+    if (spec.evacuated === true)
+      return isIn(member, 'Evacuated') ? { next: 'Updating' } : { wait: describeLeft('evacuating', member) };
+    const ignoreQuorum = (allowDowntime === true && world.members.length === 1) || null;
+    const evacuation = { mode: null, ignoreBudgets: null, skipReturn: null, ignoreQuorum };
+    return { wait: 'evacuating', spec: { evacuated: true, evacuation } };
+  },
+  Updating: (member, wish) => followHost(member, wish, 'Updating'),
+  Rebooting: (member, wish) => followHost(member, wish, 'Rebooting'),
+  Restoring(member) {
+    const { evacuated, update } = member.spec;
+    if (evacuated === true || update !== undefined)
+      return { wait: 'restoring', spec: { evacuated: null, evacuation: null, update: null } };
+    return isIn(member, 'Online') ? { next: 'Done' } : { wait: describeLeft('restoring', member) };
+  },
+};
+
+function followHost(
+  { spec, status }: Member,
+  { request }: ClusterUpgrade,
+  step: 'Rebooting' | 'Updating',
+): Move {
+  if (spec.evacuated !== true) return { failure: 'somebody has put it back into service' };
+  const doing = step.toLowerCase();
+  if (spec.update !== request) return { wait: doing, spec: { update: request } };
+  if (status?.update?.request !== request) return { wait: doing };
+  const { state, message } = status.update;
+  if (state === 'Failed') return { failure: `${message ?? 'its update has failed'}; it stays evacuated` };
+  if (state === 'Done') return isTrue(status, 'Online') ? { next: 'Restoring' } : { wait: doing };
+  return state === step ? { wait: message ?? doing } : { next: state };
+}
+
+function isIn({ metadata, status }: Member, state: 'Evacuated' | 'Online'): boolean {
+  return status?.state === state && status.observedGeneration === metadata.generation;
+}
+
+function describeLeft(doing: string, { status }: Member): string {
+  const { remaining, instances: [first] = [] } = status?.evacuation ?? {};
+  return first === undefined
+    ? doing
+    : `${doing}, ${remaining ?? 0} left; ${first.name}: ${first.message ?? 'begins'}`;
+}

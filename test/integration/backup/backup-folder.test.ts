@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { BackupFolder } from '../../../src/backup/backup-folder.ts';
+import { openDirectoryShelf } from '../../../src/backup/directory-shelf.ts';
+import { createKeyText, parseKey } from '../../../src/backup/encryption.ts';
+
+const { signal } = new AbortController();
+const content = randomBytes(200_000);
+
+for (const isEncrypted of [false, true])
+  describe(`backup: the files of one${isEncrypted ? ', encrypted' : ''}`, () => {
+    let [directory, file] = ['', ''];
+    let folder: BackupFolder;
+    const open = async () =>
+      new BackupFolder(
+        openDirectoryShelf(directory),
+        'one',
+        isEncrypted ? await parseKey(await createKeyText(), '') : undefined,
+      );
+    const write = () => folder.write('store.tar', Readable.from([content]), signal);
+    beforeEach(async () => {
+      directory = await mkdtemp(path.join(tmpdir(), 'muster-backup-'));
+      file = path.join(directory, 'one', isEncrypted ? 'store.tar.age' : 'store.tar');
+      folder = await open();
+    });
+    afterEach(() => rm(directory, { recursive: true }));
+
+    it('are read as they were written, with the right key only', async () => {
+      const stored = await write();
+      assert.deepEqual(await buffer(folder.read(stored, signal)), content);
+      if (isEncrypted)
+        await assert.rejects((await open()).check(stored, signal), /cannot be decrypted with this key/);
+    });
+
+    it('are refused when they are changed, cut off or missing', async () => {
+      const stored = await write();
+      const whole = await readFile(file);
+      for (const wrong of [whole.map((byte, at) => (at === 100_000 ? ~byte : byte)), whole.subarray(0, -1)]) {
+        await writeFile(file, wrong);
+        await assert.rejects(folder.check(stored, signal), /store\.tar.* is damaged/);
+      }
+      await rm(file);
+      await assert.rejects(folder.check(stored, signal), /is missing/);
+    });
+
+    it('are not there when their source fails', async () => {
+      async function* failing() {
+        yield await Promise.resolve(content);
+        throw new Error('the member is gone');
+      }
+      await assert.rejects(folder.write('store.tar', failing(), signal), /the member is gone/);
+      assert.deepEqual(await readdir(path.dirname(file)), []);
+    });
+
+    it('are not looked for outside of their folder', async () => {
+      await assert.rejects(
+        folder.check({ ...(await write()), file: '../one/store.tar' }, signal),
+        /is missing/,
+      );
+    });
+  });

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import type { BackupSchedule, BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
+import { planSchedule, reportRun } from '../../../src/backup/plan-schedule.ts';
+import { judgeBackups } from '../../../src/cli/doctor/judge-upkeep.ts';
+
+const at = (day: number, time = '12:00'): string => `2026-01-0${day}T${time}:00Z`;
+const nowMs = Date.parse(at(5));
+const running = { id: 'old', startedAt: at(5, '03:00') };
+const lastComplete = { id: 'good', startedAt: at(4, '03:00'), verifiedAt: at(4, '03:10'), sizeBytes: 1 };
+
+function build(spec: Partial<BackupSchedule['spec']>, status: BackupScheduleStatus): BackupSchedule {
+  const metadata = { name: 'nightly', creationTimestamp: at(1) };
+  return {
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'BackupSchedule',
+    metadata,
+    spec: { to: '/b', schedule: '0 3 * * *', ...spec },
+    status,
+  };
+}
+
+describe('backup: a schedule', () => {
+  const interrupted = { ...running, state: 'Interrupted', endedAt: at(5), message: '' } as const;
+  for (const [what, spec, status, begins] of [
+    ['that is new', {}, {}, false],
+    ['whose time has not come', {}, { nextRunAt: at(6) }, false],
+    ['whose time has come, days ago', {}, { nextRunAt: at(2) }, true],
+    ['that is suspended', { suspend: true }, { nextRunAt: at(2) }, false],
+    ['that is suspended, and run by hand', { suspend: true, run: 'b' }, { request: 'a' }, true],
+    ['whose request is done', { run: 'a' }, { request: 'a' }, false],
+    ['whose request was taken away', {}, { request: 'a' }, false],
+    ['that was interrupted', {}, { running }, true],
+    ['that was interrupted twice', {}, { running, lastRun: interrupted }, false],
+  ] as const)
+    it(`${what} ${begins ? 'begins a' : 'begins no'} run`, () => {
+      const planned = planSchedule(build(spec, status), 'new', nowMs);
+      assert.equal(planned.running?.id, begins ? 'new' : undefined);
+      assert.equal(planned.nextRunAt, 'suspend' in spec ? undefined : at(6, '03:00'));
+    });
+
+  it('keeps its last complete backup through a failure, and is overdue when a second run was due', () => {
+    const status = reportRun(build({}, { running, lastComplete }), running, { failure: 'disk full' }, nowMs);
+    assert.deepEqual(
+      [status.running, status.lastComplete, status.overdueAt],
+      [undefined, lastComplete, at(6, '03:00')],
+    );
+    const judge = (ms: number) =>
+      judgeBackups([build({}, status)], ms).map(({ state, message }) => `${state}: ${message}`);
+    assert.deepEqual(judge(nowMs), [
+      `warning: the newest complete one is of ${at(4, '03:00')}; old: disk full`,
+    ]);
+    assert.match(judge(Date.parse(at(6))).join(), /^bad: overdue/);
+  });
+});
