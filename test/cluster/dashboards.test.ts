@@ -206,19 +206,23 @@ describe('cluster: what k9s, Headlamp and Grafana ask for', function () {
     ]);
   });
 
-  it('Grafana: a member has every series that the dashboard names', async () => {
-    const dashboard = await readFile(
-      path.join(import.meta.dirname, '../../clients/grafana-dashboard.json'),
-      'utf8',
-    );
-    const named = new Set(dashboard.match(/\b(?:lxd|muster|apiserver)_\w+/g));
-    const served = new Set(
-      (await cluster().kubectl(['get', '--raw', '/metrics'], { member: 2 })).match(/^\w+/gm),
-    );
+  it('Grafana and Prometheus: the members have every series that the dashboard and the alerts name', async () => {
+    const read = (file: string) => readFile(path.join(import.meta.dirname, '../../clients', file), 'utf8');
+    const texts = (await read('grafana-dashboard.json')) + (await read('prometheus-rules.yaml'));
+    const named = new Set(texts.match(/\b(?:lxd|muster|apiserver)_\w+/g));
+    const scrape = (member: number) => cluster().kubectl(['get', '--raw', '/metrics'], { member });
+    const metrics = (await scrape(1)) + (await scrape(2));
+    // Of kinds that this cluster has no object of, a series is only announced.
+    const served = new Set(metrics.match(/^\w+|(?<=^# TYPE )muster_(?:backup|ceph|replicator)_\w+/gm));
     assert.notEqual(named.size, 0);
     assert.deepEqual(
       [...named].filter((name) => !served.has(name)),
       [],
     );
+    assert.deepEqual(metrics.match(/^muster_(cluster_member_online|instance_ready.*"far").*/gm), [
+      'muster_cluster_member_online{member="n1"} 1',
+      'muster_cluster_member_online{member="n2"} 1',
+      'muster_instance_ready{namespace="default",name="far"} 1',
+    ]);
   });
 });

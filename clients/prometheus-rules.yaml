@@ -1,0 +1,115 @@
+# Alerts for Prometheus: name this file in its rule_files. They take one job for each cluster, with "muster" in its name.
+# What is said of the cluster as a whole comes from the member that leads; "max by" keeps an alert pending while that changes.
+groups:
+  - name: muster-members
+    rules:
+      - alert: MusterNoLeader
+        expr: max by (job) (muster_store_has_leader) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No member of {{ $labels.job }} knows of a leader, so nothing can be changed or healed.
+      - alert: MusterUnreachable
+        expr: max by (job) (up{job=~".*muster.*"}) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: No member of {{ $labels.job }} gives its metrics. They are down, or the token has ended.
+      - alert: MusterMemberOffline
+        expr: max by (job, member) (muster_cluster_member_online == 0 unless muster_cluster_member_evacuated == 1)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Member {{ $labels.member }} is offline, and was not evacuated.
+      - alert: MusterQuorumAtRisk
+        expr: >-
+          max by (job) (muster_cluster_voters_online < muster_cluster_voters
+          and muster_cluster_voters_online <= floor(muster_cluster_voters / 2) + 1)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Only {{ $value }} voters are online. The loss of one more stops every change.
+      - alert: MusterDatabaseDiskLow
+        expr: muster_store_disk_free_bytes < 2 * muster_store_disk_needed_bytes
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of the database on {{ $labels.instance }} is nearly full.
+      - alert: MusterCertificateExpiring
+        expr: max by (job) (muster_cluster_certificates_expiring) == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: A certificate ends within 30 days. The condition CertificatesValid of the Cluster says which.
+      - alert: MusterMemberNeedsReboot
+        expr: max by (job, member) (muster_cluster_member_needs_reboot) == 1
+        for: 1d
+        labels: { severity: info }
+        annotations:
+          summary: Member {{ $labels.member }} has updates that wait for a reboot.
+      - alert: MusterUpgradePaused
+        expr: max by (job) (muster_cluster_upgrade_paused) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: An upgrade has paused, and a member may be left evacuated.
+
+  - name: muster-storage
+    rules:
+      - alert: MusterPoolDown
+        expr: max by (job, member, pool) (muster_pool_up) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Member {{ $labels.member }} cannot use pool {{ $labels.pool }}.
+      - alert: MusterPoolAlmostFull
+        expr: max by (job, member, pool) (muster_pool_used_bytes / muster_pool_size_bytes) >= 0.95
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Pool {{ $labels.pool }} on {{ $labels.member }} is {{ $value | humanizePercentage }} full.
+      - alert: MusterPoolUnhealthy
+        expr: max by (job, pool) (muster_cluster_pool_healthy) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Pool {{ $labels.pool }} is running full, or one of its disks is failing.
+      - alert: MusterCephDown
+        expr: max by (job, name) (muster_ceph_ready) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: CephCluster {{ $labels.name }} does not serve all of its data.
+      - alert: MusterCephUnhealthy
+        expr: max by (job, name) (muster_ceph_healthy) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: CephCluster {{ $labels.name }} has a warning.
+
+  - name: muster-instances
+    rules:
+      - alert: MusterInstanceNotReady
+        expr: max by (job, namespace, name) (muster_instance_ready) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Instance {{ $labels.namespace }}/{{ $labels.name }} is not as its spec wants it.
+      - alert: MusterReplicatorLagging
+        expr: max by (job, namespace, name) (muster_replicator_lagging + muster_replicator_failed) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Replicator {{ $labels.namespace }}/{{ $labels.name }} has failed, or its copies are too old.
+      - alert: MusterBackupFailed
+        expr: max by (job, schedule) (muster_backup_failed) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The last run of {{ $labels.schedule }} has made no complete backup.
+      - alert: MusterBackupTooOld
+        expr: max by (job, schedule) (muster_backup_overdue) == 1
+        for: 1h
+        labels: { severity: critical }
+        annotations:
+          summary: Two runs of {{ $labels.schedule }} were due since its newest complete backup.
