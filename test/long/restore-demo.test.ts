@@ -1,0 +1,174 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { root } from '../../scripts/demo/demo-lab.ts';
+import { readDemoObjects } from '../../scripts/demo/demo-objects.ts';
+import { musterProgram } from '../../scripts/lab/musterd-program.ts';
+import { backupSchedules, images, instances, members, snapshots } from '../../src/api/generated/resources.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { assertAnswers, buildInstance, waitUntilReady } from '../support/instances.ts';
+import { restoreOnNewHosts, tryMuster } from '../support/restore-cluster.ts';
+import { runMuster } from '../support/run-muster.ts';
+
+const demo = path.join(root, 'manifests/demo');
+
+describe('long: a backup of the demo is restored on new hosts', function () {
+  this.timeout(600_000);
+  this.bail(true); // each goes on where the one before it ended
+  const cluster = useTestCluster({
+    ...{ name: 'restore', subnet: 234, members: 3 },
+    // As in "npm start", also after the restore: the manifests must find nothing to undo.
+    runArguments: ({ name }, directory) =>
+      name === 'n1' ? ['--manifests', path.join(directory, 'manifests')] : [],
+  });
+  const place = (): string => path.join(cluster().directory, 'backups');
+  const key = (): readonly string[] => ['--key-file', path.join(cluster().directory, 'backup.key')];
+  const muster = (...words: readonly string[]) => runMuster(cluster(), words);
+  const shell = (name: string, script: string) => muster('exec', name, '--', 'sh', '-c', script);
+  const listStates = async () =>
+    (await muster('backup', 'list', place(), '-o', 'csv')).match(/Complete|Partial|Unfinished/g);
+  const listUids = async () => (await cluster().list(instances)).map(({ metadata }) => metadata.uid);
+  let names: readonly string[] = [];
+  let uids: readonly (string | undefined)[] = [];
+  let sum = '';
+
+  it('runs the demo, with data in its instances and in a volume', async () => {
+    await symlink(demo, path.join(cluster().directory, 'manifests'));
+    names = [...(await readDemoObjects(demo)).instances, 'db'];
+    const metadata = { name: 'data', namespace: 'default' };
+    await cluster().apply({
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'StorageVolume',
+      metadata,
+      spec: { pool: 'local', member: 'n3' },
+    });
+    const data = { type: 'disk', disk: { path: '/data', volume: 'data' } } as const;
+    await cluster().apply(buildInstance('db', { placement: { member: 'n3' }, devices: { data } }));
+    await eventually('the instances', 60_000, async () =>
+      assert.equal((await listUids()).length, names.length),
+    );
+    await waitUntilReady(cluster(), names);
+    for (const name of names) await shell(name, `echo of ${name} >/kept`);
+    sum = await shell('db', 'head -c 3000000 /dev/urandom >/data/rows; md5sum /data/rows');
+    uids = await listUids();
+  });
+
+  it('says that a directory is missing, and does not make it', async () => {
+    await muster(
+      'backup',
+      'create',
+      'nightly',
+      place(),
+      '--member',
+      'n2',
+      '--keep',
+      '1',
+      '--schedule',
+      '0 0 1 1 *',
+      ...key(),
+    );
+    const { code, stderr } = await tryMuster(cluster(), ['backup', 'run', 'nightly']);
+    assert.equal(code, 1);
+    assert.match(stderr, /has failed: there is no directory .*backups: make it, or mount it/);
+  });
+
+  it('writes and checks a backup that shows nothing without its key, and leaves no snapshot', async () => {
+    await mkdir(place());
+    assert.match(await muster('backup', 'run', 'nightly'), /is complete: the store and 7 disks and images/);
+    const { status } = await cluster().get(backupSchedules, 'nightly');
+    const folder = path.join(place(), status?.lastComplete?.id ?? '');
+    for (const file of (await readdir(folder)).filter((name) => name !== 'backup.json'))
+      assert.match(await readFile(path.join(folder, file), 'latin1'), /^age-encryption\.org\/v1\n/);
+    assert.match(await muster('backup', 'verify', place(), ...key()), /all 8 files/);
+    await eventually('end of the snapshots', 30_000, async () =>
+      assert.deepEqual(await cluster().list(snapshots), []),
+    );
+  });
+
+  it('removes the older backup, and nothing of others', async () => {
+    const [older = ''] = await readdir(place());
+    await writeFile(path.join(place(), older, 'notes'), 'mine');
+    await muster('backup', 'run', 'nightly');
+    assert.deepEqual(
+      [await listStates(), await readdir(path.join(place(), older))],
+      [['Complete'], ['notes']],
+    );
+  });
+
+  it('makes a partial backup while a member is offline, and keeps the complete one', async () => {
+    await cluster().kill(cluster().lab.member(3));
+    await eventually('n3 offline', 60_000, async () =>
+      assert.equal((await cluster().get(members, 'n3')).status?.state, 'Offline'),
+    );
+    const { stderr } = await tryMuster(cluster(), ['backup', 'run', 'nightly']);
+    assert.match(stderr, /is partial: it lacks \d/);
+    assert.match(stderr, /volume default\/data: member n3 is offline/);
+    assert.deepEqual(await listStates(), ['Partial', 'Complete']);
+    assert.match(await cluster().kubectl(['events', '-A', '--types=Warning']), /BackupPartial/);
+    assert.match((await tryMuster(cluster(), ['doctor'])).stdout, /WARN +backup nightly +.*it lacks/);
+  });
+
+  it('restores the store on new hosts, of which one does not come', async () => {
+    await restoreOnNewHosts(cluster(), [place(), ...key()], 2);
+    assert.equal((await cluster().get(backupSchedules, 'nightly')).spec.suspend, true);
+    await eventually('a disk that is missed', 60_000, async () => {
+      assert.match(await cluster().kubectl(['get', 'instances', '-o', 'yaml']), /RootDiskGone/);
+    });
+  });
+
+  it('goes on after an interruption, and names what it cannot bring back', async () => {
+    const [program, ...first] = musterProgram();
+    const child = spawn(program, [...first, 'backup', 'restore', place(), ...key()], {
+      env: cluster().kubectlEnv,
+    });
+    child.stderr.on(
+      'data',
+      (text: Buffer) => /instance .* sending/.test(String(text)) && child.kill('SIGKILL'),
+    );
+    assert.deepEqual(await once(child, 'exit'), [null, 'SIGKILL']);
+    const { code, stderr } = await tryMuster(cluster(), ['backup', 'restore', place(), ...key()]);
+    assert.equal(code, 1);
+    assert.match(
+      stderr,
+      /instance default\/db is not restored: its member n3 is not there.*--replace n3=MEMBER/,
+    );
+    assert.match(stderr, /instance default\/web-\d is restored/);
+  });
+
+  it('runs every instance with its data, those of the lost member on another one', async () => {
+    const refused = await tryMuster(cluster(), [
+      'backup',
+      'restore',
+      place(),
+      ...key(),
+      '--replace',
+      'n2=n1',
+    ]);
+    assert.match(refused.stderr, /n2 is online, and keeps what it has/);
+    await muster('backup', 'restore', place(), ...key(), '--replace', 'n3=n2');
+    await waitUntilReady(cluster(), names);
+    for (const name of names) assert.equal(await shell(name, 'cat /kept'), `of ${name}\n`);
+    assert.equal(await shell('db', 'md5sum /data/rows'), sum);
+    assert.deepEqual(await listUids(), uids);
+    await assertAnswers(cluster(), await cluster().list(instances));
+  });
+
+  it('touches no disk that is there, and leaves nothing behind', async () => {
+    await shell('db', 'echo later >/kept; echo later >/data/rows');
+    assert.match(await muster('backup', 'restore', place(), ...key()), /^0 restored, 7 left as they are/);
+    assert.equal(await shell('db', 'cat /kept /data/rows'), 'later\nlater\n');
+    await eventually('end of the images that brought the disks', 60_000, async () => {
+      assert.deepEqual(await cluster().list(images, { namespace: 'muster-system' }), []);
+    });
+  });
+
+  it('is a cluster like any other again', async () => {
+    await muster('launch', 'busybox', 'new');
+    await muster('cluster', 'remove', 'n3', '--yes');
+    assert.match(await muster('backup', 'run', 'nightly'), /is complete: the store and 8 disks and images/);
+  });
+});
