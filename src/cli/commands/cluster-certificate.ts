@@ -15,6 +15,8 @@ import { readCertificateChain, type CertificateChain } from '../../membership/cl
 import { formatYaml, parseYaml } from '../yaml.ts';
 import { withAuthorities, type TrustingKubeconfig } from '../../membership/client/kubeconfig-authorities.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import { findKubeconfigFiles } from '../kubeconfig-files.ts';
+import { findOwnFile } from './kubeconfig-refresh.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -31,11 +33,12 @@ export async function updateCertificate(
   const files = { certPem: await readText(certFile), keyPem: await readText(keyFile) };
   const chain = readCertificateChain(files.certPem, files.keyPem, systemClock.now());
   if ('problem' in chain) throw new UsageError(`${certFile}: ${chain.problem}`);
-  await withCluster(flags.kubeconfig, async (connection) => {
+  const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
+  await withCluster(file, async (connection) => {
     const { items } = await connection.clusterApi.list(members, {}, connection.signal);
     await store(connection, files);
     // First of all: from now on it may be what the next request is answered with.
-    await trust(flags.kubeconfig ?? '', chain.anchorPem);
+    await trust(file, chain.anchorPem);
     await waitUntilShown(connection, chain.fingerprint);
     warnOfHosts(items, chain);
   });
@@ -43,12 +46,13 @@ export async function updateCertificate(
 
 /** Members show their own certificates again. */
 export async function removeCertificate(flags: GlobalFlags): Promise<void> {
-  await withCluster(flags.kubeconfig, async ({ clusterApi, signal }) => {
+  const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
+  await withCluster(file, async ({ clusterApi, signal }) => {
     if ((await clusterApi.get(secrets, apiCertificatePlace, signal)) === undefined) {
       throw new UsageError('the members show no certificate but their own');
     }
     await clusterApi.delete(secrets, apiCertificatePlace, {}, signal);
-    await trust(flags.kubeconfig ?? '', undefined);
+    await trust(file, undefined);
     console.error('The members show their own certificates again.');
   });
 }

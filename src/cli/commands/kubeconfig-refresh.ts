@@ -55,7 +55,7 @@ export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
 }
 
 /** Of several files, the one that says which context is the current one; the rest of it has to be there too. */
-function findOwnFile(files: readonly string[]): string {
+export function findOwnFile(files: readonly string[]): string {
   const [first = '', ...others] = files;
   if (others.length === 0) return first;
   const hasCurrent = (file: string): boolean => {
