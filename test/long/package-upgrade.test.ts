@@ -174,6 +174,14 @@ describe('long: three members go from the package of the release before to this 
       });
   });
 
+  it('carries out a kind that the release before has not had', async () => {
+    await first.run(
+      'mkdir /var/backups/cluster; muster backup create nightly /var/backups/cluster --member n1',
+    );
+    await first.run('muster backup run nightly');
+    assert.match(await first.run('muster backup list /var/backups/cluster'), /Complete/);
+  });
+
   it('manages the instances that the release before has started, also after a reboot', async () => {
     await first.run('muster snapshot on-n1 upgraded; muster restart on-n2; muster exec on-n2 -- true');
     const last = hosts[2];

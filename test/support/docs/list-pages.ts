@@ -8,6 +8,7 @@ import { readPage, type Page } from './parse-page.ts';
 export const runElsewhere: Readonly<Record<string, string>> = {
   'docs/how-to/upgrade.md': 'test/long/cluster-upgrade.test.ts',
   'docs/how-to/make-hosts.md': 'test/long/hosts-from-machines.test.ts',
+  'docs/how-to/install.md': 'test/long/packages.test.ts',
 };
 
 /** Records, reports, and what is made from the programs themselves. */
