@@ -1,3 +1,5 @@
+import type { CephCluster } from '../../src/api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../../src/api/generated/ceph-disk.ts';
 import type { Image } from '../../src/api/generated/image.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
@@ -47,6 +49,20 @@ export function buildPool(name: string, differences: Differences<StoragePool> = 
 
 export function buildNetwork(name: string, differences: Differences<Network> = {}): Draft<Network> {
   return build('Network', { name }, { type: 'bridge' }, differences);
+}
+
+export function buildCeph(differences: Differences<CephCluster> = {}): Draft<CephCluster> {
+  return build('CephCluster', { name: 'ceph' }, {}, differences);
+}
+
+/** `a1` is the disk /dev/1 of member a, and its own uid. */
+export function buildCephDisk(name: string, differences: Differences<CephDisk> = {}): Draft<CephDisk> {
+  return build(
+    'CephDisk',
+    { name, uid: name },
+    { member: name.slice(0, 1), path: `/dev/${name.slice(1)}` },
+    differences,
+  );
 }
 
 export function buildCondition(type: string, differences: Partial<Condition> = {}): Condition {

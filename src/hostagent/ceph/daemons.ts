@@ -15,6 +15,7 @@ export interface Daemon {
   readonly id: string;
   /** Its folder. */
   readonly data: string;
+  readonly environment?: readonly string[];
   readonly args?: readonly string[];
   /** Before each start. */
   readonly prepare?: () => Promise<void>;
@@ -48,7 +49,8 @@ export class Daemons {
     const wanted = JSON.stringify([program, upkeep.revision]);
     const ageMs = this.#tools.clock.monotonicMs() - (this.#startedMs.get(name) ?? -Infinity);
     const running = await findService(this.#serviceOf(name));
-    if (running === undefined && ageMs < shortLifeMs) this.#failures.set(name, await this.#readLastWords(name));
+    if (running === undefined && ageMs < shortLifeMs)
+      this.#failures.set(name, await this.#readLastWords(name));
     if (ageMs < startMs) return this.#sayStarting(name);
     if (running !== undefined) {
       this.#failures.delete(name);
@@ -82,7 +84,12 @@ export class Daemons {
   }
 
   /** Left to itself, a daemon goes into the background only when the monitors have answered. */
-  async #start({ kind, id, data, args = [] }: Daemon, name: string, path: string, signal: AbortSignal): Promise<void> {
+  async #start(
+    { kind, id, data, args = [], environment = [] }: Daemon,
+    name: string,
+    path: string,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { commands, clock, directory } = this.#tools;
     const { pidFile, mark } = this.#serviceOf(name);
     const output = this.#fileOf(name, 'out');
@@ -90,7 +97,13 @@ export class Daemons {
     const manner = ['--start', '--background', '--make-pidfile', '--pidfile', pidFile, '--output', output];
     const own = ['--foreground', '--conf', configFileOf(directory), '--id', id, `--${kind}-data`, data, mark];
     this.#startedMs.set(name, clock.monotonicMs());
-    await commands.run({ program: 'start-stop-daemon', args: [...manner, '--startas', path, '--', ...own, ...args] }, signal);
+    await commands.run(
+      {
+        program: 'env',
+        args: [...environment, 'start-stop-daemon', ...manner, '--startas', path, '--', ...own, ...args],
+      },
+      signal,
+    );
   }
 
   async #rotateLog(name: string, pid: number): Promise<void> {
@@ -104,7 +117,8 @@ export class Daemons {
   async #readLastWords(name: string): Promise<string> {
     const output = this.#fileOf(name, 'out');
     const lines = (await sizeOf(output)) > logBytes ? [] : (await readText(output)).trim().split('\n');
-    const said = lines.find((line) => /FAILED ceph_assert|ceph_abort_msg|Caught signal/.test(line)) ?? lines.at(-1);
+    const said =
+      lines.find((line) => /FAILED ceph_assert|ceph_abort_msg|Caught signal/.test(line)) ?? lines.at(-1);
     // Without the time and the thread, it is the same after the next try.
     const words = plainLine((said ?? '').replace(/^\S+T\S+ [0-9a-f]+ +-?\d+ /, '')).slice(0, 200);
     return `it has ended${words === '' ? '' : ` with "${words}"`}; its log is ${this.#fileOf(name, 'log')}`;

@@ -14,6 +14,21 @@ export interface CephConfig {
   readonly options: Readonly<Record<string, string>>;
 }
 
+const unusedModules = [
+  ...[
+    'influx',
+    'insights',
+    'localpool',
+    'mirroring',
+    'nfs',
+    'osd_perf_query',
+    'osd_support',
+    'restful',
+    'selftest',
+  ],
+  ...['snap_schedule', 'stats', 'telegraf', 'test_orchestrator', 'zabbix'],
+];
+
 export function configFileOf(directory: string): string {
   return join(directory, 'ceph.conf');
 }
@@ -33,8 +48,11 @@ export function formatConfig(config: CephConfig): string {
     mon_allow_pool_size_one: 'true',
     mon_warn_on_pool_no_redundancy: 'false',
     mon_cluster_log_to_file: 'false',
-    // Those that Ceph would load besides open ports, and need packages that nobody has asked for.
+    // Percent of a disk that the monitor shares with the whole host; Ceph's 30 are meant for one of its own.
+    mon_data_avail_warn: '10',
     mgr_initial_modules: 'iostat',
+    // Each manager loads all that are not named here, used or not, at a second and 10 MB for each.
+    mgr_disabled_modules: unusedModules.join(),
     ms_bind_ipv4: String(!isV6),
     ms_bind_ipv6: String(isV6),
     ...options,
@@ -48,7 +66,11 @@ export function formatConfig(config: CephConfig): string {
     global,
     mgr: { public_addr: publicAddress },
     mds: { public_addr: publicAddress },
-    osd: { public_addr: publicAddress, cluster_addr: clusterAddress, crush_location: `root=default host=${host}` },
+    osd: {
+      public_addr: publicAddress,
+      cluster_addr: clusterAddress,
+      crush_location: `root=default host=${host}`,
+    },
     client: { keyring: join(directory, 'admin.keyring'), log_file: '""', admin_socket: '""' },
   };
   const lines = Object.entries(sections).flatMap(([name, settings]) => [

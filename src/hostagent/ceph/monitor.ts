@@ -18,6 +18,11 @@ const rights = {
   mds: ['mon', 'allow profile mds', 'mgr', 'allow profile mds', 'osd', 'allow *', 'mds', 'allow *'],
 };
 
+// With Debian 13's bcrypt no module of the manager loads, and without the autoscaler each pool stays in one placement group.
+// Only Ceph's dashboard, which Muster does not run, has passwords to hash.
+const withoutBcrypt =
+  '# Written by Muster: the real one cannot be loaded by more than one module of the manager.\n';
+
 export function describeMonitor(
   tools: CephTools,
   seat: CephClusterStatusMonitor,
@@ -29,7 +34,13 @@ export function describeMonitor(
     if (!(await isThere(data))) await makeStore(tools, seat, founding, signal);
   };
   // One that is not in the map yet has to be told where to listen.
-  return { kind: 'mon', id: seat.name, data, args: ['--public-addrv', formatMonitorAddress(seat.address)], prepare };
+  return {
+    kind: 'mon',
+    id: seat.name,
+    data,
+    args: ['--public-addrv', formatMonitorAddress(seat.address)],
+    prepare,
+  };
 }
 
 /** A manager or a metadata server. Neither has more on its host than a key. */
@@ -44,10 +55,11 @@ export function describeHelper(
     const keyring = join(data, 'keyring');
     if (await isThere(keyring)) return;
     await mkdir(data, { recursive: true });
+    if (kind === 'mgr') await writeFileAtomic(join(data, 'bcrypt.py'), withoutBcrypt);
     const entry = await askCeph(tools, ['auth', 'get-or-create', `${kind}.${id}`, ...rights[kind]], signal);
     await writeFileAtomic(keyring, entry);
   };
-  return { kind, id, data, prepare };
+  return { kind, id, data, environment: [`PYTHONPATH=${data}`], prepare };
 }
 
 /** It gets its name when it is whole. */
@@ -60,7 +72,11 @@ async function makeStore(
   const [draft, map] = [placeOf(tools, 'mon.new'), placeOf(tools, 'monmap')];
   await Promise.all([draft, map].map((path) => rm(path, { recursive: true, force: true })));
   const own = ['--addv', name, formatMonitorAddress(address)];
-  if (isFirst) await tools.commands.run({ program: 'monmaptool', args: ['--create', '--fsid', fsid, ...own, map] }, signal);
+  if (isFirst)
+    await tools.commands.run(
+      { program: 'monmaptool', args: ['--create', '--fsid', fsid, ...own, map] },
+      signal,
+    );
   else await askCeph(tools, ['mon', 'getmap', '--out-file', map], signal);
   const given = ['--monmap', map, '--keyring', placeOf(tools, 'mon.keyring')];
   await runLocally(tools, 'ceph-mon', ['--mkfs', '--id', name, '--mon-data', draft, ...given], signal);

@@ -38,11 +38,13 @@ export async function findHostDaemon(pidFile: string): Promise<number | undefine
 }
 
 /** Two cannot share the kernel's datapath, so the host's own is taken where it runs. */
-export async function findHostSwitch(tools: OvnTools): Promise<Switch | undefined> {
+export async function findHostSwitch(tools: OvnTools, hasModule: boolean): Promise<Switch | undefined> {
   if ((await findDaemon(tools, 'vswitchd')) !== undefined) return undefined;
   const pid = await findHostDaemon(join(hostsDirectory, 'ovs-vswitchd.pid'));
   if (pid === undefined) return undefined;
-  return describe(tools, { runDirectory: hostsDirectory, isHosts: true, datapathType: 'system', pid });
+  // Debian's unit starts it also where the module is missing.
+  const datapathType = hasModule ? 'system' : 'netdev';
+  return describe(tools, { runDirectory: hostsDirectory, isHosts: true, datapathType, pid });
 }
 
 export async function keepOwnSwitch(

@@ -111,8 +111,10 @@ export class OvnHost {
 
   /** Starts one where none runs. */
   openSwitch(signal: AbortSignal): Promise<Switch> {
-    const open = async () =>
-      (await findHostSwitch(this.tools)) ?? keepOwnSwitch(this.tools, await this.#hasModule(), signal);
+    const open = async () => {
+      const hasModule = await this.#hasModule();
+      return (await findHostSwitch(this.tools, hasModule)) ?? keepOwnSwitch(this.tools, hasModule, signal);
+    };
     return this.#turns.take('switch', signal, open);
   }
 

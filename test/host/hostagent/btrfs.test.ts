@@ -240,16 +240,33 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     });
 
     it('is formatted when it is empty, found by what it holds, and free again afterwards', async () => {
-      const pool = build('disk', disk);
-      await apply(pool, create, createVolume('default_web_1'));
+      const pool = build('disk', `/dev/shm/muster-disk-${process.pid}`);
+      run('ln', '-s', disk, pool.source);
+      await apply(pool, create, createVolume('default_web_1')).finally(() => rmSync(pool.source));
+      // It has lost its name, as when another disk was taken out before the host was started.
       run('umount', join(pools, 'disk'));
-      // As when another disk was taken out before the host was started.
-      const renamed = { ...pool, source: '/dev/nonexistent' };
-      await apply(renamed, { action: 'openPool' });
-      assert.equal((await observe(renamed)).volumes.length, 1);
-      await apply(renamed, { action: 'deleteVolume', name: 'default_web_1' }, remove);
+      await apply(pool, { action: 'openPool' });
+      assert.equal((await observe(pool)).volumes.length, 1);
+      await apply(pool, { action: 'deleteVolume', name: 'default_web_1' }, remove);
       assert.equal(run('wipefs', disk), '');
       await apply(build('next', disk), create, remove);
+    });
+
+    it('is not mistaken for the disk that another member has of the same pool', async () => {
+      const pool = build('disk', disk);
+      await apply(pool, create);
+      run('umount', join(pools, 'disk'));
+      const others = { ...pool, source: '/dev/nonexistent' };
+      await apply(others, { action: 'openPool' });
+      assert.equal((await observe(others)).exists, false);
+      await apply(pool, remove);
+    });
+
+    it('is found when Muster 0.1 has formatted it', async () => {
+      const pool = build('disk', disk);
+      run('mkfs.btrfs', '--quiet', '--uuid', pool.uid, disk);
+      await apply(pool, create, remove);
+      assert.equal(run('wipefs', disk), '');
     });
   });
 });

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
@@ -57,7 +58,7 @@ exit $code
 `;
 
 // Its name may be another one since the host was started.
-const findDiskScript = 'blkid --cache-file /dev/null --uuid "$1" || :';
+const findDiskScript = 'for uuid in $1; do ! blkid --cache-file /dev/null --uuid "$uuid" || break; done';
 const mountDiskScript = `
 ! mountpoint --quiet -- "$2" || exit 0
 device=$(${findDiskScript})
@@ -84,8 +85,9 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     (await identify(files, source, signal)).get('UUID')?.slice(0, ownChars) === uid.slice(0, ownChars);
 
   async function mount(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void> {
-    const { source, uid } = pool;
-    if (lieOn(source) === 'disk') await script(mountDiskScript, [uid, directory], signal, formatMs);
+    const { source } = pool;
+    if (lieOn(source) === 'disk')
+      await script(mountDiskScript, [listUuids(pool), directory], signal, formatMs);
     if (lieOn(source) === 'file' && (await isOurs(pool, signal))) {
       await script(mountFileScript, [source, directory], signal, formatMs);
     }
@@ -105,11 +107,11 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
   }
 
   async function formatDisk(pool: PoolRef, signal: AbortSignal): Promise<void> {
-    const { name, source, uid } = pool;
+    const { name, source } = pool;
     await requireBlank(files, pool, signal);
     await files.run(
       'mkfs.btrfs',
-      ['--quiet', '--uuid', uid, '--label', name, '--', source],
+      ['--quiet', '--uuid', uuidOfDisk(pool), '--label', name, '--', source],
       signal,
       formatMs,
     );
@@ -142,7 +144,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       if (ground === 'folder') return;
       const isDisk = ground === 'disk';
       if (!isDisk) await files.run('rm', ['-f', '--', draftOf(pool)], signal);
-      const place = isDisk ? (await script(findDiskScript, [pool.uid], signal)).trim() : pool.source;
+      const place = isDisk ? (await script(findDiskScript, [listUuids(pool)], signal)).trim() : pool.source;
       if (place === '' || !(await isOurs({ ...pool, source: place }, signal))) return;
       // A disk that has turned up only now would pass for empty.
       await mount(pool, directory, signal);
@@ -158,6 +160,16 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       if (isDisk) await blankDisk(files, place, signal);
     },
   };
+}
+
+/** A member may see the disks of others, as on a SAN, and must not mount one of those. */
+function uuidOfDisk({ uid, source }: PoolRef): string {
+  return uid.slice(0, ownChars) + hash('sha256', source).slice(0, uid.length - ownChars);
+}
+
+/** Muster 0.1 gave the disks of all members the uid itself. */
+function listUuids(pool: PoolRef): string {
+  return `${uuidOfDisk(pool)} ${pool.uid}`;
 }
 
 /** With the uid, which says that it is ours: the folder may be anybody's. */

@@ -1,0 +1,207 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { runCommand } from '../../scripts/lab/run-command.ts';
+import { buildPackages } from '../../scripts/package/build-packages.ts';
+import { checkout } from '../../scripts/package/target.ts';
+import type { BareHost } from '../support/bare-hosts/bare-host.ts';
+import { BareHosts, uplinkGateway } from '../support/bare-hosts/bare-hosts.ts';
+import { importBusybox } from '../support/bare-hosts/form-cluster.ts';
+import { openTerminal } from '../support/bare-hosts/terminal.ts';
+import type { Step } from '../support/docs/parse-commands.ts';
+import { parsePage } from '../support/docs/parse-page.ts';
+import { eventually } from '../support/eventually.ts';
+
+const page = 'docs/how-to/cloud.md';
+const hardware = {
+  suite: 'trixie',
+  furnishing: 'for muster-cloud',
+  disks: ['4G', '8G', '8G'],
+  hasUplink: true,
+} as const;
+const waitMs = 8 * 60_000;
+
+describe('long: a cloud of bare Debian 13 hosts, as its page says', function () {
+  this.timeout(20 * 60_000);
+  this.bail(true); // each goes on where the one before it ended
+  const lab = new BareHosts('cloud', 224);
+  const [n1, n2, n3, n4] = [lab.host(1), lab.host(2), lab.host(3), lab.host(4)];
+  const run = (script: string, host = n1) => host.run(script, { timeoutMs: waitMs });
+  const ceph = (words: string) => run(`ceph --conf /var/lib/muster/ceph/ceph.conf ${words}`);
+  const diskOf = ({ name }: BareHost, number: number) => `/dev/disk/by-id/${name}-disk-${number}`;
+  const sums = new Map<string, string>();
+  let packages: readonly string[];
+  let writer: string;
+
+  async function readSteps(heading: string): Promise<readonly Step[]> {
+    const sections = (await readFile(path.join(checkout, page), 'utf8')).split(/^## /m);
+    return parsePage(page, sections.find((one) => one.startsWith(heading)) ?? '').steps;
+  }
+  const hostOf = ({ place }: Step): BareHost => lab.host(Number(place?.slice(1) ?? 1));
+  async function type(step: Step): Promise<string> {
+    const { code, stdout, stderr } = await hostOf(step).try(step.command, { timeoutMs: waitMs });
+    assert.equal(code, step.exitCode ?? 0, `${step.command}\n${stdout}${stderr}`);
+    return stdout;
+  }
+  /** Slowly: a look starts two programs, and the hosts have two processors between them. */
+  const waitFor = <T>(what: string, look: () => Promise<T>) =>
+    eventually(what, waitMs, () =>
+      look().catch(async (error: unknown) => {
+        await run('sleep 3');
+        throw error;
+      }),
+    );
+
+  /** By Ceph's word as well as Muster's; the data is whole, and the instance that writes has never failed to. */
+  async function assertHealthy(): Promise<void> {
+    await waitFor('healthy cloud', async () => {
+      await run('muster cloud status');
+      assert.equal((await ceph('health')).trim(), 'HEALTH_OK');
+    });
+    for (const [name, sum] of sums) assert.equal(await run(`muster exec ${name} -- md5sum /root/data`), sum);
+    assert.equal(await run('muster exec db -- pidof writer'), writer);
+    await run('muster exec web -- ping -c1 -w30 db; muster exec web -- ping -c1 -w30 198.51.100.1');
+  }
+
+  async function addByPreseed(host: BareHost): Promise<void> {
+    const [file, ...both] = await readSteps('Add a host');
+    const forHost = (text: string): string => text.replaceAll('n4', host.name);
+    for (const one of [n1, host]) await run(forHost(file?.command ?? ''), one);
+    await Promise.all(both.map((step) => type({ ...step, place: forHost(step.place ?? '') })));
+  }
+
+  before(async () => {
+    packages = Object.values(await buildPackages({ suite: 'trixie', architecture: 'amd64' }));
+    await lab.create(3, hardware);
+  });
+  afterEach(async function () {
+    if (this.currentTest?.state !== 'failed') return;
+    const { stdout } = await n1.try(
+      'muster cloud status || :; muster cloud disk list; muster list; journalctl -u muster -n 30 -o cat | cut -c1-500',
+    );
+    console.log(stdout);
+  });
+  after(() => (process.env['MUSTER_KEEP'] === undefined ? lab.remove() : undefined));
+
+  it('has instances on Ceph and OVN ten minutes after the packages, also when it is interrupted', async () => {
+    await run(`mkfs.ext4 -q ${diskOf(n2, 2)}`, n2);
+    const startMs = performance.now();
+    await Promise.all([n1, n2, n3].map((host) => host.install(packages)));
+    const [first, ...others] = await readSteps('Set it up');
+    const init = openTerminal(n1, first?.command ?? '');
+    await init.answer(/Address at which/);
+    await init.answer(/How many further hosts/);
+    const [, passphrase] = await init.expect(/Passphrase: ([a-z ]+)\r/);
+    for (const step of others) {
+      const join = openTerminal(hostOf(step), step.command);
+      await join.answer(/Passphrase that it shows/, passphrase);
+      await join.finish();
+    }
+    await init.answer(/Local storage/, 'yes');
+    for (const [index, host] of [n1, n2, n3].entries()) {
+      if (index === 0) await init.answer(/Its driver/);
+      await init.answer(/Local disk of/, diskOf(host, 1));
+    }
+    await init.answer(/Ceph, so that/, 'yes');
+    await init.answer(/Disks of n1/, diskOf(n1, 1));
+    await init.expect(/named twice/);
+    for (const host of [n1, n2, n3]) {
+      await init.answer(/Disks of/, diskOf(host, 2));
+      if (host === n2) await init.answer(/holds ext4\. Destroy/, 'yes');
+    }
+    for (const question of [/CephFS/, /OVN, for/, /Interface of n1/, /Interface of n2/, /Interface of n3/])
+      await init.answer(question);
+    await init.answer(/IPv4 gateway/, uplinkGateway);
+    await init.answer(/Free addresses/, '198.51.100.100-198.51.100.199');
+    for (const question of [/IPv6 gateway/, /Name servers/]) await init.answer(question);
+    await init.expect(/WIPE the ext4/);
+    assert.match(await run(`blkid -p ${diskOf(n2, 2)}`, n2), /ext4/);
+    await init.answer(/Go on/, 'yes');
+    await init.expect(/being formatted/);
+    await init.interrupt();
+    await run('systemctl kill --kill-whom=main --signal=KILL muster', n2);
+
+    const again = openTerminal(n1, first?.command ?? '');
+    await again.answer(/How many further hosts/);
+    assert.match(await again.finish(), /nothing to add[^]*The cloud is ready/);
+    await importBusybox(n1);
+    const steps = await readSteps('Use it');
+    for (const step of steps.slice(0, -1)) await type(step);
+    const seconds = Math.round((performance.now() - startMs) / 1_000);
+    console.log(`      from the packages to a ping between two instances: ${seconds} s`);
+    assert(seconds < 600);
+    assert.match(await run('rbd --conf /var/lib/muster/ceph/ceph.conf namespace ls remote'), /muster-/);
+    assert.match(await run('findmnt /var/lib/muster/pools/remote/instances/default_db_*'), /ext4/);
+
+    for (const name of ['web', 'db']) {
+      const fill =
+        'dd if=/dev/urandom of=/root/data bs=1M count=16 conv=fsync 2>/dev/null; md5sum /root/data';
+      sums.set(name, await run(`muster exec ${name} -- sh -c '${fill}'`));
+    }
+    const script =
+      '#!/bin/sh\nwhile dd if=/dev/urandom of=/root/beat bs=4k count=1 conv=fsync; do sleep 1; done\n';
+    await n1.run(
+      `muster exec db -- sh -c 'cat >/root/writer; chmod +x /root/writer; setsid /root/writer >/dev/null 2>&1 </dev/null &'`,
+      { input: script },
+    );
+    writer = await waitFor('writer', () => run('muster exec db -- pidof writer'));
+    await assertHealthy();
+    for (const step of steps.slice(-1)) await type(step);
+  });
+
+  it('goes on when a disk dies, and is whole again with another', async () => {
+    const [, device = ''] = await n2.listDisks();
+    await runCommand('truncate', ['--size=0', path.join(n2.directory, 'disk-2.img')]);
+    await runCommand('losetup', ['--set-capacity', device]);
+    await waitFor('word of the disk', async () => {
+      assert.match((await n1.try('muster cloud status')).stdout, /CephDisk n2-.*its disk is gone/);
+    });
+    const refused = await n1.try(`muster cloud disk remove n2 ${diskOf(n2, 2)} --yes`);
+    assert.match(refused.stderr, /3 copies on as many members with a disk, and 2 would be left/);
+    for (const step of await readSteps('Replace a disk')) await type(step);
+    await assertHealthy();
+  });
+
+  it('starts the instance of a member that dies elsewhere, with its data', async () => {
+    await n3.powerOff();
+    await waitFor('healed instance', async () => {
+      assert.match(await run('muster list web'), /Running.* n[12]\n/);
+      assert.equal(await run('muster exec web -- md5sum /root/data'), sums.get('web'));
+    });
+    assert.match((await n1.try('muster cloud remove n3 --yes')).stderr, /n3 stays: Ceph keeps 3 copies/);
+  });
+
+  it('takes a fourth host meanwhile, and the third back', async () => {
+    await (await lab.add(4, hardware)).install(packages);
+    await addByPreseed(n4);
+    await n3.boot();
+    await assertHealthy();
+    assert.match(await ceph('osd stat'), /4 osds: 4 up/);
+  });
+
+  it('removes a member with a monitor, and leaves its disks empty', async () => {
+    for (const step of await readSteps('Remove a host')) await type(step);
+    await assertHealthy();
+    assert.match(await ceph('mon stat'), /3 mons .*quorum [\d,]+ (?=.*n1)(?=.*n2)(?=.*n4)/);
+    await waitFor('clean host', async () => {
+      const left = await run(
+        `pgrep -a '^ceph-(mon|mgr|mds|osd)' || :; wipefs ${diskOf(n3, 1)} ${diskOf(n3, 2)}`,
+        n3,
+      );
+      assert.equal(left, '');
+    });
+  });
+
+  it('lets that host take the place of one that is lost for good', async () => {
+    await n2.powerOff();
+    await waitFor('healed instances', async () => {
+      assert.match(await run('muster cluster list'), /n2 .*Offline/);
+      assert.doesNotMatch(await run('muster list'), / n2\n/);
+    });
+    await addByPreseed(n3);
+    await run('muster cloud remove n2 --yes');
+    await assertHealthy();
+    assert.match(await ceph('osd stat'), /3 osds: 3 up/);
+  });
+});

@@ -1,0 +1,177 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { runCommand } from '../../scripts/lab/run-command.ts';
+import { findCondition } from '../../src/api/conditions.ts';
+import { cephClusters, cephDisks, members } from '../../src/api/generated/resources.ts';
+import { musterApiVersion as apiVersion } from '../../src/api/meta.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { applyImage } from '../support/instances.ts';
+import { usePrompt } from '../support/prompt.ts';
+
+const waitMs = 240_000;
+
+describe('long: the Ceph that one member runs', function () {
+  this.timeout(10 * 60_000);
+  this.bail(true); // each goes on where the one before it ended
+  const disks: string[] = [];
+  const cluster = useTestCluster({ name: 'ownceph', subnet: 226, members: 1, prepare: applyImage });
+  const { muster, refused, inside } = usePrompt(cluster);
+  const member = () => cluster().lab.member(1);
+  const own = (...names: readonly string[]) => path.join(member().dataDirectory, 'ceph', ...names);
+  const disk = (index: number): string => disks[index] ?? assert.fail();
+  const ceph = (...words: readonly string[]) => runCommand('ceph', ['--conf', own('ceph.conf'), ...words]);
+  const readDaemons = async () => (await cluster().get(members, 'n1')).status?.ceph?.daemons ?? [];
+  const readPid = async (name: string) => Number(await readFile(own('run', `${name}.pid`), 'utf8'));
+  const waitFor = (what: string, look: () => Promise<void>) => eventually(what, waitMs, look);
+  const waitForCondition = (type: string, message: RegExp, status = 'False') =>
+    waitFor(`${type} ${status}`, async () => {
+      const said = findCondition((await cluster().get(cephClusters, 'ceph')).status, type);
+      assert.equal(said?.status, status, said?.message);
+      assert.match(said.message, message);
+    });
+  const configure = (config: object) =>
+    cluster().kubectl([
+      'patch',
+      'cephcluster',
+      'ceph',
+      '--type=merge',
+      '-p',
+      JSON.stringify({ spec: { config } }),
+    ]);
+
+  before(async () => {
+    for (const name of ['a', 'b']) {
+      const file = path.join(cluster().directory, name);
+      await runCommand('truncate', ['--size=4G', file]);
+      disks.push((await runCommand('losetup', ['--find', '--show', file])).trim());
+    }
+  });
+  after(async () => {
+    for (const one of disks) await runCommand('losetup', ['--detach', one]);
+  });
+
+  it('is set up on one disk by a preseed, which changes nothing the second time', async () => {
+    const preseed = { systems: [{ name: 'n1', storage: { ceph: [{ path: disk(0), wipe: true }] } }] };
+    await writeFile(path.join(cluster().directory, 'cloud.yaml'), JSON.stringify(preseed));
+    assert.match(
+      await muster('cloud init --preseed ~/cloud.yaml --dry-run'),
+      /does NOT outlast the loss of its disk/,
+    );
+    assert.deepEqual(await cluster().list(cephDisks), []);
+    await muster('cloud init --preseed ~/cloud.yaml --yes');
+    await muster('launch busybox web');
+    await inside('web', 'echo kept >/root/file; sync');
+    assert.match(await muster('cloud init --preseed ~/cloud.yaml --yes'), /nothing to add/);
+    await waitForCondition('Redundant', /one member/);
+  });
+
+  it('formats and wipes no disk that holds something, its own least of all', async () => {
+    await runCommand('mkfs.ext4', ['-q', disk(1)]);
+    await refused(`cloud disk add n1 ${disk(1)} --yes`, /holds ext4/);
+    await refused(`cloud disk add n1 ${disk(0)} --wipe --yes`, /it is a disk of Ceph/);
+    await refused(`cloud disk wipe n1 ${disk(0)} --yes`, /it is a disk of Ceph/);
+    for (const [name, index, why] of [
+      ['full', 1, /holds ext4/],
+      ['twice', 0, /in use|holds ceph/],
+    ] as const) {
+      await cluster().apply({
+        apiVersion,
+        kind: 'CephDisk',
+        metadata: { name },
+        spec: { member: 'n1', path: disk(index) },
+      });
+      await waitFor('refusal', async () => {
+        assert.match(
+          findCondition((await cluster().get(cephDisks, name)).status, 'Ready')?.message ?? '',
+          why,
+        );
+      });
+      await cluster().kubectl(['delete', 'cephdisk', name]);
+    }
+    assert.match(await runCommand('blkid', ['-p', disk(1)]), /ext4/);
+    assert.equal(await inside('web', 'cat /root/file'), 'kept');
+  });
+
+  it('keeps a second copy on a second disk, and lets neither go then', async () => {
+    await muster(`cloud disk add n1 ${disk(1)} --wipe --yes`);
+    await waitFor('second copy', async () => {
+      assert.equal((await ceph('osd', 'pool', 'get', 'remote', 'size')).trim(), 'size: 2');
+      assert.equal((await cluster().get(cephClusters, 'ceph')).status?.report?.data, 'Clean');
+    });
+    await refused(`cloud disk remove n1 ${disk(0)} --yes`, /2 copies on as many disks, and 1 would be left/);
+  });
+
+  it('moves all data off a disk that is removed', async () => {
+    await cluster().kubectl(['patch', 'cephcluster', 'ceph', '--type=merge', '-p', '{"spec":{"copies":1}}']);
+    await waitFor('one copy', async () => {
+      assert.equal((await cluster().get(cephClusters, 'ceph')).status?.report?.copies, 1);
+    });
+    await muster(`cloud disk remove n1 ${disk(0)} --yes`);
+    assert.equal(await runCommand('wipefs', [disk(0)]), '');
+    await muster('restart web --force');
+    assert.equal(await inside('web', 'cat /root/file'), 'kept');
+  });
+
+  it('takes a disk up again whose folder is lost', async () => {
+    await cluster().kill(member());
+    process.kill(await readPid('osd.1'), 'SIGKILL');
+    await rm(own('osd'), { recursive: true });
+    await cluster().lab.start(member());
+    await waitFor('OSD', async () => {
+      assert.match(await ceph('osd', 'stat'), /1 up/);
+      assert(existsSync(`/proc/${await readPid('osd.1')}`));
+    });
+    await muster('restart web --force');
+    assert.equal(await inside('web', 'cat /root/file'), 'kept');
+  });
+
+  it('starts its daemons anew for an option, in order and one at a time', async () => {
+    await configure({ osd_max_backfills: '3' });
+    const order = new Set<string>();
+    await waitFor('all daemons anew', async () => {
+      const daemons = await readDaemons();
+      const starting = daemons.filter(({ state }) => state === 'Starting').map(({ name }) => name);
+      if (daemons.some(({ state }) => state === 'Outdated') || order.size > 0) order.add(starting.join());
+      assert(
+        order.has('osd.1') && order.has('mon.n1') && daemons.every(({ state }) => state === 'Running'),
+        JSON.stringify(daemons),
+      );
+    });
+    assert.deepEqual(
+      [...order]
+        .filter((names) => names !== '')
+        .slice(-3)
+        .toSorted(),
+      ['mgr.n1', 'mon.n1', 'osd.1'],
+    );
+    assert.equal((await ceph('config', 'show', 'osd.1', 'osd_max_backfills')).trim(), '3');
+  });
+
+  it('goes no further than to the daemon that an option breaks, and on when that is taken back', async () => {
+    const osd = await readPid('osd.1');
+    await configure({ ms_type: 'nonsense' });
+    await waitFor('failure', async () => {
+      assert.equal((await readDaemons()).find(({ name }) => name === 'mon.n1')?.state, 'Failed');
+    });
+    await configure({ ms_type: null });
+    await waitForCondition('Healthy', /^$/, 'True');
+    assert.equal(await readPid('osd.1'), osd);
+  });
+
+  it('is taken down only when it, its pool and its disks are all deleted', async () => {
+    await cluster().kubectl(['delete', 'cephcluster,cephdisk', '--all', '--wait=false']);
+    await waitForCondition('InUse', /pool remote/, 'True');
+    await inside('web', 'echo more >>/root/file; sync');
+    await muster('delete web --force');
+    await muster('profile device set default root pool=local');
+    await cluster().kubectl(['delete', 'pool', 'remote'], { timeoutMs: waitMs });
+    await waitFor('end', async () => {
+      assert.deepEqual([await cluster().list(cephClusters), await cluster().list(cephDisks)], [[], []]);
+    });
+    assert.deepEqual([existsSync(own()), await runCommand('wipefs', disks)], [false, '']);
+  });
+});

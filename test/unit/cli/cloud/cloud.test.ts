@@ -1,0 +1,225 @@
+import assert from 'node:assert/strict';
+import type { HostDisk } from '../../../../src/api/host-resources.ts';
+import { checkWish } from '../../../../src/cli/cloud/check-wish.ts';
+import { interview } from '../../../../src/cli/cloud/interview.ts';
+import { formatPlan, planCloud } from '../../../../src/cli/cloud/plan.ts';
+import { parseCloudPreseed } from '../../../../src/cli/cloud/preseed.ts';
+import type { CloudHost, Survey } from '../../../../src/cli/cloud/survey.ts';
+import { wishOfPreseed } from '../../../../src/cli/cloud/wish-of-preseed.ts';
+import type { CloudWish } from '../../../../src/cli/cloud/wish.ts';
+import type { Asker } from '../../../../src/cli/init/asker.ts';
+import {
+  buildCeph,
+  buildCephDisk,
+  buildNetwork,
+  buildPool,
+  buildProfile,
+} from '../../../support/build-objects.ts';
+
+function disk(name: string, gibibytes: number, differences: Partial<HostDisk> = {}): HostDisk {
+  const path = `/dev/disk/by-id/${name}`;
+  const marks = { type: 'sata', model: '', serial: '', isRemovable: false, isWhole: true };
+  return { path, names: [`/dev/${name}`, path], sizeBytes: gibibytes * 1024 ** 3, ...marks, ...differences };
+}
+
+function host(name: string, differences: Partial<CloudHost> = {}): CloudHost {
+  return {
+    name,
+    disks: [
+      ...[
+        disk('sda', 50, { inUse: 'it is mounted' }),
+        disk('sdb', 900),
+        disk('sdc', 200),
+        disk('sdd', 900, { content: 'gpt' }),
+      ],
+      ...[
+        disk('sdd1', 800, { isWhole: false, partOf: '/dev/sdd' }),
+        disk('sde', 30, { type: 'usb' }),
+        disk('sdf', 1),
+      ],
+    ],
+    interfaces: [
+      { name: 'eth0', isBridge: false, addresses: ['10.250.250.5/24'] },
+      { name: 'eth1', isBridge: false, addresses: [] },
+    ],
+    programs: {
+      btrfs: '6.2',
+      ceph: '18.2.7',
+      cephfs: '18.2.7',
+      rbd: '18.2.7',
+      ovn: '25.03.0',
+      'ovn-central': '25.03.0',
+    },
+    ...differences,
+  };
+}
+
+function surveyOf(differences: Partial<Survey> = {}): Survey {
+  const devices = {
+    root: { type: 'disk', disk: { path: '/', pool: 'local' } },
+    eth0: { type: 'nic', nic: { network: 'musterbr0' } },
+  } as const;
+  const freeProfile = buildProfile('default', { spec: { devices } });
+  return {
+    members: [],
+    ceph: undefined,
+    cephDisks: [],
+    pools: [],
+    networks: [],
+    hosts: [host('a')],
+    freeProfile,
+    ...differences,
+  };
+}
+
+/** The plan, or what is wrong. */
+function judge(wish: CloudWish, survey: Survey): string {
+  return checkWish(wish, survey).join('\n') || formatPlan(planCloud(wish, survey)).replaceAll(/^ +/gm, '');
+}
+
+/** Takes the default where it is told nothing. */
+function answering(answers: Readonly<Record<string, string>>, asked: string[] = []): Asker {
+  const find = (question: string): string | undefined => {
+    asked.push(question);
+    return Object.entries(answers).find(([start]) => question.startsWith(start))?.[1];
+  };
+  return {
+    async text(question, { byDefault, check } = {}) {
+      const answer = find(question) ?? byDefault ?? assert.fail(question);
+      assert.equal(await check?.(answer), undefined);
+      return answer;
+    },
+    yesNo: (question, byDefault) => Promise.resolve((find(question) ?? (byDefault ? 'yes' : 'no')) === 'yes'),
+    secret: () => assert.fail(),
+    tell: () => undefined,
+  };
+}
+
+describe('cli/cloud: the questions', () => {
+  it('suggest the empty, whole disks that are built in, and the free interface', async () => {
+    const survey = surveyOf();
+    const wish = await interview(
+      answering({ 'IPv4 gateway': '192.0.2.1/24', 'Free addresses': '192.0.2.9-192.0.2.20' }),
+      survey,
+      true,
+    );
+    assert.deepEqual(judge(wish, survey).trimEnd().split('\n'), [
+      'format /dev/sdc of a (200.0GiB) for pool local-disk (btrfs)',
+      'format /dev/sdb of a (900.0GiB) for Ceph',
+      'make StoragePool local-disk: btrfs on a',
+      'make CephCluster ceph: it does NOT outlast the loss of its disk until three members have disks',
+      'make StoragePool remote: ceph',
+      'make StoragePool remote-fs: cephfs',
+      'make Network uplink: eth1 of a',
+      'make Network default: OVN, with the way out by uplink',
+      'change Profile default: a root disk in the pool "remote" and a network card on "default"',
+    ]);
+  });
+
+  it('take a bridge as the way out where no interface is named, in a subnet that no member has', async () => {
+    const survey = surveyOf();
+    const { changes } = planCloud(await interview(answering({ Interface: 'none' }), survey, true), survey);
+    assert.match(
+      JSON.stringify(changes.find(({ name }) => name === 'uplink')?.spec),
+      /"bridge".*10\.250\.251\.1\/24/,
+    );
+  });
+
+  it('are only about the member that is new', async () => {
+    const asked: string[] = [];
+    const survey = surveyOf({
+      ...{
+        hosts: [host('a'), host('b')],
+        ceph: buildCeph(),
+        cephDisks: [buildCephDisk('a1')],
+        freeProfile: undefined,
+      },
+      pools: [
+        buildPool('local-disk', { spec: { driver: 'btrfs', members: [{ name: 'a' }] } }),
+        buildPool('remote', { spec: { driver: 'ceph', ceph: { managed: true } } }),
+      ],
+      networks: [
+        buildNetwork('uplink', { spec: { type: 'physical', members: [{ name: 'a', parent: 'eth1' }] } }),
+        buildNetwork('default', { spec: { type: 'ovn' } }),
+      ],
+    });
+    const plan = judge(await interview(answering({}, asked), survey, false), survey);
+    assert.deepEqual(
+      asked.map((question) => question.includes(' of b ')),
+      [true, true, true],
+    );
+    assert.match(
+      plan,
+      /^format \/dev\/sdc of b.*\nformat \/dev\/sdb of b.*\nchange StoragePool local-disk: btrfs on b\nchange Network uplink: eth1 of b\n$/,
+    );
+  });
+});
+
+describe('cli/cloud: a preseed', () => {
+  const run = (text: string, survey = surveyOf()): string => {
+    try {
+      return judge(wishOfPreseed(parseCloudPreseed(text), survey), survey);
+    } catch (error) {
+      return String(error);
+    }
+  };
+  const ofA = (system: string, rest = ''): string => `systems: [{ name: a, ${system} }]\n${rest}`;
+  const forCeph = (...disks: readonly string[]): string =>
+    ofA(`storage: { ceph: [${disks.map((one) => `{ path: ${one} }`).join()}] }`);
+  const uplink = (ovn: string): string => ofA('ovn_uplink_interface: eth1', `ovn: { ${ovn} }`);
+  const older = (programs: object) =>
+    surveyOf({ hosts: [host('a'), host('b', { programs: { ...host('').programs, ...programs } })] });
+
+  const cases: readonly (readonly [string, RegExp, Survey?])[] = [
+    ['{}', /systems is missing/],
+    ['systems: [{ name: a }, { name: a }]', /names a twice/],
+    ['systems: [{ name: z }]', /z of the preseed is no member/],
+    [ofA('storge: {}'), /unknown field systems\[0\]\.storge/],
+    [ofA('', 'session_passphrase: foo'), /16 characters/],
+    ['session_passphrase: hunter2hunter2hunter2\n x: [', /^(?![^]*hunter2)[^]*no YAML/],
+    [forCeph('/dev/sdx'), /a has no disk \/dev\/sdx/],
+    [forCeph('/dev/sda, wipe: true'), /cannot be had: it is mounted/],
+    [forCeph('/dev/sdd'), /holds gpt/],
+    [forCeph('/dev/sdd, wipe: true'), /^WIPE the gpt on/],
+    [forCeph('/dev/sdd, wipe: true', '/dev/sdd1'), /together with a part of it/],
+    [forCeph('/dev/sdb', '/dev/disk/by-id/sdb'), /named twice/],
+    [forCeph('/dev/sdf'), /takes 2 GiB/],
+    [forCeph('/dev/sdb, encrypt: true'), /does not encrypt/],
+    [forCeph('/dev/sdb'), /b has rbd 15.2.1, and it takes 16.2/, older({ rbd: '15.2.1' })],
+    [
+      forCeph('/dev/sdb'),
+      /same release of Ceph, and a has 18.2.7, b has 16.2.15/,
+      older({ ceph: '16.2.15' }),
+    ],
+    [ofA('', 'ovn: {}'), /b lacks ovn: install muster-cloud/, older({ ovn: undefined })],
+    [forCeph('/dev/sdb'), /name of the pool remote/, surveyOf({ pools: [buildPool('remote')] })],
+    [`${forCeph('/dev/sdb')}ceph: { public_network: 10.9.0.0/24 }`, /a has no address in 10.9.0.0\/24/],
+    [
+      ofA('', 'storage: { ceph: [{ find: size > 100GiB && type == sata }] }'),
+      /^format \/dev\/sdc.*\nformat \/dev\/sdb.*\nmake/,
+    ],
+    [
+      ofA(
+        '',
+        'storage: { local: [{ find: type != usb && size > 2GiB }], ceph: [{ find: id == sdb || id == sdc }] }',
+      ),
+      /sdc.*local-disk.*\n.*sdb.*Ceph\nmake/,
+    ],
+    [ofA('', 'storage: { ceph: [{ find: type == nvme }] }'), /finds 0 empty disks on a/],
+    [ofA('', 'storage: { ceph: [{ find: colour == red }] }'), /"colour == red" is not understood/],
+    [
+      ofA('', 'storage: { ceph: [{ find: size > 100GiB, find_max: 1 }] }'),
+      /^make StoragePool remote/,
+      surveyOf({ ceph: buildCeph(), cephDisks: [buildCephDisk('asdc')] }),
+    ],
+    [uplink(''), /needs an IPv4 or an IPv6 gateway/],
+    [uplink('ipv4_gateway: 192.0.2.1'), /no address with a prefix/],
+    [uplink('ipv4_gateway: 192.0.2.1/24, ipv4_range: 192.0.3.1-192.0.3.9'), /not within the subnet/],
+    [uplink('ipv4_gateway: 192.0.2.1/24, ipv4_range: 192.0.2.1-192.0.2.9'), /holds 192.0.2.1/],
+    [
+      ofA('ovn_uplink_interface: eth0', 'ovn: { ipv6_gateway: "2001:db8::1/64" }'),
+      /eth0 of a has an address/,
+    ],
+  ];
+  for (const [text, want, survey] of cases) it(want.source, () => assert.match(run(text, survey), want));
+});

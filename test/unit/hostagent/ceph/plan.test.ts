@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { forceRemovalAnnotation } from '../../../../src/api/names.ts';
+import {
+  chooseLayout,
+  listLeaving,
+  planDefaults,
+  planPools,
+  planRule,
+  planUpkeep,
+  type Layout,
+  type Order,
+} from '../../../../src/hostagent/ceph/plan.ts';
+import { isAtRest, summarize, type CephState } from '../../../../src/hostagent/ceph/read-report.ts';
+import { buildCeph, buildCephDisk } from '../../../support/build-objects.ts';
+
+const deletionTimestamp = '2026-01-01T00:00:00Z';
+const layoutOf = (text: string): Layout => ({
+  copies: Number(text[0]),
+  failureDomain: text.endsWith('Disk') ? 'Disk' : 'Member',
+});
+const spell = (orders: readonly Order[]): string[] => orders.map((order) => order.join(' '));
+
+/** `a1-` is down. */
+function stateOf(disks: string, differences: Partial<CephState> = {}): CephState {
+  const osds = disks
+    .split(' ')
+    .map((word, osd) => ({ osd, uuid: word.slice(0, 2), up: word.endsWith('-') ? 0 : 1, in: 1, up_from: 5 }));
+  return {
+    ...{
+      health: { checks: {} },
+      monmap: { mons: ['a', 'b', 'c'].map((name, rank) => ({ name, rank })) },
+      quorum: [0, 1, 2],
+    },
+    ...{ osdmap: { osds, pools: [] }, crushmap: { rules: [{ rule_id: 0, rule_name: 'replicated_rule' }] } },
+    ...{ fsmap: { filesystems: [] }, num_pg_by_state: [{ state: 'active+clean+scrubbing', num: 9 }] },
+    pool_sum: { stat_sum: { num_objects_degraded: 0, num_objects_misplaced: 0 } },
+    ...differences,
+  };
+}
+
+describe('hostagent/ceph: the orders of the keeper', () => {
+  for (const [disks, before, wanted, want] of [
+    ['a1-', undefined, 3, undefined],
+    ['a1', undefined, 3, '1 Disk'],
+    ['a1 a2 a3 a4', '1 Disk', 3, '3 Disk'],
+    ['a1 b1', '1 Disk', 3, '2 Member'],
+    ['a1 a2 a3 b1', '3 Disk', 3, '3 Disk'],
+    ['a1 a2 b1', '2 Member', 3, '2 Member'],
+    ['a1 b1 c1', '3 Disk', 3, '3 Member'],
+    ['a1 b1- c1-', '3 Member', 3, '3 Member'],
+    ['a1 b1 c1', '3 Member', 2, '2 Member'],
+  ] as const)
+    it(`keeps ${want ?? 'nothing'} on ${disks}, after ${before ?? 'nothing'}`, () => {
+      const cluster = buildCeph({
+        spec: { copies: wanted },
+        status: { report: before && { by: 'a', ...layoutOf(before) } },
+      });
+      const objects = disks.split(' ').map((word) => buildCephDisk(word.slice(0, 2)));
+      assert.deepEqual(chooseLayout(cluster, objects, stateOf(disks)), want && layoutOf(want));
+    });
+
+  it('takes pools along, but for what somebody has set otherwise', () => {
+    const pools = [
+      ['ours', 3, 0, 1],
+      ['two', 2, 7, 1],
+      ['coded', 3, 0, 3],
+    ] as const;
+    const state = stateOf('a1', {
+      osdmap: {
+        osds: [],
+        pools: pools.map(([name, size, rule, type]) => ({ pool_name: name, size, crush_rule: rule, type })),
+      },
+    });
+    const layout = layoutOf('1 Disk');
+    assert.deepEqual(spell([...planRule(layout, state), ...planPools(layout, state)]), [
+      'osd crush rule create-replicated muster_by_disk default osd',
+      'osd pool set ours crush_rule muster_by_disk',
+      'osd pool set ours size 1 --yes-i-really-mean-it',
+    ]);
+    assert.match(spell(planDefaults(layoutOf('2 Member'), state)).join(), /crush_rule 0,.*default_size 2$/);
+  });
+
+  const seated = (names: string) =>
+    buildCeph({
+      status: { monitors: names.split(' ').map((name) => ({ name, member: name, address: '' })) },
+    });
+
+  it('removes one monitor at a time, and none that the quorum needs', () => {
+    assert.deepEqual(spell(planUpkeep(seated('a'), [], stateOf('a1'))), ['mon remove b']);
+    assert.deepEqual(planUpkeep(seated('a c'), [], stateOf('a1', { quorum: [0, 1] })), []);
+  });
+
+  it('drains what is deleted, and leaves alone what it does not know', () => {
+    const disks = [buildCephDisk('a1', { deletionTimestamp }), buildCephDisk('b1')];
+    const state = stateOf('a1 b1 c1');
+    assert.deepEqual(spell(planUpkeep(seated('a b c'), disks, state)), [
+      'osd crush reweight osd.0 0',
+      'osd out osd.0',
+    ]);
+    const forced = buildCephDisk('b1', {
+      deletionTimestamp,
+      annotations: { [forceRemovalAnnotation]: 'true' },
+    });
+    assert.deepEqual(
+      listLeaving([...disks, forced], state).map(({ mayHoldData }) => mayHoldData),
+      [true, false],
+    );
+  });
+
+  it('ends an upgrade when Ceph asks for it', () => {
+    const message = 'all OSDs are running reef or later but require_osd_release < reef';
+    const state = stateOf('a1', { health: { checks: { OSD_UPGRADE_FINISHED: { summary: { message } } } } });
+    assert.deepEqual(spell(planUpkeep(seated('a b c'), [], state)), ['osd require-osd-release reef']);
+  });
+
+  for (const [what, state, want] of [
+    ['nothing', stateOf('a1'), [true, 'Clean']],
+    ['an OSD', stateOf('a1 b1-'), [false, 'Clean']],
+    ['a monitor', stateOf('a1', { quorum: [0, 1] }), [false, 'Clean']],
+    [
+      'a copy',
+      stateOf('a1', { num_pg_by_state: [{ state: 'active+undersized', num: 1 }] }),
+      [false, 'Moving'],
+    ],
+    [
+      'all copies',
+      stateOf('a1', { num_pg_by_state: [{ state: 'stale+active+clean', num: 1 }] }),
+      [false, 'Inactive'],
+    ],
+  ] as const)
+    it(`tells whether it is at rest when ${what} is missing`, () => {
+      assert.deepEqual([isAtRest(state), summarize(state).data], want);
+    });
+});
