@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
@@ -33,6 +34,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
   const sums = new Map<string, string>();
   let packages: readonly string[];
   let writer: string;
+  let nameServer: ChildProcess | undefined;
 
   async function readSteps(heading: string): Promise<readonly Step[]> {
     const sections = (await readFile(path.join(checkout, page), 'utf8')).split(/^## /m);
@@ -74,6 +76,16 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
   before(async () => {
     packages = Object.values(await buildPackages({ suite: 'trixie', architecture: 'amd64' }));
     await lab.create(3, hardware);
+    // The router of the uplink is its name server too, and knows no name.
+    const dnsmasq = [
+      'dnsmasq',
+      '--no-daemon',
+      '--conf-file=/dev/null',
+      '--no-resolv',
+      '--no-hosts',
+      '--address=/#/',
+    ];
+    nameServer = spawn('ip', ['netns', 'exec', lab.hubNamespace, ...dnsmasq], { stdio: 'ignore' });
   });
   afterEach(async function () {
     if (this.currentTest?.state !== 'failed') return;
@@ -82,7 +94,10 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     );
     console.log(stdout);
   });
-  after(() => (process.env['MUSTER_KEEP'] === undefined ? lab.remove() : undefined));
+  after(async () => {
+    nameServer?.kill();
+    if (process.env['MUSTER_KEEP'] === undefined) await lab.remove();
+  });
 
   it('has instances on Ceph and OVN ten minutes after the packages, also when it is interrupted', async () => {
     await run(`mkfs.ext4 -q ${diskOf(n2, 2)}`, n2);

@@ -70,6 +70,7 @@ export class OvnHost {
     const [links, tables] = await Promise.all([listLinks(commands, signal), listTables(commands, signal)]);
     const underlay = links
       .values()
+      .filter(({ ifname }) => ifname !== tunnelBridge)
       .find(({ addr_info: own = [] }) =>
         own.some(({ local = '' }) => local !== '' && canonicalIp(local) === address),
       );

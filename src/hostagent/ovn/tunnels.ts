@@ -1,9 +1,10 @@
+import { join } from 'node:path';
 import { genevePort } from '../../api/ovn.ts';
 import { HostError } from '../exec/host-error.ts';
 import { families, ofFamily, ruleFor } from '../network/nft-words.ts';
 import { loadRules } from '../network/nft-table.ts';
 import { listLinks, type Link } from '../network/list-links.ts';
-import { control, type OvnTools } from './daemons.ts';
+import type { OvnTools } from './daemons.ts';
 import { buildChain, buildTable, runLines, silenceLines, type Table } from './host-network.ts';
 import type { Switch } from './open-switch.ts';
 
@@ -41,7 +42,7 @@ export interface Detour {
 
 /**
  * In userspace Open vSwitch ends tunnels only on a bridge of its own that has their address. Instead of moving the host's
- * address there, the bridge gets a private one, and the host rewrites and passes on the tunnels' packets alone (ADR 136).
+ * interface there, the bridge gets a silent copy of its address, and the host passes on the tunnels' packets alone (ADR 136).
  */
 export async function makeDetour(
   tools: OvnTools,
@@ -84,22 +85,37 @@ export async function makeDetour(
     [
       ...[tunnelBridge, wire].flatMap(silenceLines),
       ...settings.map(([name, value]) => `echo ${value} >/proc/sys/net/ipv4/conf/${wire}/${name}`),
-      `ip addr replace ${inner.address}/30 dev ${tunnelBridge} scope link noprefixroute`,
+      `ip -4 addr flush dev ${tunnelBridge}`,
+      `ip addr add ${inner.address}/30 dev ${tunnelBridge} scope link noprefixroute`,
+      // Since 24.03 OVN takes a tunnel's packet only at the address that it has announced.
+      `ip addr add ${address}/32 dev ${tunnelBridge} scope link noprefixroute`,
       `ip addr replace ${wireAddress}/32 dev ${wire} scope link`,
       `ip link set dev ${tunnelBridge} arp off up`,
       `ip link set dev ${wire} up`,
     ],
     signal,
   );
-  await addRoute(tools, signal);
+  await addRoute(tools, vswitch, signal);
   await loadRules(commands, buildDetour(detour, await listLinks(commands, signal), vswitch).text, signal);
 }
 
 /** It is refused until the switch has heard of the bridge's address. */
-async function addRoute(tools: OvnTools, signal: AbortSignal): Promise<void> {
+async function addRoute(tools: OvnTools, vswitch: Switch, signal: AbortSignal): Promise<void> {
+  const socket = join(
+    vswitch.runDirectory,
+    vswitch.isHosts ? `ovs-vswitchd.${vswitch.pid}.ctl` : 'vswitchd.ctl',
+  );
+  const args = [
+    '--timeout=10',
+    `--target=${socket}`,
+    'ovs/route/add',
+    '0.0.0.0/0',
+    tunnelBridge,
+    wireAddress,
+  ];
   for (let left = 20; ; left -= 1) {
     try {
-      await control(tools, 'vswitchd', ['ovs/route/add', '0.0.0.0/0', tunnelBridge, wireAddress], signal);
+      await tools.commands.run({ program: 'ovs-appctl', args }, signal);
       return;
     } catch (error) {
       if (left === 0) throw error;
@@ -114,7 +130,7 @@ export function buildDetour(
   links: ReadonlyMap<string, Link>,
   { pid }: Switch,
 ): Table {
-  const rewrite = `ip daddr set ${inner.address} ether daddr set ${inner.hwaddr}`;
+  const rewrite = `ether daddr set ${inner.hwaddr}`;
   return buildTable(
     detourTable,
     [
