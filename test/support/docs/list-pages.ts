@@ -10,7 +10,6 @@ export const runElsewhere: Readonly<Record<string, string>> = {
   'docs/how-to/make-hosts.md': 'test/long/hosts-from-machines.test.ts',
   'docs/how-to/install.md': 'test/long/packages.test.ts',
   'docs/how-to/cloud.md': 'test/long/cloud.test.ts',
-  'docs/how-to/make-hosts.md': 'test/long/hosts-from-machines.test.ts',
 };
 
 /** Records, reports, and what is made from the programs themselves. */
