@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { link, readFile, rm, writeFile } from 'node:fs/promises';
 import { describeError } from '../../base/describe-error.ts';
 import { isRecord } from '../../base/is-record.ts';
+import { briefLine } from '../../base/plain-line.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Goal } from './bring-up.ts';
 import { buildUserData } from './build-user-data.ts';
@@ -51,7 +52,7 @@ export function createFoundingGoal(
         (existsSync(kubeconfig) ? [] : addresses.slice(0, mostAddresses)).map((address) =>
           fetchKubeconfig({ key, port: handOverPort }, address, (text) => writeAnew(kubeconfig, text)).then(
             () => '',
-            (error: unknown) => `no kubeconfig from ${address} yet (${describeError(error).trim()})`,
+            (error: unknown) => `no kubeconfig from ${address} yet (${briefLine(describeError(error), 120)})`,
           ),
         ),
       );
