@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
+import { findProcessesOf, sendSignal } from '../../scripts/lab/processes.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { cephClusters, cephDisks, members } from '../../src/api/generated/resources.ts';
@@ -18,6 +19,11 @@ describe('long: the Ceph that one member runs', function () {
   this.timeout(10 * 60_000);
   this.bail(true); // each goes on where the one before it ended
   const disks: string[] = [];
+  // Before the cluster's own hook: a disk whose Ceph does not answer would hold up every sync on the machine.
+  after(async () => {
+    for (const one of await findProcessesOf(path.join(member().dataDirectory, 'records', 'rbd'))) await sendSignal(one, 'SIGKILL');
+    for (const one of disks) await runCommand('losetup', ['--detach', one]);
+  });
   const cluster = useTestCluster({ name: 'ownceph', subnet: 226, members: 1, prepare: applyImage });
   const { muster, refused, inside } = usePrompt(cluster);
   const member = () => cluster().lab.member(1);
@@ -50,10 +56,6 @@ describe('long: the Ceph that one member runs', function () {
       disks.push((await runCommand('losetup', ['--find', '--show', file])).trim());
     }
   });
-  after(async () => {
-    for (const one of disks) await runCommand('losetup', ['--detach', one]);
-  });
-
   it('is set up on one disk by a preseed, which changes nothing the second time', async () => {
     const preseed = { systems: [{ name: 'n1', storage: { ceph: [{ path: disk(0), wipe: true }] } }] };
     await writeFile(path.join(cluster().directory, 'cloud.yaml'), JSON.stringify(preseed));

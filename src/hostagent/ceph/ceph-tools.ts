@@ -41,7 +41,7 @@ export async function runLocally(
   args: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const all = ['--conf', configFileOf(directory), '--no-mon-config', ...args];
+  const all = [`--conf=${configFileOf(directory)}`, '--no-mon-config', ...args];
   await commands.run({ program, args: all, timeoutMs: formatMs }, signal);
 }
 

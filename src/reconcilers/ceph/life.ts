@@ -1,4 +1,5 @@
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
+import { isGivenUp } from '../../api/is-given-up.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import type { InUseDeps } from '../in-use.ts';
@@ -31,9 +32,10 @@ export const ending: Step<Draft<CephCluster>, InUseDeps> = {
 /** Who keeps the object from going. */
 export function viewUse({ getCluster, listDisks, listMembers, listPools }: CephDeps): InUseDeps {
   return {
-    listUsers: () => [
-      ...listPools().map((name) => `pool ${name}`),
-      ...listDisks().flatMap(({ metadata }) => (isDeleting(metadata) ? [] : [`disk ${metadata.name}`])),
+    listUsers: ({ metadata }) => [
+      // Those of a Ceph that is lost stay, and are made anew in the next one.
+      ...(isGivenUp(metadata) ? [] : listPools()).map((name) => `pool ${name}`),
+      ...listDisks().flatMap((disk) => (isDeleting(disk.metadata) ? [] : [`disk ${disk.metadata.name}`])),
     ],
     listHolders() {
       const holders = listMembers().filter(({ status }) => status?.ceph !== undefined);
