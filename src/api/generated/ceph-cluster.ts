@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A Ceph that the members run themselves: monitors, managers and metadata servers on up to three of them, and an OSD on each CephDisk. A StoragePool uses it with ceph.managed or cephfs.managed. It is taken down only when no pool uses it and all its CephDisks are deleted too.
+ * A Ceph that the members run themselves: monitors, managers and metadata servers on up to three of them, and an OSD on each CephDisk. A StoragePool uses it with ceph.managed or cephfs.managed. It is taken down only when no pool uses it and all its CephDisks are deleted too. With the annotation muster.dev/force-removal set to "true", pools do not keep it.
  */
 export interface CephCluster {
   apiVersion: string;

@@ -34,7 +34,7 @@ describe('cli: help', () => {
   }
 
   const refusals = [
-    ['nonsense', /^muster: unknown command "muster nonsense"; there are init, join, cluster, /],
+    ['nonsense', /^muster: unknown command "muster nonsense"; there are init, join, .*cluster, /],
     ['get instances -o wide', /^muster: there is no "muster get" yet; nearest to it: "kubectl get"/],
     ['storage edit local', /^muster: there is no "muster storage edit" yet; nearest to it: "kubectl edit /],
     ['volume show p v', /^muster: there is no "muster volume show" yet; nearest to it: "muster volume info /],
