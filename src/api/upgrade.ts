@@ -15,22 +15,17 @@ export interface UpgradeWorld {
   readonly storage: readonly Storage[];
 }
 
-/** Why the host of this member must not go down now: the others could not do without it. */
-export function findOffline(members: readonly Member[], besides?: string): string | undefined {
-  const away = members.find(({ metadata, status }) => metadata.name !== besides && !isTrue(status, 'Online'));
-  return away && `member ${away.metadata.name} is not online`;
-}
-
-/** Why no further member is taken out of service now. `current` is the one that is out already. */
+/** Why no member is taken out of service, or rebooted, now. `current` is the one that is out already. */
 export function findUpgradeObstacle(
   { members, storage }: UpgradeWorld,
   current?: string,
 ): string | undefined {
+  const away = members.find(({ status }) => !isTrue(status, 'Online'));
   const others = members.filter(({ metadata }) => metadata.name !== current);
   const busy = others.find(({ spec, status }) => spec.evacuated === true || status?.state !== 'Online');
   const sick = storage.find(({ status }) => !isTrue(status, 'Healthy'));
   return (
-    findOffline(members) ??
+    (away && `member ${away.metadata.name} is not online`) ??
     (busy && `member ${busy.metadata.name} is not in service: ${busy.status?.message ?? ''}`) ??
     (sick &&
       `${sick.kind} ${sick.metadata.name} is not healthy: ${findCondition(sick.status, 'Healthy')?.message ?? 'nothing is known of it'}`)

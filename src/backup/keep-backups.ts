@@ -17,9 +17,11 @@ import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import { labelFormat } from './backup-index.ts';
 import { nameBackup } from './catalog.ts';
+import { createDirectoryProbe } from './directory-probe.ts';
 import { parseKey } from './encryption.ts';
 import { openShelf } from './open-shelf.ts';
 import { planSchedule, reportRun } from './plan-schedule.ts';
+import { isBucket } from './shelf.ts';
 import { removeExpired, takeBackup, type TakenBackup, type TakingDeps } from './take-backup.ts';
 import { whileMoving } from './while-moving.ts';
 
@@ -30,6 +32,10 @@ export interface BackupDeps extends TakingDeps {
   readonly events: Pick<EventRecorder, 'record'>;
   readonly random: Random;
   readonly logger: Logger;
+}
+
+interface RunDeps extends BackupDeps {
+  readonly probeDirectory: ReturnType<typeof createDirectoryProbe>;
 }
 
 type Running = NonNullable<BackupScheduleStatus['running']>;
@@ -45,20 +51,17 @@ const reportAgainMs = 3_000;
 export async function keepBackups(deps: BackupDeps, signal: AbortSignal): Promise<void> {
   const { clusterApi, clock, random, logger } = deps;
   const informer = createInformer(resource, { clusterApi, clock, random, logger });
+  const probeDirectory = createDirectoryProbe(clock);
   const queue = createWorkQueue({
     ...{ name: resource.plural, workers: 4, deadlineMs: longestRunMs, clock, random, logger },
-    handle: (name, until) => reconcile(deps, name, until),
+    handle: (name, until) => reconcile({ ...deps, probeDirectory }, name, until),
   });
   informer.start(signal);
   ownKeys(informer, isOtherSpec).feed(queue, signal);
   await queue.run(signal);
 }
 
-async function reconcile(
-  deps: BackupDeps,
-  name: string,
-  signal: AbortSignal,
-): Promise<WorkResult | undefined> {
+async function reconcile(deps: RunDeps, name: string, signal: AbortSignal): Promise<WorkResult | undefined> {
   const { clusterApi, clock } = deps;
   // Not from the cache: a run must not begin twice.
   const stored = await clusterApi.get(resource, { name }, signal);
@@ -79,13 +82,14 @@ async function reconcile(
 }
 
 async function run(
-  deps: BackupDeps,
+  deps: RunDeps,
   stored: BackupSchedule,
   running: Running,
   signal: AbortSignal,
 ): Promise<TakenBackup> {
   const { clusterId, clock, events } = deps;
   const { to, region, credentialsSecretName = '', keySecretName, keep = keptBackups } = stored.spec;
+  if (!isBucket(to)) await deps.probeDirectory(to, signal);
   const shelf = await openShelf(to, async () => ({
     accessKeyId: await readSecret(deps, credentialsSecretName, 'accessKeyId', signal),
     secretAccessKey: await readSecret(deps, credentialsSecretName, 'secretAccessKey', signal),

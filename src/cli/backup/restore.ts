@@ -13,7 +13,8 @@ interface RestoreFlags extends BackupChoice {
   readonly newPool: readonly string[];
 }
 
-const atOnce = 3;
+/** As many as a member imports for one namespace: a third upload would wait, and be dropped. */
+const atOnce = 2;
 
 /** Gives whatever has lost its content that of the backup. It keeps no state of its own, so it can be run again at any time. */
 export async function restoreDisks(

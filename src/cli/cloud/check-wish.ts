@@ -64,6 +64,14 @@ export function findDiskProblem(
     );
   };
   if (earlier.some(isSameGround)) return `${what} is named twice, or together with a part of it`;
+  // Only these names are the same on two hosts for no other reason.
+  const worldwide = disk.names.find((name) => /\/(wwn-|nvme-eui\.|dm-uuid-mpath-)/.test(name)) ?? '';
+  const isShared = (other: DiskWish): boolean =>
+    hosts.some(
+      (one) => one.name === other.member && findDisk(one, other.path)?.names.includes(worldwide) === true,
+    );
+  const twin = earlier.find(isShared);
+  if (twin !== undefined) return `${what} is the very disk that ${twin.member} has as ${twin.path}`;
   if (disk.sizeBytes < smallestBytes) return `${what} has ${sayBytes(disk.sizeBytes)}, and it takes 2 GiB`;
   if (disk.content !== undefined && !wipe)
     return `${what} holds ${disk.content}; it is taken only if you have it wiped`;

@@ -2,6 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, isIPv4 } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import ipaddr from 'ipaddr.js';
 import { systemClock } from '../../base/clock.ts';
 import { UsageError } from '../usage-error.ts';
 import {
@@ -46,6 +48,7 @@ export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookU
   if (initiatorAddress === undefined) {
     try {
       socket.setMulticastInterface(host);
+      socket.setBroadcast(true);
     } catch (error) {
       socket.close();
       throw new UsageError(`no interface of this host has the address ${host}: pass --address`, {
@@ -53,9 +56,11 @@ export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookU
       });
     }
   }
+  // Switches drop multicast, and a host that has its address on two interfaces may listen for it on the wrong one.
+  const targets = initiatorAddress === undefined ? [target, ...findBroadcast(host)] : [target];
   const state = { cancelNext: (): void => undefined };
   const ask = (): void => {
-    socket.send(encodeQuestion(), discoveryPort, target, () => undefined);
+    for (const one of targets) socket.send(encodeQuestion(), discoveryPort, one, () => undefined);
     state.cancelNext = systemClock.after(askEveryMs, ask);
   };
   const cancelGiveUp = systemClock.after(timeoutMs, () => {
@@ -107,4 +112,13 @@ export async function askForToken(
   } finally {
     socket.destroy();
   }
+}
+
+function findBroadcast(host: string): readonly string[] {
+  const own = Object.values(networkInterfaces()).flatMap((found = []) => found);
+  return own.flatMap(({ address, cidr }) =>
+    address === host && isIPv4(host) && cidr !== null
+      ? [ipaddr.IPv4.broadcastAddressFromCIDR(cidr).toString()]
+      : [],
+  );
 }

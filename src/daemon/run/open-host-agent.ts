@@ -218,6 +218,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
           : await findStopOrders(deps.clusterApi, config.name, clock);
       const records = createInstanceRecords(host.places.records, logger);
       await stopInstances({ driver: host.instances, records, clock, logger }, orders, unstoppable);
+      await host.ceph?.stop(unstoppable);
     },
     close: () => {
       broker.close();

@@ -50,7 +50,8 @@ export class CephHost {
       await writeFileAtomic(file('fsid'), config.fsid);
     }
     const text = formatConfig({ ...config, directory, host: await readText(file('host')) });
-    if ((await readText(configFileOf(directory))) !== text) await writeFileAtomic(configFileOf(directory), text);
+    if ((await readText(configFileOf(directory))) !== text)
+      await writeFileAtomic(configFileOf(directory), text);
   }
 
   async findMonitor(): Promise<string | undefined> {
@@ -70,10 +71,19 @@ export class CephHost {
     return (await listDirectory(placeOf(this.tools, 'osd'))).filter((name) => !name.includes('.'));
   }
 
+  /** While the network is still there: an OSD that says goodbye to its monitor holds nobody up. */
+  async stop(signal: AbortSignal): Promise<void> {
+    const all = await this.daemons.list();
+    for (const isMonitor of [false, true]) {
+      const some = all.filter((name) => name.startsWith('mon.') === isMonitor);
+      await Promise.all(some.map((name) => this.daemons.stop(name, signal)));
+    }
+  }
+
   async remove({ erasesDisks }: { readonly erasesDisks: boolean }, signal: AbortSignal): Promise<void> {
-    const { tools, daemons } = this;
+    const { tools } = this;
     if (!(await isThere(tools.directory))) return;
-    await Promise.all((await daemons.list()).map((name) => daemons.stop(name, signal)));
+    await this.stop(signal);
     if (erasesDisks) for (const uid of await this.listOsds()) await eraseOsd(tools, uid, signal);
     await rm(tools.directory, { recursive: true, force: true });
   }

@@ -15,6 +15,7 @@ import { isBusy, listDevices, readOsdLabel, type BlockDevice } from './block-dev
 
 type Looker = Pick<Host, 'ceph' | 'commands' | 'places'>;
 
+const ofCeph = 'it is a disk of Ceph';
 /** The first is the one whose names are preferred. */
 const nameFolders = ['/dev/disk/by-id', '/dev/disk/by-path'];
 
@@ -30,19 +31,19 @@ export async function readResources(host: Looker, signal: AbortSignal): Promise<
 }
 
 export async function listDisks(host: Looker, signal: AbortSignal): Promise<readonly HostDisk[]> {
-  const [devices, links, pools] = await Promise.all([
+  const [devices, links, owners] = await Promise.all([
     listDevices(host.commands, signal),
     readLinks(),
-    readPoolDisks(host),
+    readOwners(host),
   ]);
   const osds = (await host.ceph?.listOsds()) ?? [];
   const lookInto = async ({ path, ro }: BlockDevice): Promise<Pick<HostDisk, 'content' | 'inUse'>> => {
-    const pool = pools.get(await realpath(path));
-    if (pool !== undefined) return { inUse: `it holds the pool ${pool}` };
-    if (osds.includes((await readOsdLabel(host.commands, path, signal)) ?? ''))
-      return { inUse: 'it is a disk of Ceph' };
-    if (ro || (await isBusy(path)))
-      return { inUse: ro ? 'it is read-only' : 'it is mounted, or part of something else' };
+    const owner = owners.get(await realpath(path));
+    if (owner !== undefined) return { inUse: owner };
+    if (ro) return { inUse: 'it is read-only' };
+    if (await isBusy(path)) return { inUse: 'it is mounted, or part of something else' };
+    // Its OSD is down, and knew it by another name.
+    if (osds.includes((await readOsdLabel(host.commands, path, signal)) ?? '')) return { inUse: ofCeph };
     return { content: await findContent(createPoolFiles(host.commands), path, signal) };
   };
   const all = await Promise.all(
@@ -56,11 +57,16 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
   signal.throwIfAborted();
   // A partition whose pool or OSD is down keeps nobody from opening the whole disk.
   const taken = new Set(all.filter(({ inUse }) => inUse !== undefined).map(({ partOf }) => partOf));
-  return all.map((disk) =>
-    taken.has(disk.names[0])
-      ? { ...disk, content: undefined, inUse: disk.inUse ?? 'a part of it is in use' }
-      : disk,
-  );
+  // The disks of instances, and snaps.
+  const isClutter = ({ type, inUse, names }: HostDisk): boolean =>
+    type === 'loop' && inUse !== undefined && inUse !== ofCeph && !owners.has(names[0] ?? '');
+  return all
+    .filter((disk) => !isClutter(disk))
+    .map((disk) =>
+      taken.has(disk.names[0])
+        ? { ...disk, content: undefined, inUse: disk.inUse ?? 'a part of it is in use' }
+        : disk,
+    );
 }
 
 function describe(
@@ -93,14 +99,18 @@ async function readLinks(): Promise<ReadonlyMap<string, readonly string[]>> {
   return found;
 }
 
-/** Also of those that are not mounted just now. */
-async function readPoolDisks({ places }: Looker): Promise<ReadonlyMap<string, string>> {
+/** Why a device is Muster's, also where it is not mounted just now. */
+async function readOwners({ ceph, places }: Looker): Promise<ReadonlyMap<string, string>> {
   const records = createRecordStore<PoolRecord>(join(places.records, 'pools'));
   const found = new Map<string, string>();
   for (const name of await records.list()) {
     const { source = '', isBeingMade } = (await records.get(name)) ?? {};
     if (source.startsWith('/dev/') && isBeingMade !== true)
-      found.set(await realpath(source).catch(() => source), name);
+      found.set(await realpath(source).catch(() => source), `it holds the pool ${name}`);
+  }
+  for (const uid of (await ceph?.listOsds()) ?? []) {
+    const device = await realpath(join(places.ceph, 'osd', uid, 'block')).catch(() => '');
+    if (device !== '' && (await isBusy(device))) found.set(device, ofCeph);
   }
   return found;
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import type { Command, CommandRunner } from '../exec/command.ts';
@@ -13,6 +14,8 @@ import { tellHowFar } from './tell-how-far.ts';
 import { imageDiskFile, unpackDisk } from './unpack-disk.ts';
 
 const unpackTimeoutMs = 15 * 60_000;
+/** Besides that, for the disks of backups, which are far larger than any image: 2 MB in a second. */
+const slowestBytesPerMs = 2_000;
 
 /**
  * Nobody may make device nodes in a user namespace, and a container gets a /dev of its own when it starts. The name of a host in an
@@ -62,7 +65,8 @@ export async function unpackImage(
   if (image.isBare === true) await files.run('mkdir', ['--', rootfs], signal);
   const own = image.isBare === true ? [folder, rootfs] : [folder];
   await files.run('chown', [`${storedAs}:${storedAs}`, '--', ...own], signal);
-  const unpack = buildUnpackCommand(image, folder, ids);
+  const timeoutMs = unpackTimeoutMs + Math.floor((await stat(image.path)).size / slowestBytesPerMs);
+  const unpack = { ...buildUnpackCommand(image, folder, ids), timeoutMs };
   {
     using _ = tellHowFar(clock, image.path, tell);
     await commands.run(showAs(unpack, folder, { base: storedAs }, ids), signal);
@@ -94,7 +98,6 @@ export function buildUnpackCommand(image: VolumeImage, directory: string, idMap:
     ...withIds(idMap, unpack),
     // Opened outside the namespace: in it, nobody may read the member's image store.
     input: { kind: 'file', path },
-    timeoutMs: unpackTimeoutMs,
   });
 }
 

@@ -1,13 +1,14 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Member, MemberStatusUpdate } from '../../api/generated/member.ts';
 import { members as resource } from '../../api/generated/resources.ts';
-import { findOffline, needsRebootCondition } from '../../api/upgrade.ts';
+import { findUpgradeObstacle, needsRebootCondition } from '../../api/upgrade.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { HostSystem } from './host-system.ts';
 import { planUpdate, type UpdateRecord } from './plan-update.ts';
+import { readUpgradeWorld } from '../../runtime/read-upgrade-world.ts';
 
 export interface UpdateAgentDeps extends AgentTools {
   readonly members: Pick<Informer<Member>, 'get'>;
@@ -66,12 +67,12 @@ async function carryOut(
   const run = await system.observeUpdate(signal);
   const needsReboot = (await deps.findRebootReason()) !== undefined;
   // Not the cache: a member that is cut off, or whose upgrade was cancelled, must not go down.
-  const { items } = await clusterApi.list(resource, {}, signal);
-  const { spec, status } = items.find(({ metadata }) => metadata.name === memberName) ?? {};
+  const world = await readUpgradeWorld(clusterApi, signal);
+  const { spec, status } = world.members.find(({ metadata }) => metadata.name === memberName) ?? {};
   const plan = planUpdate({
     ...{ request, record, run, needsReboot, bootId: await system.readBootId() },
     isEvacuated: spec?.update === request && spec.evacuated === true && status?.state === 'Evacuated',
-    obstacle: findOffline(items, memberName),
+    obstacle: findUpgradeObstacle(world, memberName),
   });
   if ('wait' in plan) return { request, state: 'Updating', message: plan.wait };
   const { bootId: _bootId, ...told } = await act(deps, plan, record, signal);

@@ -15,7 +15,10 @@ export const redundant: CephStep = {
   run({ status: { report: { copies = 0, failureDomain, monitors = [] } = {} } }) {
     if (copies < 3 || failureDomain !== 'Member') {
       const message = `it keeps ${copies} of the 3 copies on as many members that it takes to lose one and go on safely`;
-      return no('FewCopies', failureDomain === 'Member' ? message : 'all copies of some data may be on one member');
+      return no(
+        'FewCopies',
+        failureDomain === 'Member' ? message : 'all copies of some data may be on one member',
+      );
     }
     if (monitors.length < 3) return no('FewMonitors', `it has ${monitors.length} of 3 monitors`);
     return { kind: 'settled', message: `${copies} copies on as many members, and 3 monitors` };
@@ -39,6 +42,12 @@ export const healthy: CephStep = {
     ];
     if (all.length > 0) return no('Warning', all.slice(0, warningsShown).join('; '));
     if (data !== 'Clean') return no('Moving', 'data is on its way between disks');
+    // Ceph notices only after some seconds that one is away.
+    const daemons = listMembers()
+      .filter(isOnline)
+      .flatMap(({ status }) => status?.ceph?.daemons ?? []);
+    const starting = draft.status.restart ?? daemons.find(({ state }) => state === 'Starting')?.name;
+    if (starting !== undefined) return no('Starting', `${starting} is being started`);
     const waiting = draft.status.monitors?.find(({ outSince }) => outSince !== undefined);
     if (waiting !== undefined) return no('MonitorJoins', `monitor ${waiting.name} is not in the quorum yet`);
     return { kind: 'settled', message: '' };
@@ -53,7 +62,8 @@ export const ready: CephStep = {
     const { osds = [], quorum = [], copies, data, fileSystem } = report;
     const up = osds.filter(({ state }) => state === 'Up').length;
     if (up === 0 || copies === undefined) return blocked('NoDisks', 'waits for a CephDisk to be up');
-    if (data === 'Inactive') return blocked('Inactive', 'some of its data is not served yet, or not any more');
+    if (data === 'Inactive')
+      return blocked('Inactive', 'some of its data is not served yet, or not any more');
     if (draft.spec.fileSystem === true && fileSystem !== true)
       return blocked('NoFileSystem', 'waits for a metadata server');
     return { kind: 'settled', message: `monitors: ${quorum.length}, disks: ${up}` };

@@ -41,7 +41,8 @@ export const monitors: Step<Draft<CephCluster>, CephDeps> = {
 
 function changeOne(seats: Seat[], members: readonly Member[], nowMs: number): Seat[] {
   const [spare] = listSpares(seats, members);
-  const countIn = (some: readonly Seat[]): number => some.filter((seat) => seat.outSince === undefined).length;
+  const countIn = (some: readonly Seat[]): number =>
+    some.filter((seat) => seat.outSince === undefined).length;
   const isLost = ({ outSince }: Seat): boolean =>
     spare !== undefined && outSince !== undefined && nowMs - Date.parse(outSince) > patienceMs;
   for (const leaving of seats.filter((seat) => isLeaving(seat, members) || isLost(seat))) {
@@ -86,5 +87,8 @@ function chooseKeeper({ status }: Draft<CephCluster>, members: readonly Member[]
   const seated = (status.monitors ?? []).filter(({ member }) => online.has(member));
   const inQuorum = seated.filter(({ outSince }) => outSince === undefined);
   const able = (inQuorum.length > 0 ? inQuorum : seated).map(({ member }) => member);
-  return able.find((name) => name === status.keeper) ?? able[0];
+  const { keeper = '', report } = status;
+  // It may be the only one that Ceph does not answer.
+  const step = report?.by === keeper && report.problem !== undefined ? 1 : 0;
+  return able.includes(keeper) ? able[(able.indexOf(keeper) + step) % able.length] : able[0];
 }

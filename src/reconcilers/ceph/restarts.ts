@@ -15,11 +15,15 @@ export const restarts: Step<Draft<CephCluster>, CephDeps> = {
       .filter(isOnline)
       .flatMap((member) => member.status?.ceph ?? []);
     const daemons = parts.flatMap((part) => part.daemons ?? []);
-    const outdated = daemons.filter(({ state }) => state === 'Outdated').map(({ name }) => name);
+    // A host that is being updated may reboot at any moment.
+    const isHeld = listMembers().some(({ spec }) => spec.update !== undefined);
+    const outdated = daemons.filter(({ state }) => state === 'Outdated' && !isHeld).map(({ name }) => name);
     if (outdated.includes(status.restart ?? '')) return settled;
     const isCalm = daemons.every(({ state }) => state === 'Running' || state === 'Outdated');
     // An OSD of the next release must not start before the last monitor has its packages.
-    const versions = new Set(parts.filter((part) => part.daemons !== undefined).map(({ version }) => version));
+    const versions = new Set(
+      parts.filter((part) => part.daemons !== undefined).map(({ version }) => version),
+    );
     const rank = (name: string): number => order.indexOf(name.slice(0, name.indexOf('.')));
     const [next] = outdated.toSorted((a, b) => rank(a) - rank(b) || compareText(a, b));
     status.restart = isCalm && versions.size === 1 ? next : undefined;

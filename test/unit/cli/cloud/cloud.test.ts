@@ -183,6 +183,11 @@ describe('cli/cloud: a preseed', () => {
     [forCeph('/dev/sdd, wipe: true'), /^WIPE the gpt on/],
     [forCeph('/dev/sdd, wipe: true', '/dev/sdd1'), /together with a part of it/],
     [forCeph('/dev/sdb', '/dev/disk/by-id/sdb'), /named twice/],
+    [
+      'systems: [{ name: a }, { name: b }]\nstorage: { ceph: [{ find: type == sata }] }',
+      /of b is the very disk that a has/,
+      surveyOf({ hosts: ['a', 'b'].map((name) => host(name, { disks: [disk('wwn-0x1', 9)] })) }),
+    ],
     [forCeph('/dev/sdf'), /takes 2 GiB/],
     [forCeph('/dev/sdb, encrypt: true'), /does not encrypt/],
     [forCeph('/dev/sdb'), /b has rbd 15.2.1, and it takes 16.2/, older({ rbd: '15.2.1' })],

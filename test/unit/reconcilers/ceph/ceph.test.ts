@@ -87,6 +87,16 @@ describe('reconcilers/ceph: monitors', () => {
 
   const seat = { name: 'a', member: 'a', address: 'ip-a' };
 
+  it('get another keeper when one has had no answer', async () => {
+    const seats = [seat, { name: 'b', member: 'b', address: 'ip-b' }];
+    const draft = buildCeph({
+      status: { founded: true, keeper: 'a', monitors: seats, report: { by: 'a', problem: 'silence' } },
+    });
+    for (const _pass of [1, 2])
+      await runStep(monitors, draft, depsOf({ listMembers: () => [member('a'), member('b')] }));
+    assert.equal(draft.status.keeper, 'b');
+  });
+
   it('are never founded again', async () => {
     const draft = buildCeph({ status: { founded: true, keeper: 'a', monitors: [seat] } });
     await runStep(monitors, draft, depsOf({ listMembers: () => [member('b')] }));
@@ -128,6 +138,16 @@ describe('reconcilers/ceph: restarts', () => {
       await runStep(restarts, draft, depsOf({ listMembers: () => all }));
       assert.equal(draft.status.restart, want);
     });
+
+  it('none while a host is being updated', async () => {
+    const draft = buildCeph({ status: { restart: 'osd.0' } });
+    const all = [
+      member('a', { daemons: daemonsOf('osd.0:Outdated') }),
+      buildMember('b', { spec: { update: 'now' } }),
+    ];
+    await runStep(restarts, draft, depsOf({ listMembers: () => all }));
+    assert.equal(draft.status.restart, undefined);
+  });
 });
 
 const osds = ['a1', 'b1', 'c1'].map((uid, id) => ({ uid, id, state: 'Up' as const }));
@@ -152,6 +172,7 @@ describe('reconcilers/ceph: conditions', () => {
   const cases: readonly (readonly [CephClusterStatus, ready: RegExp, healthy: RegExp, redundant?: RegExp])[] =
     [
       [statusOf({}), /^settled: monitors: 3, disks: 3/, /^settled$/, /^settled: 3 copies/],
+      [{ ...statusOf({}), restart: 'osd.1' }, /^settled/, /osd.1 is being started/],
       [{}, /waits for its first monitor/, /NoAnswer/],
       [{ founded: true }, /no member with a monitor is online/, /NoAnswer/],
       [statusOf({ by: 'b' }), /waits for a to look/, /NoAnswer/],

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { createDirectoryProbe } from '../../../src/backup/directory-probe.ts';
+import { neverAborted } from '../../support/build-objects.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
+
+describe('backup: a directory that does not answer', () => {
+  it('costs one call, however many runs come, and is used again when it is back', async () => {
+    const [clock, back, asked] = [new FakeClock(), Promise.withResolvers<undefined>(), [] as string[]];
+    const probe = createDirectoryProbe(clock, (directory) => {
+      asked.push(directory);
+      return back.promise;
+    });
+    for (const directory of ['/nfs/a', '/nfs/a', '/nfs/b']) {
+      const refused = assert.rejects(probe(directory, neverAborted), /the directory \/nfs\/a/);
+      await clock.advance(60_000);
+      await refused;
+    }
+    back.resolve(undefined);
+    await probe('/nfs/b', neverAborted);
+    assert.deepEqual(asked, ['/nfs/a', '/nfs/b']);
+  });
+});
