@@ -433,6 +433,7 @@ spec:
                     address:
                       description: Where it could run a monitor.
                       type: string
+                      pattern: ^[0-9a-f:.]{2,45}$
                     monitor:
                       description: The monitor whose data it has.
                       type: string

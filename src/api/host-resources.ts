@@ -25,6 +25,8 @@ export interface HostDisk {
   readonly partOf?: string | undefined;
   /** Why it cannot be had, not even by wiping it. */
   readonly inUse?: string | undefined;
+  /** The uuid of the OSD that it holds, where this host does not run that. */
+  readonly osd?: string | undefined;
   /** In one word, such as ext4 or gpt; absent for what is blank or in use. */
   readonly content?: string | undefined;
 }

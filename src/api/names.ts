@@ -60,3 +60,8 @@ export const membersGroup = 'system:members';
 /** Controllers, and what else of a member speaks for the whole cluster. */
 export const controllersGroup = 'system:controllers';
 export const mastersGroup = 'system:masters';
+
+/** Of the ConfigMap in which `muster host create` has noted a host. */
+export function nameHostRecord(host: string): { readonly namespace: string; readonly name: string } {
+  return { namespace: systemNamespace, name: `host-${host}` };
+}

@@ -1,13 +1,22 @@
-import { createWriteStream } from 'node:fs';
+import { constants } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Shelf } from './shelf.ts';
 
 const readAtOnceBytes = 1024 * 1024;
+const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 
-/** The directory itself is never made: where it is missing, a disk is probably not mounted. */
+/**
+ * The directory itself is never made: where it is missing, a disk is probably not mounted. What is in it may be the work of
+ * a file server's owner, and root writes here: no link is followed, and nothing opened in a way that could wait.
+ */
 export function openDirectoryShelf(directory: string): Shelf {
+  /** Its path leads to this very folder, whatever gets its name meanwhile. */
+  async function hold(folder: string) {
+    const handle = await open(join(directory, folder), O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+    return { handle, path: `/proc/self/fd/${handle.fd}`, [Symbol.asyncDispose]: () => handle.close() };
+  }
   return {
     async listFolders() {
       const entries = await readdir(directory, { withFileTypes: true }).catch((cause: unknown) => {
@@ -19,28 +28,35 @@ export function openDirectoryShelf(directory: string): Shelf {
     },
     listFiles: (folder) => readdir(join(directory, folder)),
     async write(folder, file, chunks, signal) {
-      const parent = join(directory, folder);
-      await mkdir(parent, { mode: 0o700 }).catch(ignore('EEXIST'));
-      const draft = join(parent, `${file}.part`);
+      await mkdir(join(directory, folder), { mode: 0o700 }).catch(ignore('EEXIST'));
+      await using parent = await hold(folder);
+      const draft = join(parent.path, `${file}.part`);
+      await rm(draft, { force: true });
       try {
-        await pipeline(chunks, createWriteStream(draft, { mode: 0o600, flush: true }), { signal });
-        await rename(draft, join(parent, file));
+        const handle = await open(draft, 'wx', 0o600);
+        await pipeline(chunks, handle.createWriteStream({ flush: true }), { signal });
+        await rename(draft, join(parent.path, file));
       } catch (error) {
         await rm(draft, { force: true });
         throw error;
       }
       // Older backups are removed on the strength of this one.
-      for (const changed of [parent, directory]) {
-        await using handle = await open(changed);
-        await handle.sync().catch(ignore('EINVAL'));
-      }
+      await using top = await open(directory, O_RDONLY | O_DIRECTORY);
+      for (const changed of [parent.handle, top]) await changed.sync().catch(ignore('EINVAL'));
     },
     async open(folder, file, signal) {
-      const handle = await open(join(directory, folder, file)).catch(ignore('ENOENT'));
-      return handle?.createReadStream({ highWaterMark: readAtOnceBytes, signal });
+      await using parent = await hold(folder).catch(ignore('ENOENT'));
+      if (parent === undefined) return undefined;
+      const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
+      const handle = await open(join(parent.path, file), flags).catch(ignore('ENOENT', 'ELOOP', 'ENXIO'));
+      if ((await handle?.stat())?.isFile() === true)
+        return handle?.createReadStream({ highWaterMark: readAtOnceBytes, signal });
+      await handle?.close();
+      return undefined;
     },
     async remove(folder, file) {
-      await rm(join(directory, folder, file), { force: true });
+      await using parent = await hold(folder).catch(ignore('ENOENT'));
+      if (parent !== undefined) await rm(join(parent.path, file), { force: true });
       await rmdir(join(directory, folder)).catch(ignore('ENOTEMPTY', 'ENOENT'));
     },
   };

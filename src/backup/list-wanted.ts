@@ -2,7 +2,7 @@ import type { Image } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { backupLabel } from '../api/backup.ts';
-import { defaultNamespace } from '../api/names.ts';
+import { defaultNamespace, systemNamespace } from '../api/names.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
 import type { BackupItem, Subject } from './backup-index.ts';
 
@@ -32,7 +32,8 @@ export function listWanted({ instances, volumes, images }: Objects): readonly Wa
     ...images
       .filter(
         ({ metadata, status }) =>
-          status?.digest !== undefined && metadata.labels?.[backupLabel] === undefined,
+          status?.digest !== undefined &&
+          (metadata.namespace !== systemNamespace || metadata.labels?.[backupLabel] === undefined),
       )
       .filter(isNowhereElse)
       .map((one) => ({ ...describe('Image', one), type: one.spec.type })),

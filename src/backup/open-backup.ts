@@ -27,6 +27,12 @@ export async function openBackup(
   const shelf = await openShelf(place, () => readBucketAccess(environment));
   const labels = await listBackups(shelf, signal);
   const label = chooseBackup(labels, id);
+  const newest = labels.find(({ state }) => state !== 'Unfinished');
+  // One disk that always fails makes all partial, and the last complete one may be from long ago.
+  if (id === undefined && newest !== label)
+    throw new Error(
+      `the newest backup, ${newest?.id ?? ''}, is partial, and ${label.id} is the newest complete one; choose with --id`,
+    );
   if (label.isEncrypted && keyFile === undefined)
     throw new Error(`${label.id} is encrypted: pass --key-file`);
   // Whoever can write to the place could put one of their own there.
@@ -37,8 +43,5 @@ export async function openBackup(
   const index = await folder.readIndex(signal);
   tell(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
   for (const line of listMissing(index)) tell(`it lacks ${line}`);
-  const newest = labels.find(({ state }) => state !== 'Unfinished');
-  if (id === undefined && newest !== label)
-    tell(`${newest?.id ?? ''} is newer, but partial; --id takes that one`);
   return { label, index, folder };
 }

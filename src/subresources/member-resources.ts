@@ -4,7 +4,10 @@ import type { Member } from '../api/generated/member.ts';
 import { members } from '../api/generated/resources.ts';
 import { describeWipe } from '../api/host-resources.ts';
 import { musterGroup } from '../api/meta.ts';
-import type { StreamedSubresource, SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
+import type {
+  StreamedSubresource,
+  SubresourceRequest,
+} from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
@@ -20,6 +23,7 @@ export interface MemberResourcesDeps {
   /** Both are absent as long as the host agent has not begun. */
   readonly findHost: () => Host | undefined;
   readonly findSurroundings: () => Surroundings | undefined;
+  readonly isCephDisk: (uid: string, signal: AbortSignal) => Promise<boolean>;
 }
 
 const lookMs = 60_000;
@@ -42,23 +46,36 @@ export function createMemberResources(deps: MemberResourcesDeps): StreamedSubres
       const { name } = (asked.object as unknown as Member).metadata; // the API server has validated it
       const [host, surroundings] = [deps.findHost(), deps.findSurroundings()];
       if (host === undefined || surroundings === undefined)
-        throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });
-      if (name !== memberName) return forwardRequest(asked, name, { ...surroundings, memberName, clock, what: 'disks' });
-      if (asked.verb === 'delete') return wipe(host, asked);
+        throw apiError('ServiceUnavailable', `member ${memberName} has just started`, {
+          retryAfterSeconds: 1,
+        });
+      if (name !== memberName)
+        return forwardRequest(asked, name, { ...surroundings, memberName, clock, what: 'disks' });
+      if (asked.verb === 'delete') return wipe(host, asked, deps);
       sendState(asked, await (looking.now ??= look(host).finally(() => (looking.now = undefined))));
     },
   };
 }
 
-async function wipe(host: Host, asked: SubresourceRequest): Promise<void> {
+async function wipe(
+  host: Host,
+  asked: SubresourceRequest,
+  { isCephDisk }: MemberResourcesDeps,
+): Promise<void> {
   const { query, signal } = asked;
   const path = query.get('disk') ?? '';
   const disk = (await listDisks(host, signal)).find((one) => one.path === path);
   if (disk === undefined) throw apiError('BadRequest', `this member has no disk "${path}"`);
   if (disk.inUse !== undefined) throw apiError('Conflict', `${path} is not wiped: ${disk.inUse}`);
+  // Another member may run it, over a SAN.
+  if (disk.osd !== undefined && (await isCephDisk(disk.osd, signal)))
+    throw apiError('Conflict', `${path} is not wiped: it holds the OSD of a CephDisk`);
   if (!isDeepStrictEqual(Object.fromEntries(query), describeWipe(disk))) {
     const now = new URLSearchParams(describeWipe(disk)).toString();
-    throw apiError('Conflict', `${path} is not wiped: the query has to describe it as it is, which is ${now}`);
+    throw apiError(
+      'Conflict',
+      `${path} is not wiped: the query has to describe it as it is, which is ${now}`,
+    );
   }
   await wipeDisk(host.commands, path, signal).catch((error: unknown) => {
     throw apiError('Conflict', describeError(error));

@@ -15,6 +15,7 @@ import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
 import { admitLiveTransfer } from './live-transfer.ts';
 import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
+import { admitMemberChange } from './member.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
 import { admitOperation } from './operation.ts';
 import { admitOwnership } from './ownership.ts';
@@ -63,6 +64,7 @@ const rules: readonly AdmissionRule[] = [
   admitGitRepository,
   admitBackupSchedule,
   admitOwnership,
+  admitMemberChange,
   admitEvacuation,
   admitInstanceSet,
   admitVolumeSchedule,

@@ -1,5 +1,5 @@
 import { configMaps, type ConfigMap } from '../../api/builtin.ts';
-import { systemNamespace } from '../../api/names.ts';
+import { nameHostRecord, systemNamespace } from '../../api/names.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 
 export const sourceKinds = ['vm', 'maas'] as const;
@@ -29,7 +29,7 @@ export async function listRecords({ clusterApi, signal }: Connection): Promise<r
 
 /** Fails where there is one of that name: two commands at once must not both make the host. */
 export async function createRecord({ clusterApi, signal }: Connection, record: HostRecord): Promise<void> {
-  const metadata = { ...placeOf(record), labels: { [recordLabel]: 'true' } };
+  const metadata = { ...nameHostRecord(record.name), labels: { [recordLabel]: 'true' } };
   await clusterApi.create(
     configMaps,
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { ...record } },
@@ -38,11 +38,7 @@ export async function createRecord({ clusterApi, signal }: Connection, record: H
 }
 
 export async function deleteRecord({ clusterApi, signal }: Connection, record: HostRecord): Promise<void> {
-  await clusterApi.delete(configMaps, placeOf(record), {}, signal);
-}
-
-function placeOf({ name }: HostRecord) {
-  return { namespace: systemNamespace, name: `host-${name}` };
+  await clusterApi.delete(configMaps, nameHostRecord(record.name), {}, signal);
 }
 
 function parseRecord({ metadata, data = {} }: ConfigMap): HostRecord {

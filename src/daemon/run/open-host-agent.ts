@@ -1,6 +1,7 @@
 import { load } from 'js-yaml';
 import { healingSettings } from '../../api/defaults.ts';
 import {
+  cephDisks,
   clusterLinks,
   clusters,
   images,
@@ -135,7 +136,15 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       }),
       createRemoteImages(context.clock),
       createNetworkState(serving),
-      createMemberResources({ ...serving, findHost: () => held.host, findSurroundings }),
+      createMemberResources({
+        ...serving,
+        findHost: () => held.host,
+        findSurroundings,
+        isCephDisk: async (uid, signal) =>
+          (await held.deps?.clusterApi.list(cephDisks, {}, signal))?.items.some(
+            ({ metadata }) => metadata.uid === uid,
+          ) ?? true,
+      }),
       ...createFillSubresources({ ...serving, findHost: () => held.host, findSurroundings }),
       ...createTransferSubresources({
         ...serving,

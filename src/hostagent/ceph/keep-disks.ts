@@ -4,7 +4,8 @@ import { describeError } from '../../base/describe-error.ts';
 import { uidOf } from '../agent-tools.ts';
 import type { CephHost } from './ceph-host.ts';
 import type { Upkeep } from './daemons.ts';
-import { describeOsd, eraseOsd, findInCeph, prepareOsd } from './osds.ts';
+import { describeOsd, eraseOsd, isEmptied, prepareOsd, readOsdMap } from './osds.ts';
+import { listLeaving } from './plan.ts';
 
 interface Told {
   readonly daemons: MemberStatusCephDaemon[];
@@ -19,14 +20,23 @@ export function createDiskKeeper(ceph: CephHost) {
   const { tools } = ceph;
   const failures = new Map<string, { readonly message: string; readonly untilMs: number }>();
 
-  /** Undefined when it is gone from this host. One without an object is neither formatted nor erased. */
+  /** Only Ceph itself can say that nothing on it is needed any more. */
+  async function judgeDeleted(disk: CephDisk, signal: AbortSignal): Promise<'emptied' | 'needed' | 'purged'> {
+    const map = await readOsdMap(tools, signal).catch(() => undefined);
+    if (map === undefined) return 'needed';
+    const [osd] = listLeaving([disk], map);
+    if (osd === undefined) return 'purged';
+    return (await isEmptied(tools, osd, signal).catch(() => false)) ? 'emptied' : 'needed';
+  }
+
+  /** Undefined when no daemon is to run on it. One without an object is neither formatted nor erased. */
   async function keepOne(uid: string, disk: CephDisk | undefined, upkeep: Upkeep, signal: AbortSignal) {
     const daemon = await describeOsd(tools, uid, signal);
     const isDeleted = disk?.metadata.deletionTimestamp !== undefined;
-    // Only Ceph itself can say that nothing on it is needed any more.
-    if (isDeleted && (await findInCeph(tools, uid, signal).catch(() => 'unknown')) === undefined) {
+    const verdict = isDeleted ? await judgeDeleted(disk, signal) : 'needed';
+    if (verdict !== 'needed') {
       if (daemon !== undefined) await ceph.daemons.stop(`osd.${daemon.id}`, signal);
-      await eraseOsd(tools, uid, signal);
+      if (verdict === 'purged') await eraseOsd(tools, uid, signal);
       return undefined;
     }
     if (daemon !== undefined) return ceph.daemons.keep(daemon, upkeep, signal);

@@ -6,10 +6,21 @@ import { cephClusters as resource } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, type AgentTools, type Reconcile } from '../agent-tools.ts';
-import { isHostError } from '../exec/host-error.ts';
 import { isThere } from '../is-there.ts';
 import { askCeph, placeOf, type CephTools } from './ceph-tools.ts';
-import { chooseLayout, listLeaving, planDefaults, planPools, planPurge, planRule, planUpkeep, readLayout, type Layout, type Order } from './plan.ts';
+import {
+  chooseLayout,
+  listLeaving,
+  planDefaults,
+  planPools,
+  planPurge,
+  planRule,
+  planUpkeep,
+  readLayout,
+  type Layout,
+  type Order,
+} from './plan.ts';
+import { isEmptied } from './osds.ts';
 import { readState, summarize, type CephState } from './read-report.ts';
 
 export interface KeeperDeps extends AgentTools {
@@ -44,7 +55,11 @@ export function createKeeperAgent(deps: KeeperDeps): Reconcile {
   };
 }
 
-async function look(deps: KeeperDeps, cluster: CephCluster, signal: AbortSignal): Promise<CephClusterStatusReport> {
+async function look(
+  deps: KeeperDeps,
+  cluster: CephCluster,
+  signal: AbortSignal,
+): Promise<CephClusterStatusReport> {
   const { tools, memberName: by } = deps;
   let state: CephState;
   try {
@@ -86,24 +101,19 @@ async function keepLayout(
   return layout;
 }
 
+/** Its member stops it first: one that still runs would enter itself into the map again. */
 async function purgeEmptied(deps: KeeperDeps, state: CephState, signal: AbortSignal): Promise<void> {
-  for (const { id, isIn, mayHoldData } of listLeaving(deps.cephDisks.list(), state)) {
-    if (isIn || (mayHoldData && !(await isSafeToDestroy(deps.tools, id, signal)))) continue;
-    await carryOut(deps, planPurge(id), signal);
+  for (const osd of listLeaving(deps.cephDisks.list(), state.osdmap)) {
+    if (osd.isUp || !(await isEmptied(deps.tools, osd, signal))) continue;
+    await carryOut(deps, [['osd', 'purge', `osd.${osd.id}`, '--yes-i-really-mean-it']], signal);
   }
 }
 
-async function isSafeToDestroy(tools: CephTools, id: number, signal: AbortSignal): Promise<boolean> {
-  try {
-    await askCeph(tools, ['osd', 'safe-to-destroy', `osd.${id}`], signal);
-    return true;
-  } catch (error) {
-    if (isHostError(error, 'CommandFailed') && /^Error (EBUSY|EAGAIN)/m.test(error.failed?.stderrTail ?? '')) return false;
-    throw error;
-  }
-}
-
-async function carryOut({ tools, logger }: KeeperDeps, orders: readonly Order[], signal: AbortSignal): Promise<void> {
+async function carryOut(
+  { tools, logger }: KeeperDeps,
+  orders: readonly Order[],
+  signal: AbortSignal,
+): Promise<void> {
   for (const order of orders) {
     logger.info({ order: order.join(' ') }, 'telling Ceph');
     await askCeph(tools, order, signal);

@@ -5,7 +5,7 @@ import { encodeCephKey } from '../../api/ceph.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { uidOf } from '../agent-tools.ts';
 import { isBusy, listDevices, readOsdLabel, wipeDisk } from '../disk/block-devices.ts';
-import { HostError } from '../exec/host-error.ts';
+import { HostError, isHostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
@@ -13,13 +13,18 @@ import { findContent } from '../storage/pool-ground.ts';
 import { askCeph, askCephJson, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
 import { formatKeyring } from './format-config.ts';
+import type { LeavingOsd } from './plan.ts';
 import type { OsdMap } from './read-report.ts';
 
 /** Holds the number of the OSD, and is written when all else is there. */
 const preparedFile = 'prepared';
 
 /** Undefined while this host has not prepared it. */
-export async function describeOsd(tools: CephTools, uid: string, signal: AbortSignal): Promise<Daemon | undefined> {
+export async function describeOsd(
+  tools: CephTools,
+  uid: string,
+  signal: AbortSignal,
+): Promise<Daemon | undefined> {
   const data = placeOf(tools, 'osd', uid);
   const id = await readText(join(data, preparedFile));
   if (id === '') return undefined;
@@ -29,18 +34,37 @@ export async function describeOsd(tools: CephTools, uid: string, signal: AbortSi
   return { kind: 'osd', id, data, prepare };
 }
 
-export async function findInCeph(tools: CephTools, uid: string, signal: AbortSignal) {
-  const { osds } = await askCephJson<OsdMap>(tools, ['osd', 'dump'], signal);
-  return osds.find(({ uuid }) => uuid === uid);
+export function readOsdMap(tools: CephTools, signal: AbortSignal): Promise<OsdMap> {
+  return askCephJson(tools, ['osd', 'dump'], signal);
+}
+
+/** Whether Ceph can do without it, by its own word of this moment. */
+export async function isEmptied(
+  tools: CephTools,
+  { id, isIn, mayHoldData }: LeavingOsd,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (isIn) return false;
+  try {
+    if (mayHoldData) await askCeph(tools, ['osd', 'safe-to-destroy', `osd.${id}`], signal);
+    return true;
+  } catch (error) {
+    if (isHostError(error, 'CommandFailed') && /^Error (EBUSY|EAGAIN)/m.test(error.failed?.stderrTail ?? ''))
+      return false;
+    throw error;
+  }
 }
 
 /** A disk is formatted only for an OSD of which neither Ceph nor the cluster says that it has ever run. */
 export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: AbortSignal): Promise<void> {
   const uid = uidOf(disk);
   const data = placeOf(tools, 'osd', uid);
-  const known = await findInCeph(tools, uid, signal);
+  const known = (await readOsdMap(tools, signal)).osds.find(({ uuid }) => uuid === uid);
   if (known === undefined && disk.status?.osd !== undefined)
-    throw new HostError('NotFound', `Ceph does not know osd.${disk.status.osd} any more; delete this CephDisk`);
+    throw new HostError(
+      'NotFound',
+      `Ceph does not know osd.${disk.status.osd} any more; delete this CephDisk`,
+    );
   const hasRun = known !== undefined && (known.up_from > 0 || disk.status?.osd !== undefined);
   if (hasRun) await takeUp(tools, disk, data, signal);
   const id = hasRun ? String(known.osd) : await format(tools, disk, data, signal);
@@ -91,11 +115,19 @@ export async function eraseOsd(tools: CephTools, uid: string, signal: AbortSigna
   await rm(data, { recursive: true, force: true });
 }
 
-async function requireDisk(tools: CephTools, uid: string, hint: string, signal: AbortSignal): Promise<string> {
+async function requireDisk(
+  tools: CephTools,
+  uid: string,
+  hint: string,
+  signal: AbortSignal,
+): Promise<string> {
   const device = await findDisk(tools, uid, hint, signal);
   if (device !== undefined) return device;
   const advice = 'bring it back, or add another disk and delete this CephDisk';
-  throw new HostError('Unavailable', `its disk is gone or cannot be read, and was last at ${hint}; ${advice}`);
+  throw new HostError(
+    'Unavailable',
+    `its disk is gone or cannot be read, and was last at ${hint}; ${advice}`,
+  );
 }
 
 /** After a reboot it may have another name. */

@@ -2,7 +2,7 @@ import { defaultCopies, isMajority } from '../../api/ceph.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { isGivenUp } from '../../api/is-given-up.ts';
-import { fileSystemName, summarize, type CephState } from './read-report.ts';
+import { fileSystemName, summarize, type CephState, type OsdMap } from './read-report.ts';
 
 /** The words of one command of `ceph`. */
 export type Order = readonly string[];
@@ -23,10 +23,16 @@ export function readLayout({ status }: CephCluster): Layout | undefined {
 }
 
 /** As safe as the disks that work allow, and never less so than it was, unless a person asks for fewer copies. */
-export function chooseLayout(cluster: CephCluster, disks: readonly CephDisk[], state: CephState): Layout | undefined {
+export function chooseLayout(
+  cluster: CephCluster,
+  disks: readonly CephDisk[],
+  state: CephState,
+): Layout | undefined {
   const before = readLayout(cluster);
   const up = new Set(state.osdmap.osds.filter((osd) => osd.up === 1 && osd.in === 1).map(({ uuid }) => uuid));
-  const working = disks.filter(({ metadata }) => metadata.deletionTimestamp === undefined && up.has(metadata.uid ?? ''));
+  const working = disks.filter(
+    ({ metadata }) => metadata.deletionTimestamp === undefined && up.has(metadata.uid ?? ''),
+  );
   if (working.length === 0 && before === undefined) return undefined;
   const hosts = new Set(working.map(({ spec }) => spec.member)).size;
   const wasByMember = before?.failureDomain === 'Member';
@@ -48,12 +54,20 @@ export function planDefaults({ copies, failureDomain }: Layout, state: CephState
 export function planRule({ failureDomain }: Layout, { crushmap }: CephState): readonly Order[] {
   const name = rules[failureDomain];
   if (crushmap.rules.some((rule) => rule.rule_name === name)) return [];
-  return [['osd', 'crush', 'rule', 'create-replicated', name, 'default', failureDomain === 'Disk' ? 'osd' : 'host']];
+  return [
+    ['osd', 'crush', 'rule', 'create-replicated', name, 'default', failureDomain === 'Disk' ? 'osd' : 'host'],
+  ];
 }
 
 /** A pool that somebody has given another size or rule keeps that. */
-export function planPools(layout: Layout, { crushmap, osdmap }: CephState, before = firstLayout): readonly Order[] {
-  const formerRule = crushmap.rules.find(({ rule_name: name }) => name === rules[before.failureDomain])?.rule_id;
+export function planPools(
+  layout: Layout,
+  { crushmap, osdmap }: CephState,
+  before = firstLayout,
+): readonly Order[] {
+  const formerRule = crushmap.rules.find(
+    ({ rule_name: name }) => name === rules[before.failureDomain],
+  )?.rule_id;
   return osdmap.pools
     .filter(({ type }) => type === replicated)
     .flatMap(({ pool_name: name, size, crush_rule: rule }) => {
@@ -68,31 +82,44 @@ export function planPools(layout: Layout, { crushmap, osdmap }: CephState, befor
 }
 
 /** All that needs no second look at Ceph. */
-export function planUpkeep(cluster: CephCluster, disks: readonly CephDisk[], state: CephState): readonly Order[] {
-  const outs = listLeaving(disks, state).flatMap(({ id, isIn }) =>
-    isIn ? [['osd', 'crush', 'reweight', `osd.${id}`, '0'], ['osd', 'out', `osd.${id}`]] : [],
+export function planUpkeep(
+  cluster: CephCluster,
+  disks: readonly CephDisk[],
+  state: CephState,
+): readonly Order[] {
+  const outs = listLeaving(disks, state.osdmap).flatMap(({ id, isIn }) =>
+    isIn
+      ? [
+          ['osd', 'crush', 'reweight', `osd.${id}`, '0'],
+          ['osd', 'out', `osd.${id}`],
+        ]
+      : [],
   );
   return [...planMonitors(cluster, state), ...outs, ...planFileSystem(cluster, state), ...planRelease(state)];
 }
 
-/** The OSDs of the disks that are deleted. */
-export function listLeaving(disks: readonly CephDisk[], { osdmap }: CephState) {
-  const deleted = disks.filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
-  return deleted.flatMap(({ metadata }) => {
-    const osd = osdmap.osds.find(({ uuid }) => uuid === metadata.uid);
-    if (osd === undefined) return [];
-    return [{ id: osd.osd, isIn: osd.in === 1, mayHoldData: osd.up_from > 0 && !isGivenUp(metadata) }];
-  });
+export interface LeavingOsd {
+  readonly id: number;
+  readonly isIn: boolean;
+  readonly isUp: boolean;
+  readonly mayHoldData: boolean;
 }
 
-/** Ceph purges only what is down, and one that runs would be up again at once. */
-export function planPurge(id: number): readonly Order[] {
-  const name = `osd.${id}`;
-  return [
-    ['osd', 'add-noup', name],
-    ['osd', 'down', name],
-    ['osd', 'purge', name, '--yes-i-really-mean-it'],
-  ];
+/** The OSDs of the disks that are deleted. */
+export function listLeaving(disks: readonly CephDisk[], { osds }: OsdMap): readonly LeavingOsd[] {
+  const deleted = disks.filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
+  return deleted.flatMap(({ metadata }) => {
+    const osd = osds.find(({ uuid }) => uuid === metadata.uid);
+    if (osd === undefined) return [];
+    return [
+      {
+        id: osd.osd,
+        isIn: osd.in === 1,
+        isUp: osd.up === 1,
+        mayHoldData: osd.up_from > 0 && !isGivenUp(metadata),
+      },
+    ];
+  });
 }
 
 function planMonitors({ status }: CephCluster, state: CephState): readonly Order[] {
@@ -100,7 +127,8 @@ function planMonitors({ status }: CephCluster, state: CephState): readonly Order
   const seated = new Set(status?.monitors?.map(({ name }) => name));
   const unwanted = monitors.filter((name) => !seated.has(name));
   // The seats may be those of a backup.
-  const isSafe = (name: string): boolean => isMajority(quorum.filter((one) => one !== name).length, monitors.length - 1);
+  const isSafe = (name: string): boolean =>
+    isMajority(quorum.filter((one) => one !== name).length, monitors.length - 1);
   const name = unwanted.find(isSafe);
   return name === undefined ? [] : [['mon', 'remove', name]];
 }

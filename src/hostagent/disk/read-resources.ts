@@ -37,14 +37,18 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
     readOwners(host),
   ]);
   const osds = (await host.ceph?.listOsds()) ?? [];
-  const lookInto = async ({ path, ro }: BlockDevice): Promise<Pick<HostDisk, 'content' | 'inUse'>> => {
+  const lookInto = async ({
+    path,
+    ro,
+  }: BlockDevice): Promise<Pick<HostDisk, 'content' | 'inUse' | 'osd'>> => {
     const owner = owners.get(await realpath(path));
     if (owner !== undefined) return { inUse: owner };
     if (ro) return { inUse: 'it is read-only' };
     if (await isBusy(path)) return { inUse: 'it is mounted, or part of something else' };
     // Its OSD is down, and knew it by another name.
-    if (osds.includes((await readOsdLabel(host.commands, path, signal)) ?? '')) return { inUse: ofCeph };
-    return { content: await findContent(createPoolFiles(host.commands), path, signal) };
+    const osd = await readOsdLabel(host.commands, path, signal);
+    if (osds.includes(osd ?? '')) return { inUse: ofCeph };
+    return { osd, content: await findContent(createPoolFiles(host.commands), path, signal) };
   };
   const all = await Promise.all(
     devices.map(async (device): Promise<HostDisk> => {

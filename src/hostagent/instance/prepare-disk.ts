@@ -249,7 +249,7 @@ async function findReplacement(
   // It is still of the image that it was made from: with another digest, one that follows its image would be rebuilt.
   return {
     kind: 'found',
-    from: { kind: 'image', digest: image.digest, image: image.file },
+    from: { kind: 'image', digest: image.digest, image: { ...image.file, isOfOneHost: true } },
     digest: imageDigest,
   };
 }

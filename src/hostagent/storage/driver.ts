@@ -139,6 +139,8 @@ export interface VolumeImage {
   readonly isBare?: boolean;
   /** It holds data and no system: nothing is left out, and it is not kept unpacked. */
   readonly isData?: boolean;
+  /** From a backup: its host name stays, and no other volume will be made of it. */
+  readonly isOfOneHost?: boolean;
 }
 
 export type ImageCompression = 'bzip2' | 'gzip' | 'none' | 'xz' | 'zstd';

@@ -27,7 +27,7 @@ export async function fill(
   const { files, trees } = deps;
   switch (from.kind) {
     case 'image':
-      if (trees.areCopiedAtOnce && from.image.isData !== true) {
+      if (trees.areCopiedAtOnce && from.image.isData !== true && from.image.isOfOneHost !== true) {
         const name = nameImage(from.digest);
         const kept = entries.includes(name)
           ? findEntry(pool, entries, name)
@@ -67,7 +67,7 @@ async function unpack(
   const target = { folder, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids) };
   await unpackImage(deps, image, target, tell, signal);
   // A system can be unpacked again, and each launch would wait for all that others have written.
-  if (image.isData === true) await flushFiles(deps.files, folder, signal);
+  if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, folder, signal);
 }
 
 interface KeptImage {

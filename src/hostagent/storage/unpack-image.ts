@@ -17,11 +17,12 @@ const unpackTimeoutMs = 15 * 60_000;
 /** Besides that, for the disks of backups, which are far larger than any image: 2 MB in a second. */
 const slowestBytesPerMs = 2_000;
 
+const devices = 'dev/*';
 /**
  * Nobody may make device nodes in a user namespace, and a container gets a /dev of its own when it starts. The name of a host in an
  * image is that of whoever made it: without it, the system inside keeps the one that its instance has.
  */
-const notOfSystems: readonly string[] = ['dev/*', 'etc/hostname'];
+const notOfSystems: readonly string[] = [devices, 'etc/hostname'];
 
 const decompress: Readonly<Record<ImageCompression, readonly string[]>> = {
   bzip2: ['--bzip2'],
@@ -91,7 +92,8 @@ export function buildUnpackCommand(image: VolumeImage, directory: string, idMap:
   const { compression, isBare = false, path } = image;
   assert(compression !== 'disk', 'a disk is converted, not unpacked');
   const target = isBare ? join(directory, 'rootfs') : directory;
-  const leftOut = image.isData === true ? [] : notOfSystems;
+  const ofSystem = image.isOfOneHost === true ? [devices] : notOfSystems;
+  const leftOut = image.isData === true ? [] : ofSystem;
   const unpack =
     compression === 'squashfs' ? unsquash(target, leftOut) : untar(compression, target, isBare, leftOut);
   return limitMemory({

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Readable } from 'node:stream';
@@ -55,6 +56,26 @@ for (const isEncrypted of [false, true])
       }
       await assert.rejects(folder.write('store.tar', failing(), signal), /the member is gone/);
       assert.deepEqual(await readdir(path.dirname(file)), []);
+    });
+
+    it('are not written through a link that somebody has put there', async () => {
+      const [elsewhere, victim] = [path.join(directory, 'etc'), path.join(directory, 'etc', 'victim')];
+      await mkdir(elsewhere);
+      await writeFile(victim, 'kept');
+      await symlink(elsewhere, path.dirname(file));
+      await assert.rejects(write(), /ENOTDIR|ELOOP/);
+      await rm(path.dirname(file));
+      await mkdir(path.dirname(file));
+      await symlink(victim, `${file}.part`);
+      await write();
+      assert.deepEqual([await readdir(elsewhere), await readFile(victim, 'utf8')], [['victim'], 'kept']);
+    });
+
+    it('are not waited for where a pipe has their name', async () => {
+      const stored = await write();
+      await rm(file);
+      execFileSync('mkfifo', [file]);
+      await assert.rejects(folder.check(stored, signal), /is missing/);
     });
 
     it('are not looked for outside of their folder', async () => {

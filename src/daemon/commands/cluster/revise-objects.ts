@@ -1,7 +1,8 @@
 import type { BackupSchedule } from '../../../api/generated/backup-schedule.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { Image } from '../../../api/generated/image.ts';
-import { backupSchedules, clusters, images } from '../../../api/generated/resources.ts';
+import type { Replicator } from '../../../api/generated/replicator.ts';
+import { backupSchedules, clusters, images, replicators } from '../../../api/generated/resources.ts';
 import { musterGroup, type KubernetesObject } from '../../../api/meta.ts';
 import type { Resource } from '../../../api/resource.ts';
 import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
@@ -18,6 +19,7 @@ export function reviseObjects(entries: readonly StoredEntry[]): readonly WriteOp
       });
   return [
     ...revise(backupSchedules, suspend),
+    ...revise(replicators, holdBack),
     ...revise(images, forgetCopies),
     ...revise(clusters, endUpgrade),
   ];
@@ -29,6 +31,18 @@ function suspend({ spec, status, ...rest }: BackupSchedule): BackupSchedule {
     ...rest,
     spec: { ...spec, suspend: true },
     status: { ...status, running: undefined, request: spec.run },
+  };
+}
+
+/** The copies in the other cluster may be newer than what is restored here. */
+function holdBack({ metadata, spec: { schedule, ...spec }, status, ...rest }: Replicator): Replicator {
+  const kept = schedule === undefined ? {} : { 'muster.dev/schedule-before-restore': schedule };
+  const annotations = { ...metadata.annotations, ...kept };
+  return {
+    ...rest,
+    metadata: { ...metadata, annotations },
+    spec,
+    status: { ...status, nextRunAt: undefined },
   };
 }
 

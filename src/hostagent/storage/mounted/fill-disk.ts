@@ -79,7 +79,13 @@ async function findKept(turn: Turn, from: ImageOrigin, { sizeBytes }: Shape): Pr
   const { fileSystems, pool } = turn;
   const { room } = fileSystems;
   const moreBytes = room.kind === 'sizes' ? room.choose(pool, sizeBytes) - room.choose(pool) : 0;
-  if (!fileSystems.areClonedAtOnce(pool) || from.image.isData === true || moreBytes < 0) return undefined;
+  if (
+    !fileSystems.areClonedAtOnce(pool) ||
+    from.image.isData === true ||
+    from.image.isOfOneHost === true ||
+    moreBytes < 0
+  )
+    return undefined;
   const name = nameImage(from.digest);
   try {
     return findDisk(turn, name) ?? (await inTurn(turn, name, (own) => keep(own, name, from.image)));

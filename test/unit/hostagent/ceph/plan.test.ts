@@ -102,7 +102,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
       annotations: { [forceRemovalAnnotation]: 'true' },
     });
     assert.deepEqual(
-      listLeaving([...disks, forced], state).map(({ mayHoldData }) => mayHoldData),
+      listLeaving([...disks, forced], state.osdmap).map(({ mayHoldData }) => mayHoldData),
       [true, false],
     );
   });

@@ -1,0 +1,38 @@
+import { configMaps } from '../../api/builtin.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { clusters, members } from '../../api/generated/resources.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { clusterName, nameHostRecord, renameAnnotation } from '../../api/names.ts';
+import { checkRight } from '../authz/authorizer.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
+import { storagePrefix } from '../registry/storage-key.ts';
+import type { AdmissionRule } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
+
+const memberPrefix = storagePrefix(musterGroup, members.plural);
+
+/** What takes more than the right to change a Member, which is given out for evacuating. */
+export const admitMemberChange: AdmissionRule = (
+  { kind, place, user, object, stored },
+  { authorizer, store },
+) => {
+  if (kind.prefix !== memberPrefix || object === undefined) return undefined;
+  const [before, after] = [stored, object] as unknown as [Member | undefined, Member]; // validated before admission
+  if (after.spec.update !== undefined && after.spec.update !== before?.spec.update) {
+    const upgrading = { verb: 'patch', group: musterGroup, resource: clusters.plural, name: clusterName };
+    checkRight(authorizer, user, upgrading);
+  }
+  const [was, is] = [before, after].map((one) => one?.metadata.annotations?.[renameAnnotation]);
+  // Under another name it would pass for a host that has never joined, and be deleted as one.
+  if (
+    is !== undefined &&
+    is !== was &&
+    viewStore(store).get(configMaps, nameHostRecord(place.name)) !== undefined
+  )
+    throw forbiddenWrite(
+      kind,
+      place.name,
+      '"muster host create" has made its host, and knows that by this name',
+    );
+  return undefined;
+};
