@@ -35,6 +35,8 @@ describe('long: a backup of the demo is restored on new hosts', function () {
   let names: readonly string[] = [];
   let uids: readonly (string | undefined)[] = [];
   let sum = '';
+  let complete = '';
+  const chosen = (): readonly string[] => [...key(), '--id', complete];
 
   it('runs the demo, with data in its instances and in a volume', async () => {
     await symlink(demo, path.join(cluster().directory, 'manifests'));
@@ -108,12 +110,16 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     assert.match(stderr, /is partial: it lacks \d/);
     assert.match(stderr, /volume default\/data: member n3 is offline/);
     assert.deepEqual(await listStates(), ['Partial', 'Complete']);
+    const unchosen = await tryMuster(cluster(), ['backup', 'verify', place(), ...key()]);
+    complete =
+      /and (\S+) is the newest complete one; choose/.exec(unchosen.stderr)?.[1] ??
+      assert.fail(unchosen.stderr);
     assert.match(await cluster().kubectl(['events', '-A', '--types=Warning']), /BackupPartial/);
     assert.match((await tryMuster(cluster(), ['doctor'])).stdout, /WARN +backup nightly +.*it lacks/);
   });
 
   it('restores the store on new hosts, of which one does not come', async () => {
-    await restoreOnNewHosts(cluster(), [place(), ...key()], 2);
+    await restoreOnNewHosts(cluster(), [place(), ...chosen()], 2);
     assert.equal((await cluster().get(backupSchedules, 'nightly')).spec.suspend, true);
     await eventually('a disk that is missed', 60_000, async () => {
       assert.match(await cluster().kubectl(['get', 'instances', '-o', 'yaml']), /RootDiskGone/);
@@ -122,7 +128,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
 
   it('goes on after an interruption, and names what it cannot bring back', async () => {
     const [program, ...first] = musterProgram();
-    const child = spawn(program, [...first, 'backup', 'restore', place(), ...key()], {
+    const child = spawn(program, [...first, 'backup', 'restore', place(), ...chosen()], {
       env: cluster().kubectlEnv,
     });
     child.stderr.on(
@@ -130,7 +136,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
       (text: Buffer) => /instance .* sending/.test(String(text)) && child.kill('SIGKILL'),
     );
     assert.deepEqual(await once(child, 'exit'), [null, 'SIGKILL']);
-    const { code, stderr } = await tryMuster(cluster(), ['backup', 'restore', place(), ...key()]);
+    const { code, stderr } = await tryMuster(cluster(), ['backup', 'restore', place(), ...chosen()]);
     assert.equal(code, 1);
     assert.match(
       stderr,
@@ -144,12 +150,12 @@ describe('long: a backup of the demo is restored on new hosts', function () {
       'backup',
       'restore',
       place(),
-      ...key(),
+      ...chosen(),
       '--replace',
       'n2=n1',
     ]);
     assert.match(refused.stderr, /n2 is online, and keeps what it has/);
-    await muster('backup', 'restore', place(), ...key(), '--replace', 'n3=n2');
+    await muster('backup', 'restore', place(), ...chosen(), '--replace', 'n3=n2');
     await waitUntilReady(cluster(), names);
     for (const name of names) assert.equal(await shell(name, 'cat /kept'), `of ${name}\n`);
     assert.equal(await shell('db', 'md5sum /data/rows'), sum);
@@ -159,7 +165,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
 
   it('touches no disk that is there, and leaves nothing behind', async () => {
     await shell('db', 'echo later >/kept; echo later >/data/rows');
-    assert.match(await muster('backup', 'restore', place(), ...key()), /^0 restored, 7 left as they are/);
+    assert.match(await muster('backup', 'restore', place(), ...chosen()), /^0 restored, 7 left as they are/);
     assert.equal(await shell('db', 'cat /kept /data/rows'), 'later\nlater\n');
     await eventually('end of the images that brought the disks', 60_000, async () => {
       assert.deepEqual(await cluster().list(images, { namespace: 'muster-system' }), []);

@@ -13,7 +13,6 @@ import {
   listLeaving,
   planDefaults,
   planPools,
-  planPurge,
   planRule,
   planUpkeep,
   readLayout,
