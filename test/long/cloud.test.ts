@@ -96,7 +96,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
   });
   after(async () => {
     nameServer?.kill();
-    if (process.env['MUSTER_KEEP'] === undefined) await lab.remove();
+    await lab.remove();
   });
 
   it('has instances on Ceph and OVN ten minutes after the packages, also when it is interrupted', async () => {

@@ -107,6 +107,11 @@ export class BareHost {
   async powerOff(): Promise<void> {
     const hardware = await this.findHardware();
     if (hardware === undefined) return;
+    // Those that it has made itself would outlast it; marked so, the kernel frees them with their last user.
+    const own = await this.listDisks();
+    const { stdout } = await this.try(`grep -o '^/dev/loop[0-9]*' /proc/self/mounts`);
+    for (const device of new Set(stdout.split('\n').filter((one) => one !== '' && !own.includes(one))))
+      await tryCommand('losetup', ['--detach', device]);
     // More than once: it may be between two boots.
     for (let round = 0; round < 60; round += 1) {
       await runCommand('sh', ['-c', killScript, 'kill', this.directory]);
