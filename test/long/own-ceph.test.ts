@@ -21,7 +21,8 @@ describe('long: the Ceph that one member runs', function () {
   const disks: string[] = [];
   // Before the cluster's own hook: a disk whose Ceph does not answer would hold up every sync on the machine.
   after(async () => {
-    for (const one of await findProcessesOf(path.join(member().dataDirectory, 'records', 'rbd'))) await sendSignal(one, 'SIGKILL');
+    for (const one of await findProcessesOf(path.join(member().dataDirectory, 'records', 'rbd')))
+      await sendSignal(one, 'SIGKILL');
     for (const one of disks) await runCommand('losetup', ['--detach', one]);
   });
   const cluster = useTestCluster({ name: 'ownceph', subnet: 226, members: 1, prepare: applyImage });
@@ -120,13 +121,15 @@ describe('long: the Ceph that one member runs', function () {
 
   it('takes a disk up again whose folder is lost', async () => {
     await cluster().kill(member());
-    process.kill(await readPid('osd.1'), 'SIGKILL');
+    const former = await readPid('osd.1');
+    process.kill(former, 'SIGKILL');
     await rm(own('osd'), { recursive: true });
     await cluster().lab.start(member());
     await waitFor('OSD', async () => {
-      assert.match(await ceph('osd', 'stat'), /1 up/);
-      assert(existsSync(`/proc/${await readPid('osd.1')}`));
+      assert.notEqual(await readPid('osd.1'), former);
+      assert.equal((await readDaemons()).find(({ name }) => name === 'osd.1')?.state, 'Starting');
     });
+    await waitForCondition('Healthy', /^$/, 'True');
     await muster('restart web --force');
     assert.equal(await inside('web', 'cat /root/file'), 'kept');
   });
