@@ -38,10 +38,16 @@ export async function openBackup(
   // Whoever can write to the place could put one of their own there.
   if (!label.isEncrypted && keyFile !== undefined)
     throw new Error(`${label.id} is not encrypted; if that is as you expect it, leave out --key-file`);
-  const key = keyFile === undefined ? undefined : await parseKey(await readFile(keyFile, 'utf8'), keyFile);
+  const key = keyFile === undefined ? undefined : await parseKey(await readKeyFile(keyFile), keyFile);
   const folder = new BackupFolder(shelf, label.id, key);
   const index = await folder.readIndex(signal);
   tell(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
   for (const line of listMissing(index)) tell(`it lacks ${line}`);
   return { label, index, folder };
+}
+
+function readKeyFile(file: string): Promise<string> {
+  return readFile(file, 'utf8').catch((cause: unknown) => {
+    throw new Error(`cannot read the key file ${file}`, { cause });
+  });
 }

@@ -27,7 +27,7 @@ export function findKubeconfigFiles(
   const found = [path.join(env['HOME'] ?? homedir(), '.kube', 'config'), ownFile].find(canRead);
   if (found !== undefined) return [found];
   throw new NoClusterNamed(
-    'no cluster is named: pass --kubeconfig FILE, set KUBECONFIG or write ~/.kube/config',
+    'no cluster is named: pass --kubeconfig FILE, set KUBECONFIG or write ~/.kube/config; "muster init" makes this host a member',
   );
 }
 

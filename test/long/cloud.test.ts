@@ -63,7 +63,10 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     });
     for (const [name, sum] of sums) assert.equal(await run(`muster exec ${name} -- md5sum /root/data`), sum);
     assert.equal(await run('muster exec db -- pidof writer'), writer);
-    await run('muster exec web -- ping -c1 -w30 db; muster exec web -- ping -c1 -w30 198.51.100.1');
+    // The gateway goes back to a member that has returned, which costs some packets.
+    await eventually('answers', 30_000, () =>
+      run('for to in db 198.51.100.1; do muster exec web -- ping -c1 -w3 $to; done'),
+    );
   }
 
   async function addByPreseed(host: BareHost): Promise<void> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { findProcessesOf, sendSignal } from '../../scripts/lab/processes.ts';
@@ -10,8 +10,11 @@ import { cephClusters, cephDisks, members } from '../../src/api/generated/resour
 import { musterApiVersion as apiVersion } from '../../src/api/meta.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage } from '../support/instances.ts';
+import { applyImage, waitUntilReady } from '../support/instances.ts';
 import { usePrompt } from '../support/prompt.ts';
+import { musterProgram } from '../../scripts/lab/musterd-program.ts';
+import { runSection } from '../support/docs/run-section.ts';
+import { restoreOnNewHosts } from '../support/restore-cluster.ts';
 
 const waitMs = 240_000;
 
@@ -165,6 +168,32 @@ describe('long: the Ceph that one member runs', function () {
     await configure({ ms_type: null });
     await waitForCondition('Healthy', /^$/, 'True');
     assert.equal(await readPid('osd.1'), osd);
+  });
+
+  it('is made anew after a restore on a new host, as the page of the cloud says', async () => {
+    const [directory, place] = [
+      path.join(cluster().directory, 'reader'),
+      path.join(cluster().directory, 'backups'),
+    ];
+    await Promise.all([directory, place].map((folder) => mkdir(folder)));
+    await refused(
+      'cloud init --anew --preseed ~/cloud.yaml --yes',
+      /for a Ceph that is lost, and this one works/,
+    );
+    await muster(`backup create nightly ${place} --member n1`);
+    await muster('backup run nightly');
+    await muster('delete web --force');
+    await restoreOnNewHosts(cluster(), [place], 1, async () => {
+      for (const one of disks) await runCommand('blkdiscard', ['--force', one]);
+    });
+    await waitForCondition('Ready', /muster cloud init --anew/);
+    await copyFile(path.join(cluster().directory, 'cloud.yaml'), path.join(directory, 'cloud.yaml'));
+    await runSection('docs/how-to/cloud.md', 'Restore it', musterProgram(), {
+      directory,
+      env: { ...cluster().kubectlEnv, PLACE: place },
+    });
+    await waitUntilReady(cluster(), ['web']);
+    assert.equal(await inside('web', 'cat /root/file'), 'kept');
   });
 
   it('is taken down only when it, its pool and its disks are all deleted', async () => {

@@ -22,6 +22,7 @@ export interface Restoring extends ClusterConnection {
 }
 
 const lookEveryMs = 300;
+const quietMs = 5_000;
 // For a member that has just joined to make its pools and networks.
 const patienceMs = 120_000;
 const longestUnpackingMs = 12 * 3_600_000;
@@ -59,7 +60,7 @@ async function waitForDisk(
   reasons: readonly string[],
 ): Promise<boolean> {
   const startMs = performance.now();
-  let busyMs = startMs;
+  let [busyMs, told] = [startMs, ''];
   for (;;) {
     await sleep(lookEveryMs);
     const { metadata, status } = (await getSubject(clusterApi, item, signal)) ?? {};
@@ -68,6 +69,10 @@ async function waitForDisk(
     const said = findCondition(status, item.kind === 'Instance' ? 'Prepared' : 'Ready');
     const { reason = '', message = '' } = said ?? {};
     if (reasons.includes(reason)) return false;
+    if (reason !== told && performance.now() - startMs > quietMs) {
+      told = reason;
+      console.error(`${nameSubject(item)}: ${message}`);
+    }
     if (['Making', 'Preparing'].includes(reason)) busyMs = performance.now();
     if (performance.now() - busyMs > patienceMs || busyMs - startMs > longestUnpackingMs)
       throw new Error(

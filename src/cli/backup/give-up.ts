@@ -75,5 +75,5 @@ export async function forgetPool({ clusterApi, signal }: ClusterConnection, name
       ofStatus,
       signal,
     );
-  console.error(`pool ${name} is ${isThere ? 'there' : 'made anew'}`);
+  console.error(`pool ${name} is ${isThere ? 'there' : 'to be made anew'}`);
 }

@@ -129,6 +129,9 @@ async function askCount(byDefault: number): Promise<number> {
   using asker = openTerminalAsker();
   const check = (answer: string) => (/^\d\d?$/.test(answer) ? undefined : 'write a number from 0 to 99');
   return Number(
-    await asker.text('How many further hosts join now?', { byDefault: String(byDefault), check }),
+    await asker.text('How many further hosts join now? With 0 it goes on without them', {
+      byDefault: String(byDefault),
+      check,
+    }),
   );
 }

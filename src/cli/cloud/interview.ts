@@ -155,13 +155,11 @@ async function askDisks(
   const read = (answer: string): DiskWish[] =>
     answer === none
       ? []
-      : answer
-          .split(/[\s,]+/)
-          .map((path) => ({
-            member: host.name,
-            path: path.startsWith('/') ? path : `/dev/${path}`,
-            wipe: true,
-          }));
+      : answer.split(/[\s,]+/).map((path) => ({
+          member: host.name,
+          path: path.startsWith('/') ? path : `/dev/${path}`,
+          wipe: true,
+        }));
   const check = (answer: string): string | undefined => {
     const wishes = read(answer);
     if (wishes.length > most) return `name ${most} disk`;

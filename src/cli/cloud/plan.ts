@@ -62,20 +62,10 @@ export function planCloud(wish: CloudWish, survey: Survey): CloudPlan {
 
 export function formatPlan({ disks, changes }: CloudPlan): string {
   const lines = [
-    ...disks.map(
-      ({
-        member,
-        disk: {
-          names: [path = ''],
-          sizeBytes,
-          content,
-        },
-        purpose,
-      }) => {
-        const act = content === undefined ? 'format' : `WIPE the ${content} on, and format,`;
-        return `${act} ${path} of ${member} (${sayBytes(sizeBytes)}) for ${purpose}`;
-      },
-    ),
+    ...disks.map(({ member, disk: { path, sizeBytes, content }, purpose }) => {
+      const act = content === undefined ? 'format' : `WIPE the ${content} on, and format,`;
+      return `${act} ${path} of ${member} (${sayBytes(sizeBytes)}) for ${purpose}`;
+    }),
     ...changes.flatMap(({ resource, name, stored, what }) =>
       what === '' ? [] : [`${stored === undefined ? 'make' : 'change'} ${resource.kind} ${name}: ${what}`],
     ),
@@ -129,9 +119,11 @@ function planCeph(wish: CephWish, disks: readonly TakenDisk[], survey: Survey): 
   const names = new Set(survey.cephDisks.map(({ metadata }) => metadata.name));
   for (const { member, disk } of disks) {
     const stem = `${member}-${posix
-      .basename(disk.names[0] ?? '')
+      .basename(disk.path)
       .toLowerCase()
-      .replace(/[^a-z0-9]+/g, '-')}`;
+      .replace(/[^a-z0-9]+/g, '-')
+      .slice(0, 150)
+      .replace(/-$/, '')}`;
     let name = stem;
     for (let count = 2; names.has(name); count += 1) name = `${stem}-${count}`;
     names.add(name);
@@ -231,7 +223,7 @@ function chooseSubnet({ hosts, networks: all }: Survey): string {
 
 /** Only what still says what a new cluster says. */
 function planProfile({ local, ceph, ovn }: CloudWish, { freeProfile: stored }: Survey): readonly Change[] {
-  const { root, eth0 } = stored?.spec?.devices ?? {};
+  const { root, eth0 } = stored?.spec.devices ?? {};
   const best = ceph === undefined ? local && cloudNames.localPool : cloudNames.remotePool;
   const pool = root?.disk?.pool === 'local' ? best : undefined;
   const network = eth0?.nic?.network === 'musterbr0' && ovn !== undefined ? cloudNames.network : undefined;

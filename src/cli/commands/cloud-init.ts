@@ -7,6 +7,7 @@ import { readSecret } from '../../base/read-secret.ts';
 import { carryOutWish, type PlanFlags } from '../cloud/carry-out.ts';
 import { follow, listParts, listUnready } from '../cloud/follow.ts';
 import { findSelf, gatherMembers, type HostFlags } from '../cloud/gather.ts';
+import { giveUpLost } from '../cloud/give-up-lost.ts';
 import { interview } from '../cloud/interview.ts';
 import { parseCloudPreseed, type CloudPreseed } from '../cloud/preseed.ts';
 import { findNamed, takeSurvey, type Survey } from '../cloud/survey.ts';
@@ -25,6 +26,7 @@ import { printMembers } from './cloud-status.ts';
 interface CloudFlags extends HostFlags, PlanFlags, WaitFlags {
   readonly preseed?: string;
   readonly expect?: number;
+  readonly anew?: true;
 }
 
 interface JoinFlags extends HostFlags {
@@ -59,9 +61,10 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
     : isHere
       ? await gatherMembers(flags, preseed, isInit)
       : path.join(flags.dataDir, 'admin.kubeconfig');
+  const given = { ...flags, ...(kubeconfig === undefined ? {} : { kubeconfig }) };
+  if (flags.anew === true) await giveUpLost(given);
   const survey = await withCluster(kubeconfig, takeSurvey, surveyMs);
   const wish = preseed === undefined ? await ask(survey, isInit) : wishOfPreseed(preseed, survey);
-  const given = { ...flags, ...(kubeconfig === undefined ? {} : { kubeconfig }) };
   if (!(await carryOutWish(wish, survey, given)) || flags.wait === false) return;
   const present = new Set(survey.hosts.map(({ name }) => name));
   // A disk that has failed earlier is no failure of this run.
@@ -92,11 +95,13 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
   };
   const deps = { daemon: findDaemon(), dataDir, tell, isPartOfMore: true } as const;
   const held = readHeldMember(dataDir);
-  if (held !== undefined)
+  if (held !== undefined) {
+    tell(`This host is the member ${held.name} already, and joins no other cluster.`);
     return carryOut(
       { kind: 'bootstrap', name: held.name, address: held.address, clientAddresses: [], objects: [] },
       deps,
     );
+  }
   const { name, address } = findSelf(flags, preseed);
   if (preseed?.initiator === name)
     throw new UsageError(

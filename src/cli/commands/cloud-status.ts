@@ -18,7 +18,7 @@ export async function printCloud(connection: ClusterConnection): Promise<void> {
       .map(({ metadata: { name } }) =>
         bad(`member ${name}`, 'is offline', `start it, or "muster cloud remove ${name}"`),
       ),
-    ...judgeCeph(ceph, cephDisks),
+    ...judgeCeph(ceph, cephDisks, members.length),
     ...listParts({ members, pools, networks, ceph: undefined, cephDisks: [] }).map(
       ({ kind, metadata: { name }, status }) => {
         const message = findCondition(status, 'Ready')?.message ?? '';

@@ -3,8 +3,12 @@ import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 
-/** Of the Ceph that the members run. */
-export function judgeCeph(ceph: CephCluster | undefined, disks: readonly CephDisk[]): readonly Finding[] {
+/** Of the Ceph that the members run. With fewer than three it cannot be redundant, and a warning that stays would hide others. */
+export function judgeCeph(
+  ceph: CephCluster | undefined,
+  disks: readonly CephDisk[],
+  memberCount: number,
+): readonly Finding[] {
   const ofDisks = disks
     .filter(({ status }) => !isTrue(status, 'Ready'))
     .map(({ metadata: { name }, status }) =>
@@ -21,7 +25,7 @@ export function judgeCeph(ceph: CephCluster | undefined, disks: readonly CephDis
   if (!isTrue(ceph.status, 'Ready')) return [bad('Ceph', said('Ready'), look), ...ofDisks];
   return [
     isTrue(ceph.status, 'Healthy') ? good('Ceph', said('Ready')) : warning('Ceph', said('Healthy'), look),
-    ...(isTrue(ceph.status, 'Redundant')
+    ...(isTrue(ceph.status, 'Redundant') || memberCount < 3
       ? []
       : [warning('Ceph', said('Redundant'), 'muster cloud add, until three members have disks')]),
     ...ofDisks,

@@ -48,7 +48,7 @@ export function judgeCluster(reading: ClusterReading): readonly Finding[] {
     ...reading.members.map((member) => judgeMember(member, reading)),
     ...reading.members.flatMap(judgeAddresses),
     ...reading.members.flatMap(judgeStrays),
-    ...judgeCeph(reading.ceph, reading.cephDisks ?? []),
+    ...judgeCeph(reading.ceph, reading.cephDisks ?? [], reading.members.length),
     ...judgeNetworks(reading.networks ?? []),
     ...(reading.replicators ?? []).flatMap(judgeReplicator),
     ...(reading.backups === undefined ? [] : judgeBackups(reading.backups.schedules, reading.backups.nowMs)),

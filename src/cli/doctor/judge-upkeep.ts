@@ -28,6 +28,8 @@ function judgeSchedule(schedule: BackupSchedule, nowMs: number): Finding {
     lastRun === undefined || lastRun.state === 'Complete' ? '' : `; ${lastRun.id}: ${lastRun.message}`;
   const help = `mend what is in the way, then: muster backup run ${name}`;
   if (isOverdue(schedule, nowMs)) return bad(subject, `overdue: ${newest}${trouble}`, help);
+  if (lastComplete === undefined && spec.schedule === undefined && trouble === '')
+    return warning(subject, `${newest}, and it has no schedule`, `muster backup run ${name}`);
   return trouble === '' ? good(subject, newest) : warning(subject, `${newest}${trouble}`, help);
 }
 

@@ -15,6 +15,7 @@ export function addCloudCommands(program: Command): void {
     .description('a whole cloud from bare hosts: members, local disks, Ceph and OVN');
   withGrowing(withSelf(cloud.command('init')))
     .description('found a cluster on this host, let others join, and set up storage and networks on all')
+    .option('--anew', 'after a restore on new hosts: give up the Ceph and the disks of the former ones first')
     .action(does(async () => (await growing()).initCloud));
   withSelf(cloud.command('join'))
     .description('make this host a member, while "muster cloud init" or "muster cloud add" runs on another')

@@ -46,7 +46,9 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
     const own = cephDisks.list().filter(({ spec }) => spec.member === memberName);
     // A disk that was never touched can be deleted whatever else is wrong here.
     const held = await ceph.listOsds();
-    const released = own.filter((disk) => disk.metadata.deletionTimestamp !== undefined && !held.includes(uidOf(disk)));
+    const released = own.filter(
+      (disk) => disk.metadata.deletionTimestamp !== undefined && !held.includes(uidOf(disk)),
+    );
     report.disks = released.map((disk) => ({ uid: uidOf(disk), state: 'Released' }));
     report.monitor = await ceph.findMonitor();
     report.version = await readVersion('ceph', signal);
@@ -82,7 +84,13 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
     }
     const stored = members.get(memberName) ?? member;
     const told = isEnding && pass.report.message === undefined ? undefined : pass.report;
-    await commitDraft(deps, resource, stored, { ...stored, status: { ...stored.status, ceph: told } }, signal);
+    await commitDraft(
+      deps,
+      resource,
+      stored,
+      { ...stored, status: { ...stored.status, ceph: told } },
+      signal,
+    );
     return { recheckMs: lookEveryMs };
   };
 }
@@ -96,7 +104,9 @@ async function configure(pass: Pass, signal: AbortSignal): Promise<string> {
   const monitors = (cluster.status?.monitors ?? []).map(({ address }) => address);
   const own = { publicAddress, clusterAddress, options };
   if (monitors.length > 0)
-    await ceph.configure({ ...own, fsid: uidOf(cluster), monitors }, memberName, () => fetchKeys(pass, signal));
+    await ceph.configure({ ...own, fsid: uidOf(cluster), monitors }, memberName, () =>
+      fetchKeys(pass, signal),
+    );
   if (report.version !== undefined) report.address = publicAddress;
   return JSON.stringify([publicAddress, clusterAddress, Object.entries(options).toSorted()]);
 }
@@ -113,7 +123,10 @@ async function fetchKeys({ clusterApi }: Pass, signal: AbortSignal): Promise<Cep
   const [admin = '', mon = ''] = ['admin', 'mon'].map((name) => decodeSecretText(secret?.data?.[name]));
   if ([admin, mon].every((key) => /^[A-Za-z0-9+/]{38}==$/.test(key))) return { admin, mon };
   const advice = 'the members that run Ceph have them in ceph/mon.keyring of their data directories';
-  throw new HostError('NotFound', `the Secret ${cephKeysSecret} in ${systemNamespace} lacks the keys admin and mon; ${advice}`);
+  throw new HostError(
+    'NotFound',
+    `the Secret ${cephKeysSecret} in ${systemNamespace} lacks the keys admin and mon; ${advice}`,
+  );
 }
 
 async function keepSeat({ ceph, cluster, memberName, report }: Pass, upkeep: Upkeep, signal: AbortSignal) {
@@ -121,14 +134,17 @@ async function keepSeat({ ceph, cluster, memberName, report }: Pass, upkeep: Upk
   const seat = monitors.find(({ member }) => member === memberName);
   const had = report.monitor;
   // While a member is renamed its seat has the former name for a moment. And Ceph has to have let the monitor go.
-  const isKept = monitors.some(({ name }) => name === had) || (founded && seen?.monitors?.includes(had ?? '') !== false);
+  const isKept =
+    monitors.some(({ name }) => name === had) || (founded && seen?.monitors?.includes(had ?? '') !== false);
   if (had !== undefined && !isKept) {
     await ceph.removeMonitor(had, signal);
     report.monitor = undefined;
   }
   if (seat === undefined) return [];
   const { tools } = ceph;
-  const wanted: Daemon[] = [describeMonitor(tools, seat, { fsid: uidOf(cluster), isFirst: !founded }, signal)];
+  const wanted: Daemon[] = [
+    describeMonitor(tools, seat, { fsid: uidOf(cluster), isFirst: !founded }, signal),
+  ];
   if (founded) wanted.push(describeHelper(tools, 'mgr', seat.name, signal));
   if (founded && (cluster.spec.fileSystem === true || seen?.fileSystem !== undefined))
     wanted.push(describeHelper(tools, 'mds', seat.name, signal));

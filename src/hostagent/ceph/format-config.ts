@@ -55,7 +55,6 @@ export function formatConfig(config: CephConfig): string {
     mgr_disabled_modules: unusedModules.join(),
     ms_bind_ipv4: String(!isV6),
     ms_bind_ipv6: String(isV6),
-    ...options,
     fsid,
     mon_host: monitors.map(formatMonitorAddress).join(' '),
     run_dir: join(directory, 'run'),
@@ -64,9 +63,12 @@ export function formatConfig(config: CephConfig): string {
   };
   const sections = {
     global,
-    mgr: { public_addr: publicAddress },
-    mds: { public_addr: publicAddress },
+    // Not for clients: a mistake in them would reach all pools at once, and not one daemon.
+    mon: options,
+    mgr: { ...options, public_addr: publicAddress },
+    mds: { ...options, public_addr: publicAddress },
     osd: {
+      ...options,
       public_addr: publicAddress,
       cluster_addr: clusterAddress,
       crush_location: `root=default host=${host}`,

@@ -38,7 +38,7 @@ export function createKeeperAgent(deps: KeeperDeps): Reconcile {
   return async (_key, signal) => {
     const cluster = cephClusters.get(cephName);
     if (cluster?.status?.keeper !== memberName || cluster.status.ending === true) return undefined;
-    if (!(await isThere(placeOf(tools, 'mon')))) return { recheckMs: 500 };
+    if (cluster.status.founded !== true && !(await isThere(placeOf(tools, 'mon')))) return { recheckMs: 500 };
     const report = await look(deps, cluster, signal);
     const stored = cephClusters.get(cephName);
     if (stored?.status?.keeper !== memberName) return undefined;
@@ -66,7 +66,7 @@ async function look(
   } catch (error) {
     signal.throwIfAborted();
     deps.logger.warn({ err: error }, 'Ceph does not answer');
-    const problem = `no majority of the monitors answers ${by}; its log says how`;
+    const problem = `no majority of the monitors answers ${by}; if they are lost for good, see "muster cloud init --anew"`;
     return { ...cluster.status?.report, by, problem };
   }
   const report = { by, ...summarize(state), ...readLayout(cluster) };

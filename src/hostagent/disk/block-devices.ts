@@ -27,11 +27,16 @@ const label = /^bluestore block device\n([0-9a-f-]{36})\n/;
 /** Ceph 19 keeps copies of its label at these GiB, and would find them on a disk that seems empty. */
 const labelCopies = [1, 10, 100, 1_000];
 
-export async function listDevices(commands: CommandRunner, signal: AbortSignal): Promise<readonly BlockDevice[]> {
+export async function listDevices(
+  commands: CommandRunner,
+  signal: AbortSignal,
+): Promise<readonly BlockDevice[]> {
   const args = ['--json', '--list', '--bytes', '--output', 'PATH,TYPE,SIZE,RO,RM,TRAN,MODEL,SERIAL,PKNAME'];
   const text = await commands.run({ program: 'lsblk', args }, signal);
   const { blockdevices = [] } = JSON.parse(text || '{}') as { blockdevices?: BlockDevice[] }; // util-linux' own form
-  const all = new Map(blockdevices.filter(({ path, size }) => size > 0 && !madeUp.test(path)).map((one) => [one.path, one]));
+  const all = new Map(
+    blockdevices.filter(({ path, size }) => size > 0 && !madeUp.test(path)).map((one) => [one.path, one]),
+  );
   // In a container the kernel tells of disks that are not its own.
   const found = await Promise.all(all.values().map(async (one) => ((await isDevice(one.path)) ? [one] : [])));
   return found.flat();
@@ -50,7 +55,11 @@ export async function isBusy(path: string): Promise<boolean> {
 }
 
 /** The uuid of the OSD that it holds; undefined also when it cannot be read. */
-export async function readOsdLabel(commands: CommandRunner, path: string, signal: AbortSignal): Promise<string | undefined> {
+export async function readOsdLabel(
+  commands: CommandRunner,
+  path: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   // Past the cache, which remembers a disk that has died.
   const args = [`if=${path}`, 'bs=4096', 'count=1', 'iflag=direct', 'status=none'];
   const start = await commands.run({ program: 'dd', args, timeoutMs: readMs }, signal).catch(() => '');
@@ -61,9 +70,17 @@ export async function readOsdLabel(commands: CommandRunner, path: string, signal
 /** Makes it blank in the eyes of pools, Ceph and the kernel. The data itself is not overwritten. */
 export async function wipeDisk(commands: CommandRunner, path: string, signal: AbortSignal): Promise<void> {
   if (await isBusy(path)) throw new HostError('InUse', `wiping ${path}: it is in use`);
-  const run = (program: string, ...args: readonly string[]) => commands.run({ program, args, timeoutMs: wipeMs }, signal);
+  const run = (program: string, ...args: readonly string[]) =>
+    commands.run({ program, args, timeoutMs: wipeMs }, signal);
   const bytes = Number(await run('blockdev', '--getsize64', path));
-  const zeros = ['if=/dev/zero', `of=${path}`, 'bs=4096', 'count=1', 'conv=fsync,nocreat,notrunc', 'status=none'];
+  const zeros = [
+    'if=/dev/zero',
+    `of=${path}`,
+    'bs=4096',
+    'count=1',
+    'conv=fsync,nocreat,notrunc',
+    'status=none',
+  ];
   for (const at of labelCopies.map((count) => count * 1024 ** 3).filter((one) => one + 4_096 <= bytes))
     await run('dd', ...zeros, `seek=${at / 4_096}`);
   await run('wipefs', '--all', path);

@@ -29,7 +29,10 @@ export function createCephLoop(deps: HostAgentDeps, { cephClusters, cephDisks, m
       isDeepStrictEqual(before && what(before), after && what(after)) ? [] : both,
     );
   const keys = mergeKeys(
-    on(cephClusters, ({ spec, status: { conditions: _said, report: _seen, ...orders } = {} }) => [spec, orders]),
+    on(cephClusters, ({ spec, status: { conditions: _said, report: _seen, ...orders } = {} }) => [
+      spec,
+      orders,
+    ]),
     on(cephDisks, ({ metadata, spec }) => [spec, metadata.deletionTimestamp, metadata.annotations]),
   );
   return { queue, keys };

@@ -1,5 +1,6 @@
 import { sayBytes } from '../../api/quantity.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
+import { isThere } from '../is-there.ts';
 import type { PoolRef } from './driver.ts';
 import type { PoolFiles } from './pool-files.ts';
 
@@ -56,13 +57,21 @@ export async function identify(
 }
 
 export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
+  if (!(await isThere(pool.source))) {
+    const advice = 'name another as its source in spec.members';
+    throw new HostError('NotFound', `making pool ${pool.name}: this member has no ${pool.source}; ${advice}`);
+  }
   const content = await findContent(files, pool.source, signal);
   if (content !== undefined)
     throw occupied(pool, content === unknownContent ? 'it is not empty' : `it holds ${content}`);
 }
 
 /** In one word, such as ext4 or gpt; undefined for what is blank. */
-export async function findContent(files: PoolFiles, path: string, signal: AbortSignal): Promise<string | undefined> {
+export async function findContent(
+  files: PoolFiles,
+  path: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const found = await identify(files, path, signal);
   const content = found.get('TYPE') ?? found.get('PTTYPE');
   if (content !== undefined) return content;

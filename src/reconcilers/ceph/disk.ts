@@ -25,13 +25,16 @@ export const diskReady: Step<Draft<CephDisk>, CephDeps> = {
     if (osd !== undefined && osd.state !== 'New') draft.status.osd = osd.id;
     if (isDeleting(draft.metadata)) return findKeeping(draft, deps) ?? blocked('Deleting', 'it is gone');
     if (cluster === undefined) return blocked('NoCeph', 'there is no CephCluster "ceph"', true);
-    if (member === undefined) return blocked('NoMember', `member "${draft.spec.member}" does not exist`, true);
+    if (member === undefined)
+      return blocked('NoMember', `member "${draft.spec.member}" does not exist`, true);
     if (osd?.state === 'Up') return { kind: 'settled', message: '' };
     if (!isOnline(member)) return blocked('MemberOffline', `${draft.spec.member} is offline`);
     const failure = part?.message ?? findFailure(member, draft.status.osd);
     if (failure !== undefined) return blocked('Failed', failure, true);
     if (report === undefined) return blocked('NoAnswer', 'waits for the monitors of Ceph');
-    return draft.status.osd === undefined ? blocked('Preparing', 'it is being formatted') : blocked('Down', 'its OSD is down');
+    return draft.status.osd === undefined
+      ? blocked('Preparing', 'it is being formatted')
+      : blocked('Down', 'its OSD is down');
   },
 };
 
@@ -54,9 +57,9 @@ function findKeeping(disk: CephDisk, deps: CephDeps): Outcome | undefined {
   if (cluster === undefined || cluster.status?.ending === true) return undefined;
   const isForced = isGivenUp(disk.metadata);
   if (osd !== undefined) {
-const lack = findLackOfPlaces(cluster, deps.listDisks());
-return blocked('Draining', `Deleting: ${lack ?? 'its data is on its way to other disks'}`);
-}
+    const lack = findLackOfPlaces(cluster, deps.listDisks());
+    return blocked('Draining', `Deleting: ${lack ?? 'its data is on its way to other disks'}`);
+  }
   if (report === undefined && disk.status?.osd !== undefined && !isForced)
     return blocked('NoAnswer', 'Deleting: waits for the monitors of Ceph');
   if (member === undefined || part?.state === 'Released') return undefined;

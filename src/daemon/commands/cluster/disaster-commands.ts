@@ -38,7 +38,7 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
     .requiredOption('--name <name>', 'name of this member; that of a member of the backup takes its place')
     .requiredOption('--address <host:port>', 'where the others and clients reach this member')
     .option('--listen <host:port>', 'where to listen, when that differs from the address')
-    .option('--id <backup>', 'which of the backups there; by default the newest complete one')
+    .option('--id <backup>', 'which of the backups there; by default the newest')
     .option('--key-file <file>', 'the key of an encrypted backup')
     .action(async (file: string, flags: RestoreFlags) => {
       const { restoreBackup } = await import('./restore.ts');

@@ -40,6 +40,7 @@ export interface RestoreFlags extends BackupChoice, PrepareFlags {
 
 /** Brings the cluster of a backup up on one host, as a new epoch; the other hosts join it with tokens. */
 export async function restoreBackup(place: string, flags: RestoreFlags): Promise<void> {
+  checkAddress(flags.address);
   const problem = findNameProblem(flags.name);
   if (problem !== undefined) throw new OperatorError(problem);
   const { store, id } = await readStore(place, flags);
@@ -55,6 +56,14 @@ export async function restoreBackup(place: string, flags: RestoreFlags): Promise
   if (id === undefined) return;
   const key = flags.keyFile === undefined ? '' : ` --key-file ${flags.keyFile}`;
   tell(`after that, "muster backup restore ${place} --id ${id}${key}" brings the disks back`);
+}
+
+function checkAddress(address: string): void {
+  try {
+    requireAddress(address);
+  } catch (cause) {
+    throw new OperatorError('--address is HOST:PORT, with the port 8443 by custom', { cause });
+  }
 }
 
 async function readStore(place: string, flags: RestoreFlags): Promise<{ store: ReadBackup; id?: string }> {
@@ -121,7 +130,9 @@ async function restore(
   tell(
     `the cluster begins anew on ${name}, in epoch ${epoch}; members of before can neither vote nor serve in it`,
   );
-  tell(`start it with "musterd run --data-dir ${dataDir.root}"; then let other hosts join with tokens`);
+  tell(
+    `start it for good with "muster init --data-dir ${dataDir.root}"; then let other hosts join with tokens`,
+  );
 }
 
 function pinOf(publicKeyPem: string): string {

@@ -26,12 +26,12 @@ export function reviseMembers(
 }
 
 function takeOver(member: Member, { address }: Peer): Member {
-  return { ...member, spec: { ...member.spec, address } };
+  return { ...member, spec: { ...member.spec, address }, status: { ...member.status, ceph: undefined } };
 }
 
 /** No controller looks whether a member without a host is online. Nor has it failed: nothing is healed, and no host switched off. */
 function strike(member: Member, nowMs: number): Member {
-  const { id: _id, databaseRole: _role, publicKeySha256: _key, ...status } = member.status ?? {};
+  const { id: _id, databaseRole: _role, publicKeySha256: _key, ceph: _ceph, ...status } = member.status ?? {};
   const message = 'Not back since the cluster was restored from a backup';
   setCondition(status, { type: 'Online', status: 'False', reason: 'NoHeartbeat', message }, nowMs);
   const shutDownAt = formatTimestamp(nowMs);

@@ -1,8 +1,15 @@
 import type { BackupSchedule } from '../../../api/generated/backup-schedule.ts';
+import type { CephCluster } from '../../../api/generated/ceph-cluster.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Replicator } from '../../../api/generated/replicator.ts';
-import { backupSchedules, clusters, images, replicators } from '../../../api/generated/resources.ts';
+import {
+  backupSchedules,
+  cephClusters,
+  clusters,
+  images,
+  replicators,
+} from '../../../api/generated/resources.ts';
 import { musterGroup, type KubernetesObject } from '../../../api/meta.ts';
 import type { Resource } from '../../../api/resource.ts';
 import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
@@ -20,6 +27,7 @@ export function reviseObjects(entries: readonly StoredEntry[]): readonly WriteOp
   return [
     ...revise(backupSchedules, suspend),
     ...revise(replicators, holdBack),
+    ...revise(cephClusters, doubtReport),
     ...revise(images, forgetCopies),
     ...revise(clusters, endUpgrade),
   ];
@@ -44,6 +52,13 @@ function holdBack({ metadata, spec: { schedule, ...spec }, status, ...rest }: Re
     spec,
     status: { ...status, nextRunAt: undefined },
   };
+}
+
+/** Where Ceph has outlived the database, its keeper says so at its first look. */
+function doubtReport({ status, ...rest }: CephCluster): CephCluster {
+  const problem =
+    'it has not answered since the cluster was restored; if it is lost, "muster cloud init --anew" makes another';
+  return { ...rest, status: { ...status, report: status?.report && { ...status.report, problem } } };
 }
 
 /** A host that has its copy still says so at once. */

@@ -104,8 +104,8 @@ describe('cli/cloud: the questions', () => {
       true,
     );
     assert.deepEqual(judge(wish, survey).trimEnd().split('\n'), [
-      'format /dev/sdc of a (200.0GiB) for pool local-disk (btrfs)',
-      'format /dev/sdb of a (900.0GiB) for Ceph',
+      'format /dev/disk/by-id/sdc of a (200.0GiB) for pool local-disk (btrfs)',
+      'format /dev/disk/by-id/sdb of a (900.0GiB) for Ceph',
       'make StoragePool local-disk: btrfs on a',
       'make CephCluster ceph: it does NOT outlast the loss of its disk until three members have disks',
       'make StoragePool remote: ceph',
@@ -150,7 +150,7 @@ describe('cli/cloud: the questions', () => {
     );
     assert.match(
       plan,
-      /^format \/dev\/sdc of b.*\nformat \/dev\/sdb of b.*\nchange StoragePool local-disk: btrfs on b\nchange Network uplink: eth1 of b\n$/,
+      /^format \S*sdc of b.*\nformat \S*sdb of b.*\nchange StoragePool local-disk: btrfs on b\nchange Network uplink: eth1 of b\n$/,
     );
   });
 });
@@ -201,7 +201,7 @@ describe('cli/cloud: a preseed', () => {
     [`${forCeph('/dev/sdb')}ceph: { public_network: 10.9.0.0/24 }`, /a has no address in 10.9.0.0\/24/],
     [
       ofA('', 'storage: { ceph: [{ find: size > 100GiB && type == sata }] }'),
-      /^format \/dev\/sdc.*\nformat \/dev\/sdb.*\nmake/,
+      /^format \S*sdc.*\nformat \S*sdb.*\nmake/,
     ],
     [
       ofA(

@@ -109,7 +109,7 @@ describe('reconcilers/member/removal', () => {
         instancesOn: () => instances,
         imagesOnlyOn: () => images,
         volumesOnlyOn: () => volumes,
-cephPartsOn: () => [],
+        cephPartsOn: () => [],
         deleteInstance: (key: string) => {
           seen.push(`instance ${key}`);
           return Promise.resolve();
@@ -138,7 +138,7 @@ cephPartsOn: () => [],
         instancesOn: () => instances,
         imagesOnlyOn: () => [],
         volumesOnlyOn: () => [],
-cephPartsOn: () => [],
+        cephPartsOn: () => [],
         countMembers: () => 3,
       },
       countOtherVoters: () => ({ all: 2, online: 2 }),

@@ -1,0 +1,64 @@
+import { usesManagedCeph } from '../../api/ceph.ts';
+import { isTrue } from '../../api/conditions.ts';
+import { cephClusters, cephDisks, storagePools } from '../../api/generated/resources.ts';
+import { forceRemovalAnnotation } from '../../api/names.ts';
+import { confirm } from '../ask.ts';
+import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import { UsageError } from '../usage-error.ts';
+import type { PlanFlags } from './carry-out.ts';
+import { follow } from './follow.ts';
+import { findNamed, readObjects, takeSurvey, type Survey } from './survey.ts';
+import { cloudNames } from './wish.ts';
+
+const forced = { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } };
+
+/** After a restore on new hosts: forgets the Ceph and the local disks of the former ones, so that they are asked for again. */
+export async function giveUpLost({ kubeconfig, dryRun, yes }: PlanFlags): Promise<void> {
+  if (dryRun === true) throw new UsageError('--anew has no dry run; it asks before it gives anything up');
+  const survey = await withCluster(kubeconfig, takeSurvey, 120_000);
+  const survivor = findSurvivor(survey);
+  if (survivor !== undefined)
+    throw new UsageError(
+      `--anew is for a Ceph that is lost, and ${survivor}; leave it out, or take Ceph down by hand`,
+    );
+  if (yes !== true && !(await confirm('Give up the Ceph and the local disks of the former hosts?', '--yes')))
+    throw new UsageError('nothing was given up');
+  await withCluster(kubeconfig, (connection) => forget(connection, survey));
+  await follow(kubeconfig, ({ ceph, cephDisks: disks }) =>
+    ceph === undefined && disks.length === 0 ? [] : [{ message: 'the former Ceph is being forgotten' }],
+  );
+}
+
+/** Whatever is left of it may be the only way to data that no backup has. */
+function findSurvivor({ members, hosts, cephDisks: osds, ceph }: Survey): string | undefined {
+  if (isTrue(ceph?.status, 'Ready')) return 'this one works';
+  const monitor = members.find(({ status }) => status?.ceph?.monitor !== undefined);
+  if (monitor !== undefined) return `${monitor.metadata.name} has a monitor of it`;
+  const uids = new Set(osds.map(({ metadata }) => metadata.uid));
+  const holder = hosts.find(({ disks }) => disks.some(({ osd }) => osd !== undefined && uids.has(osd)));
+  return holder && `${holder.name} has a disk of it`;
+}
+
+/** The pools first: while they count as made, this has to be run again. */
+async function forget(connection: ClusterConnection, { ceph, cephDisks: disks }: Survey): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const { pools } = await readObjects(connection);
+  const ofStatus = { subresource: 'status' } as const;
+  for (const { metadata } of pools.filter(usesManagedCeph))
+    await clusterApi.mergePatch(
+      storagePools,
+      metadata,
+      { status: { made: null, members: null } },
+      ofStatus,
+      signal,
+    );
+  const local = findNamed(pools, cloudNames.localPool);
+  const isThere = (member: string): boolean =>
+    local?.status?.members?.some(({ name, state }) => name === member && state === 'Created') === true;
+  const members = local?.spec.members?.filter(({ name }) => isThere(name));
+  if (local !== undefined)
+    await clusterApi.mergePatch(storagePools, local.metadata, { spec: { members } }, {}, signal);
+  if (ceph !== undefined) await clusterApi.mergePatch(cephClusters, ceph.metadata, forced, {}, signal);
+  for (const { metadata } of disks) await clusterApi.delete(cephDisks, metadata, {}, signal);
+  if (ceph !== undefined) await clusterApi.delete(cephClusters, ceph.metadata, {}, signal);
+}
