@@ -75,7 +75,11 @@ describe('backup: what it has to hold', () => {
           buildImage('used', remote),
           buildImage('cached', remote),
         ],
-        buildImage('of-a-restore', { status, labels: { 'muster.dev/backup': 'uid' } }),
+        buildImage('of-a-restore', {
+          namespace: 'muster-system',
+          status,
+          labels: { 'muster.dev/backup': 'uid' },
+        }),
       ],
     });
     assert.deepEqual(
