@@ -61,8 +61,9 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
       await run('muster cloud status');
       assert.equal((await ceph('health')).trim(), 'HEALTH_OK');
     });
-    for (const [name, sum] of sums) assert.equal(await run(`muster exec ${name} -- md5sum /root/data`), sum);
-    assert.equal(await run('muster exec db -- pidof writer'), writer);
+    const ask = (script: string) => waitFor('answer', () => run(script)); // the members may be electing
+    for (const [name, sum] of sums) assert.equal(await ask(`muster exec ${name} -- md5sum /root/data`), sum);
+    assert.equal(await ask('muster exec db -- sh -c "pidof writer || :"'), writer);
     // The gateway goes back to a member that has returned, which costs some packets.
     await eventually('answers', 30_000, () =>
       run('for to in db 198.51.100.1; do muster exec web -- ping -c1 -w3 $to; done'),

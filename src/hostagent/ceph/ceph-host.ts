@@ -35,12 +35,13 @@ export class CephHost {
     const { directory } = this.tools;
     const file = (entry: string): string => placeOf(this.tools, entry);
     const fsid = await this.readFsid();
-    if (fsid !== '' && fsid !== config.fsid) {
+    if (fsid !== config.fsid && (await this.#holdsData())) {
       const advice = `when nothing of that counts any more, end its daemons and remove ${directory}`;
       throw new HostError('InUse', `this host has a part of another Ceph, ${fsid}; ${advice}`);
     }
-    if (fsid === '') {
+    if (fsid !== config.fsid) {
       const { admin, mon } = await fetchKeys();
+      await rm(directory, { recursive: true, force: true });
       await mkdir(directory, { recursive: true, mode: 0o700 });
       for (const folder of ['crash', 'run']) await mkdir(file(folder), { recursive: true });
       const ofAdmin = formatKeyring('client.admin', admin, ['mon', 'mgr', 'osd', 'mds']);
@@ -52,6 +53,11 @@ export class CephHost {
     const text = formatConfig({ ...config, directory, host: await readText(file('host')) });
     if ((await readText(configFileOf(directory))) !== text)
       await writeFileAtomic(configFileOf(directory), text);
+  }
+
+  /** Keys and a configuration alone are nobody's loss. */
+  async #holdsData(): Promise<boolean> {
+    return (await this.findMonitor()) !== undefined || (await this.listOsds()).length > 0;
   }
 
   async findMonitor(): Promise<string | undefined> {
