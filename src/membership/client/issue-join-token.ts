@@ -28,6 +28,13 @@ export interface IssueJoinTokenDeps {
   readonly clock: Clock;
 }
 
+interface IssueManner {
+  /** The Secret has the token itself. */
+  readonly isKept?: boolean;
+  /** One that somebody makes meanwhile stays. */
+  readonly isFirst?: boolean;
+}
+
 const lookAgainMs = 100;
 const mostLooks = 100;
 
@@ -36,7 +43,7 @@ export async function issueJoinToken(
   { clusterApi, caPem, clock }: IssueJoinTokenDeps,
   memberName: string,
   signal: AbortSignal,
-  { isKept = false }: { readonly isKept?: boolean } = {},
+  { isKept = false, isFirst = false }: IssueManner = {},
 ): Promise<JoinToken> {
   const problem = findNameProblem(memberName);
   if (problem !== undefined) throw new JoinTokenError(problem);
@@ -55,16 +62,20 @@ export async function issueJoinToken(
     ...{ memberName, secretSha256: hashJoinSecret(secret), expiresAt, authoritySha256: fingerprint },
     ...(isKept ? { token: encodeJoinToken(token) } : {}),
   });
-  await clusterApi.delete(secrets, nameJoinTokenSecret(memberName), {}, signal);
-  try {
-    await clusterApi.create(secrets, stored, signal);
-  } catch (error) {
-    if (!isApiError(error, 'AlreadyExists')) throw error;
-    throw new JoinTokenError(`somebody else has just made a token for ${memberName}; try again`, {
-      cause: error,
-    });
+  // The controller offers one for a Member without a host, as after a restore. That of a person comes first.
+  for (let triesLeft = isKept ? 0 : 2; ; triesLeft -= 1) {
+    if (!isFirst) await clusterApi.delete(secrets, nameJoinTokenSecret(memberName), {}, signal);
+    try {
+      await clusterApi.create(secrets, stored, signal);
+      return token;
+    } catch (cause) {
+      if (!isApiError(cause, 'AlreadyExists')) throw cause;
+      if (triesLeft === 0)
+        throw new JoinTokenError(`somebody else has just made a token for ${memberName}; try again`, {
+          cause,
+        });
+    }
   }
-  return token;
 }
 
 /**
@@ -83,7 +94,8 @@ export async function ensureJoinToken(
     token !== undefined &&
     isOfAuthority(token, deps.caPem) &&
     (token.expiresAt === '' || Date.parse(token.expiresAt) > deps.clock.now());
-  if (!isGood) await issueJoinToken(deps, memberName, signal, { isKept: true });
+  if (!isGood)
+    await issueJoinToken(deps, memberName, signal, { isKept: true, isFirst: stored === undefined });
   return `${place.namespace}/${place.name}`;
 }
 
