@@ -63,7 +63,8 @@ function listMemberSteps(role: HostRole): readonly string[] {
   return [
     `init() { printf %s ${quote(preseed)} | muster init --preseed -; }`,
     // It goes on where it was: the cluster may be between two leaders, or this host slow.
-    'init || { sleep 5; init; } || { sleep 20; init; }',
+    'tries=1',
+    'until init; do [ $((tries += 1)) -le 8 ]; sleep 5; done',
     ...('token' in role ? [] : [`printf %s ${quote(role.handOverKey)} | muster host hand-over`]),
   ];
 }
