@@ -47,6 +47,8 @@ export function formatConfig(config: CephConfig): string {
     // The condition Redundant tells of it, and does not drown out what else is wrong.
     mon_allow_pool_size_one: 'true',
     mon_warn_on_pool_no_redundancy: 'false',
+    // BlueStore's checksums tell which copy is right.
+    osd_scrub_auto_repair: 'true',
     mon_cluster_log_to_file: 'false',
     // Percent of a disk that the monitor shares with the whole host; Ceph's 30 are meant for one of its own.
     mon_data_avail_warn: '10',

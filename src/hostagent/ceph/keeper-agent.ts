@@ -14,6 +14,7 @@ import {
   planDefaults,
   planPools,
   planRule,
+  planScrubs,
   planUpkeep,
   readLayout,
   type Layout,
@@ -31,15 +32,24 @@ export interface KeeperDeps extends AgentTools {
 // Each look starts Python.
 const restingMs = 20_000;
 const busyMs = 4_000;
+/** What a second look does not mend is for a person. */
+const scrubAgainMs = 3_600_000;
 
 /** On the one member that the controller has chosen: looks at Ceph as a whole, gives it its orders, and reports. */
 export function createKeeperAgent(deps: KeeperDeps): Reconcile {
   const { cephClusters, cephDisks, memberName, tools } = deps;
+  const scrubbedMs = new Map<string, number>();
+  const isScrubDue = (order: Order): boolean => {
+    const nowMs = deps.clock.monotonicMs();
+    const isDue = nowMs - (scrubbedMs.get(order.join()) ?? -Infinity) > scrubAgainMs;
+    if (isDue) scrubbedMs.set(order.join(), nowMs);
+    return isDue;
+  };
   return async (_key, signal) => {
     const cluster = cephClusters.get(cephName);
     if (cluster?.status?.keeper !== memberName || cluster.status.ending === true) return undefined;
     if (cluster.status.founded !== true && !(await isThere(placeOf(tools, 'mon')))) return { recheckMs: 500 };
-    const report = await look(deps, cluster, signal);
+    const report = await look({ ...deps, isScrubDue }, cluster, signal);
     const stored = cephClusters.get(cephName);
     if (stored?.status?.keeper !== memberName) return undefined;
     await commitDraft(deps, resource, stored, { ...stored, status: { ...stored.status, report } }, signal);
@@ -55,7 +65,7 @@ export function createKeeperAgent(deps: KeeperDeps): Reconcile {
 }
 
 async function look(
-  deps: KeeperDeps,
+  deps: KeeperDeps & { readonly isScrubDue: (order: Order) => boolean },
   cluster: CephCluster,
   signal: AbortSignal,
 ): Promise<CephClusterStatusReport> {
@@ -75,6 +85,7 @@ async function look(
     Object.assign(report, await keepLayout(deps, cluster, state, signal));
     await carryOut(deps, planUpkeep(cluster, deps.cephDisks.list(), state), signal);
     await purgeEmptied(deps, state, signal);
+    await carryOut(deps, planScrubs(state).filter(deps.isScrubDue), signal);
     return report;
   } catch (error) {
     signal.throwIfAborted();

@@ -140,6 +140,14 @@ function planFileSystem(cluster: CephCluster, { fsmap }: CephState): readonly Or
   return [...pools.map((pool) => ['osd', 'pool', 'create', pool]), ['fs', 'new', fileSystemName, ...pools]];
 }
 
+/** A scrub that has met a dying disk leaves its mark until the next one, a week later. */
+export function planScrubs({ health }: CephState): readonly Order[] {
+  return (health.checks['PG_DAMAGED']?.detail ?? []).flatMap(({ message }) => {
+    const group = /^pg (\d+\.[0-9a-f]+) is active\+clean\+inconsistent,/.exec(message)?.[1];
+    return group === undefined ? [] : [['pg', 'deep-scrub', group]];
+  });
+}
+
 /** The last step of an upgrade, which Ceph asks for when all OSDs run the new release. */
 function planRelease({ health }: CephState): readonly Order[] {
   const said = health.checks['OSD_UPGRADE_FINISHED']?.summary.message ?? '';

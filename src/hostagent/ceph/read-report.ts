@@ -11,12 +11,16 @@ export interface OsdMap {
   })[];
 }
 
+interface HealthCheck {
+  readonly muted?: boolean;
+  readonly summary: { readonly message: string };
+  readonly detail?: readonly { readonly message: string }[];
+}
+
 /** What is read of `ceph report`, which has all maps in one answer. */
 export interface CephState {
   readonly health: {
-    readonly checks: Readonly<
-      Record<string, { readonly muted?: boolean; readonly summary: { readonly message: string } }>
-    >;
+    readonly checks: Readonly<Record<string, HealthCheck>>;
   };
   readonly monmap: { readonly mons: readonly { readonly name: string; readonly rank: number }[] };
   readonly quorum: readonly number[];

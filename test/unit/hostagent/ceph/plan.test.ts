@@ -6,6 +6,7 @@ import {
   planDefaults,
   planPools,
   planRule,
+  planScrubs,
   planUpkeep,
   type Layout,
   type Order,
@@ -105,6 +106,17 @@ describe('hostagent/ceph: the orders of the keeper', () => {
       listLeaving([...disks, forced], state.osdmap).map(({ mayHoldData }) => mayHoldData),
       [true, false],
     );
+  });
+
+  it('has a damaged group scrubbed again once it has all its copies', () => {
+    const detail = [
+      'pg 4.0 is active+clean+inconsistent, acting [0,3,2]',
+      'pg 4.1a is active+undersized+inconsistent, acting [0,2]',
+    ];
+    const checks = {
+      PG_DAMAGED: { summary: { message: '' }, detail: detail.map((message) => ({ message })) },
+    };
+    assert.deepEqual(spell(planScrubs(stateOf('a1', { health: { checks } }))), ['pg deep-scrub 4.0']);
   });
 
   it('ends an upgrade when Ceph asks for it', () => {
