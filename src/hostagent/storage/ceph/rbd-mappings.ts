@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
@@ -19,6 +19,11 @@ const clients = { Kernel: kernelClient, Userspace: userspaceClient };
 interface MappingRecord {
   readonly disk: Disk;
   readonly client: keyof typeof clients;
+  /**
+   * Ends the name of its place. A loop device is found by that name, and one of an earlier mapping, or of another member on the same
+   * kernel, must not pass for this one. Records of release 0.1 have none.
+   */
+  readonly suffix?: string;
   readonly lock?: DiskLock;
   /** All steps are done. */
   readonly isReady?: true;
@@ -35,9 +40,9 @@ export class RbdMappings {
   }
 
   async map(tools: CephTools, disk: Disk, isTakeover: boolean): Promise<string> {
-    const mapping = await this.#describe(tools, disk);
     const known = await this.#records.get(keyOf(tools, disk));
     if (known !== undefined) {
+      const mapping = await this.#describe(tools, known);
       const device = await clients[known.client].find(mapping);
       if (device !== undefined && known.isReady === true && (await clients[known.client].isServing(mapping)))
         return device;
@@ -51,22 +56,23 @@ export class RbdMappings {
       revert.add(() =>
         this.unmap(createCephTools(tools.files, tools.pool, AbortSignal.timeout(answerMs)), disk),
       );
-      return this.#open(mapping, disk, object);
+      return this.#open(tools, disk, object);
     });
   }
 
   async unmap(tools: CephTools, disk: Disk): Promise<void> {
     const known = await this.#records.get(keyOf(tools, disk));
     if (known === undefined) return;
-    await close(await this.#describe(tools, disk), known);
+    await close(await this.#describe(tools, known), known);
     if (known.lock !== undefined) await releaseLock(tools, known.lock);
     await this.#records.remove(keyOf(tools, disk));
   }
 
   async resize(tools: CephTools, disk: Disk, sizeBytes: number): Promise<void> {
     const device = await this.map(tools, disk, false);
-    const client = device.startsWith('/dev/rbd') ? kernelClient : userspaceClient;
-    await client.resize(await this.#describe(tools, disk), device, sizeBytes);
+    const known = await this.#records.get(keyOf(tools, disk));
+    if (known === undefined) throw new HostError('Busy', `resizing ${disk.name}: it was let go meanwhile`);
+    await clients[known.client].resize(await this.#describe(tools, known), device, sizeBytes);
   }
 
   /** Says it of those whose client has ended. */
@@ -76,7 +82,7 @@ export class RbdMappings {
       const key = keyOf(tools, disk);
       const known = keys.has(key) ? await this.#records.get(key) : undefined;
       if (known?.isReady !== true) return disk;
-      const isServed = await clients[known.client].isServing(await this.#describe(tools, disk));
+      const isServed = await clients[known.client].isServing(await this.#describe(tools, known));
       return isServed ? disk : { ...disk, isSevered: true };
     };
     // A record that cannot be read costs its own disk when that is attached, and not the pool.
@@ -94,11 +100,12 @@ export class RbdMappings {
     );
   }
 
-  async #open(mapping: Mapping, disk: Disk, object: string | undefined): Promise<string> {
-    const key = keyOf(mapping, disk);
+  async #open(tools: CephTools, disk: Disk, object: string | undefined): Promise<string> {
+    const key = keyOf(tools, disk);
     const client =
-      mapping.pool.settings?.ceph?.client ?? ((await hasKernelClient(mapping)) ? 'Kernel' : 'Userspace');
-    let record: MappingRecord = { disk, client };
+      tools.pool.settings?.ceph?.client ?? ((await hasKernelClient(tools)) ? 'Kernel' : 'Userspace');
+    let record: MappingRecord = { disk, client, suffix: `-${randomBytes(4).toString('hex')}` };
+    const mapping = await this.#describe(tools, record);
     await this.#records.put(key, record);
     const device = await clients[client].open(mapping);
     if (object !== undefined) {
@@ -111,8 +118,9 @@ export class RbdMappings {
     return device;
   }
 
-  async #describe(tools: CephTools, disk: Disk): Promise<Mapping> {
-    return { ...tools, image: disk.id, place: join(await realpath(this.#directory), keyOf(tools, disk)) };
+  async #describe(tools: CephTools, { disk, suffix = '' }: MappingRecord): Promise<Mapping> {
+    const place = join(await realpath(this.#directory), `${keyOf(tools, disk)}${suffix}`);
+    return { ...tools, image: disk.id, place };
   }
 }
 
