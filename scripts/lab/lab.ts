@@ -56,6 +56,7 @@ export function createLab(options: LabOptions): Lab {
   const member = (index: number) => describeMember(spec, index);
   const start = (one: LabMember) =>
     startMember(one, options.runArguments?.(one) ?? [], options.runtime?.(one));
+  const run: RunMusterd = (one, args) => runMusterd(one, args, { program: options.runtime?.(one)?.program });
 
   async function listMembers(): Promise<LabMember[]> {
     const entries = await readdir(spec.directory, { withFileTypes: true }).catch(() => []);
@@ -83,7 +84,7 @@ export function createLab(options: LabOptions): Lab {
 
     async add(joiner, through) {
       await ensureMemberNetwork(spec, joiner);
-      await join(through, joiner);
+      await join(run, through, joiner);
       await start(joiner);
     },
 
@@ -98,7 +99,7 @@ export function createLab(options: LabOptions): Lab {
       const first = members.find(isInitialized) ?? member(1);
       if (!isInitialized(first)) {
         await upOptions.prepare?.(first);
-        await initialize(first);
+        await initialize(run, first);
         report(`${first.name}: formed a cluster`);
       }
       // Members that belong to the cluster start together: none of them can answer without a majority.
@@ -112,7 +113,7 @@ export function createLab(options: LabOptions): Lab {
       if (joining.length > 0) report(`waiting for ${joining.map((one) => one.name).join(', ')} to join`);
       await Promise.all(
         joining.map(async (one) => {
-          await join(first, one);
+          await join(run, first, one);
           await start(one);
           report(`${one.name}: joined`);
         }),
@@ -128,8 +129,10 @@ export function createLab(options: LabOptions): Lab {
   };
 }
 
-async function initialize(member: LabMember): Promise<void> {
-  await runMusterd(member, [
+type RunMusterd = (member: LabMember, args: readonly string[]) => Promise<string>;
+
+async function initialize(run: RunMusterd, member: LabMember): Promise<void> {
+  await run(member, [
     'init',
     '--data-dir',
     member.dataDirectory,
@@ -142,9 +145,9 @@ async function initialize(member: LabMember): Promise<void> {
 }
 
 /** The token comes from a running member; the joiner checks everything before it changes anything. */
-async function join(first: LabMember, joiner: LabMember): Promise<void> {
-  const token = await runMusterd(first, ['token', joiner.name, '--data-dir', first.dataDirectory]);
-  await runMusterd(joiner, [
+async function join(run: RunMusterd, first: LabMember, joiner: LabMember): Promise<void> {
+  const token = await run(first, ['token', joiner.name, '--data-dir', first.dataDirectory]);
+  await run(joiner, [
     'join',
     '--data-dir',
     joiner.dataDirectory,

@@ -18,8 +18,15 @@ export function onHostOf(member: LabMember, command: readonly string[]): readonl
 }
 
 /** Runs `musterd ARGS` to its end on the member's host. */
-export async function runMusterd(member: LabMember, args: readonly string[], timeoutMs = 60_000) {
-  const [command, ...rest] = onHostOf(member, [...musterdProgram(), ...args]);
+export async function runMusterd(
+  member: LabMember,
+  args: readonly string[],
+  {
+    timeoutMs = 60_000,
+    program = musterdProgram(),
+  }: { timeoutMs?: number; program?: readonly string[] | undefined } = {},
+) {
+  const [command, ...rest] = onHostOf(member, [...program, ...args]);
   const result = await tryCommand(command, rest, { timeoutMs });
   if (result.code !== 0) {
     throw new Error(`musterd ${args[0] ?? ''} on ${member.name} failed: ${result.stderr.trim()}`);
@@ -31,8 +38,10 @@ export function isInitialized(member: LabMember): boolean {
   return existsSync(path.join(member.dataDirectory, 'config.json'));
 }
 
-/** How `musterd run` is started where a test changes more than its flags. It runs from `src` then. */
+/** How `musterd run` is started where a test changes more than its flags. It runs from `src` then, unless a program is named. */
 export interface MemberRuntime {
+  /** Such as the musterd of another release; that also founds and joins. */
+  readonly program?: readonly string[];
   /** Runs the rest of its command line in place of itself, such as in another Debian. */
   readonly launcher?: readonly string[];
   /** Before the entry point, such as a module to load first. */
@@ -69,7 +78,8 @@ async function launch(member: LabMember, args: readonly string[], runtime?: Memb
   if ((await findMember(member)) !== undefined) return;
   await mkdir(path.dirname(member.logFile), { recursive: true });
   const log = openSync(member.logFile, 'a');
-  const program = runtime === undefined ? musterdProgram() : musterdFromSource(runtime.nodeArguments);
+  const program =
+    runtime === undefined ? musterdProgram() : (runtime.program ?? musterdFromSource(runtime.nodeArguments));
   const [command, ...rest] = onHostOf(member, [...(runtime?.launcher ?? []), ...program, ...args]);
   // A session of its own: Ctrl-C in the terminal is ours to handle, not the members'.
   const env = { ...process.env, ...runtime?.environment };

@@ -153,7 +153,8 @@ function kubeconfigOf(directory: string): string {
   return path.join(directory, 'kubeconfig');
 }
 
-function buildTestCluster(lab: Lab, claim: ClaimedDirectory): TestCluster {
+/** For a lab that somebody else has started; it needs `writeContexts`. */
+export function buildTestCluster(lab: Lab, claim: ClaimedDirectory): TestCluster {
   const { directory } = claim;
   const logs = createLogReader();
   // kubectl caches discovery below its home; every cluster has its own.

@@ -114,7 +114,7 @@ async function listMounts(directory: string): Promise<string[]> {
 }
 
 /** Of this member's containers, in every hierarchy; empty when there is no cgroup of any. */
-async function listCgroups(dataDirectory: string): Promise<string[]> {
+export async function listCgroups(dataDirectory: string): Promise<string[]> {
   const places = await findCgroups(path.join(dataDirectory, 'instances'));
   if (places.length === 0) return [];
   // A cgroup may go while it is being listed; find says so and goes on.

@@ -13,7 +13,7 @@ import {
 import type { LabMember } from '../../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../../scripts/lab/wait-until-serving.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
-import { claimDirectory } from '../../support/claim-directory.ts';
+import { claimDirectory, type ClaimedDirectory } from '../../support/claim-directory.ts';
 import { eventually } from '../../support/eventually.ts';
 import { assertNothingLeft } from '../../support/host-state.ts';
 import { createLogReader } from '../../support/log-reader.ts';
@@ -34,6 +34,7 @@ export interface FaultMember {
 /** Real members that can be hurt: each has a network, a disk and a clock of its own. */
 export interface FaultCluster {
   readonly lab: Lab;
+  readonly claim: ClaimedDirectory;
   readonly disks: MemberDisks;
   readonly clocks: MemberClocks;
   readonly stalls: MemberStalls;
@@ -61,6 +62,10 @@ export interface FaultClusterOptions {
   readonly memberCount: number;
   /** What to break in the code of members that start from now on. */
   readonly mutation?: () => Mutation | undefined;
+  /** Of each member's disk, where it has to hold instances too. */
+  readonly diskMiB?: number;
+  /** Asked at each start. A member that runs a program and not the sources can neither be stalled nor mutated. */
+  readonly program?: (member: LabMember) => readonly string[];
 }
 
 const preloads = ['mutations/preload.ts', 'cluster/stall.ts'].map((file) =>
@@ -73,9 +78,10 @@ export async function openFaultCluster(options: FaultClusterOptions): Promise<Fa
   const claim = await claimDirectory(name);
   const { directory } = claim;
   const clocks = await createMemberClocks(path.join(directory, 'clocks'));
-  const disks = createMemberDisks(path.join(directory, 'disks'));
+  const disks = createMemberDisks(path.join(directory, 'disks'), options.diskMiB);
   const stalls = createMemberStalls(path.join(directory, 'stalls'));
   const runtime = (member: LabMember): MemberRuntime => ({
+    ...(options.program === undefined ? {} : { program: options.program(member) }),
     nodeArguments: preloads.flatMap((module) => ['--import', module]),
     environment: {
       ...clocks.environmentOf(member.name),
@@ -109,7 +115,7 @@ export async function openFaultCluster(options: FaultClusterOptions): Promise<Fa
   }
 
   const cluster: FaultCluster = {
-    ...{ lab, disks, clocks, stalls, members },
+    ...{ lab, claim, disks, clocks, stalls, members },
     async add(number, through) {
       const member = await prepare(number);
       await lab.add(member, through.lab);

@@ -17,10 +17,10 @@ export interface MemberDisks {
   thawAll(below: string): Promise<void>;
 }
 
-const diskMiB = 256; // dqlite sets aside 8 MiB at a time; a member of these tests needs about 60
+const usualDiskMiB = 256; // dqlite sets aside 8 MiB at a time; a member of these tests needs about 60
 const ballast = 'ballast';
 
-export function createMemberDisks(imageDirectory: string): MemberDisks {
+export function createMemberDisks(imageDirectory: string, diskMiB = usualDiskMiB): MemberDisks {
   return {
     async mount(member, directory) {
       const image = path.join(imageDirectory, `${member}.img`);

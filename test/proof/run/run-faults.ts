@@ -25,6 +25,8 @@ export interface RunOptions {
   /** Of faultless work between two faults, at least and at most. */
   readonly calmMs: readonly [number, number];
   readonly clientsPerMember: number;
+  /** Of a client between two operations, at most. */
+  readonly pauseMs?: number;
   /** Told what happens, for people. */
   readonly report: (line: string) => void;
 }
@@ -46,7 +48,7 @@ const catchUpLimitMs = 30_000;
 
 /** Clients and watchers work on every member while one fault follows the other; then everything is judged. */
 export async function runFaults(options: RunOptions): Promise<RunResult> {
-  const { cluster, random, report } = options;
+  const { cluster, random, report, pauseMs = 25 } = options;
   const recorder = new Recorder();
   const members = (): FaultCluster['members'] => cluster.members;
   const note = (problem: string): void => recorder.note(problem);
@@ -65,7 +67,7 @@ export async function runFaults(options: RunOptions): Promise<RunResult> {
   const clients = [...homes, undefined, undefined].map((home, index) => {
     const name = `c${index + 1}`;
     const chance = random.fork(name);
-    return runClient({ name, home, members, keys, recorder, random: chance, pauseMs: 25 }, stopping.signal);
+    return runClient({ name, home, members, keys, recorder, random: chance, pauseMs }, stopping.signal);
   });
   const startMs = performance.now();
   const faults: FaultRecord[] = [];

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+
+import { tryCommand } from '../../scripts/lab/run-command.ts';
+import { members } from '../../src/api/generated/resources.ts';
+import type { TestCeph } from '../support/ceph.ts';
+import { listCgroups } from '../support/host-state.ts';
+import type { Stage } from './stage.ts';
+
+// What a host has for an instance bears its name, or is a link, a rule or a port.
+const tracesScript = `
+  find "$1/members" -maxdepth 5 -not -path '*/rootfs/*'
+  cat /proc/self/mounts /sys/block/loop*/loop/backing_file | grep -F "$1/"
+  ps -eo args | grep -F "$1/members/"`;
+const networkScript = `
+  ip -brief link | cut -d' ' -f1 | cut -d@ -f1 | sort; nft --stateless list ruleset | sort; ip neigh show proxy; ip route | cut -d' ' -f1-3`;
+
+export async function describeNetworks({ cluster }: Stage): Promise<readonly string[]> {
+  const lines: string[] = [];
+  for (const member of await cluster.lab.listMembers()) {
+    const { stdout } = await cluster.onHost(member, ['sh', '-c', networkScript]);
+    lines.push(...stdout.split('\n').map((line) => `${member.name}: ${line.trim()}`));
+  }
+  return lines;
+}
+
+/** When every instance is deleted: no host and no Ceph has anything of one, and the hosts' networks are as `before`. */
+export function checkLeftovers(stage: Stage, ceph: TestCeph, before: readonly string[]): Promise<void> {
+  return stage.insist('hosts without leftovers', async (api, signal) => {
+    const { items } = await api.list(members, {}, signal);
+    const strays = items.flatMap(({ status }) => status?.strays ?? []).map((stray) => JSON.stringify(stray));
+    const known = new Set(before);
+    const left = [
+      ...strays,
+      ...(await listOnHosts(stage)).filter(isOfGuest),
+      ...(await listInCeph(ceph)).filter(isOfGuest),
+      ...(await describeNetworks(stage)).filter((line) => !known.has(line)),
+    ];
+    assert(left.length === 0, left.slice(0, 40).join('\n'));
+  });
+}
+
+function isOfGuest(line: string): boolean {
+  return /default_t\d+x\d+|\/records\/rbd\/./.test(line);
+}
+
+async function listOnHosts({ cluster }: Stage): Promise<readonly string[]> {
+  const { stdout } = await tryCommand('sh', ['-c', tracesScript, 'traces', cluster.directory]);
+  const found = await Promise.all(
+    (await cluster.lab.listMembers()).map(({ dataDirectory }) => listCgroups(dataDirectory)),
+  );
+  return [...stdout.split('\n'), ...found.flat()];
+}
+
+async function listInCeph(ceph: TestCeph): Promise<readonly string[]> {
+  const split = (text: string): string[] => text.split('\n').filter(Boolean);
+  const namespaces = split(await ceph.run('rbd', 'namespace', 'ls', 'ceph')).slice(1);
+  const lists = namespaces.map((one) => ceph.run('rbd', 'ls', '--long', `ceph/${one.trim()}`));
+  return (await Promise.all(lists)).flatMap(split);
+}

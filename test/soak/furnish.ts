@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+
+import { provideImage } from '../../scripts/demo/demo-lab.ts';
+import { describeNetwork } from '../../scripts/lab/spec.ts';
+import type { NetworkSpec } from '../../src/api/generated/network.ts';
+import { musterApiVersion } from '../../src/api/meta.ts';
+import { testUsers } from '../support/ceph-users.ts';
+import { startCeph, testFileSystem, type TestCeph } from '../support/ceph.ts';
+import { waitForMembers } from '../support/cluster.ts';
+import { applyImage, buildList } from '../support/instances.ts';
+import { importMachineImage } from '../support/machines.ts';
+import { addWorld, waitForDatabases } from '../support/ovn-cluster.ts';
+import { runMuster } from '../support/run-muster.ts';
+import { memberCount, type Stage } from './stage.ts';
+
+/** The first three octets of a segment inside each host: its own bridge, which is `.1`, and a spare interface that leads there. */
+export const hostSegment = '192.0.2';
+
+/** What the release before has to carry. */
+export async function furnishBasics({ cluster, canary }: Stage): Promise<void> {
+  await provideImage(cluster.lab.member(1).dataDirectory);
+  await waitForMembers(cluster, memberCount);
+  await applyImage(cluster);
+  await runMuster(cluster, ['cluster', 'set', 'cluster.offline_threshold=20', 'cluster.healing_threshold=1']);
+  await cluster.apply({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'canary' },
+    stringData: { canary },
+  });
+}
+
+/** It is on no member, and so suffers from their faults only through its clients. */
+export function startSoakCeph({ cluster }: Stage): Promise<TestCeph> {
+  const address = `${describeNetwork(cluster.lab.spec)}.1`;
+  return startCeph({ name: 'soak', address, osds: 1, hasFileSystem: true });
+}
+
+/** Each storage driver and type of network that needs no module of the kernel, and an image of a virtual machine. */
+export async function furnishAll({ cluster }: Stage, { configFile }: TestCeph): Promise<void> {
+  const wiring = `ip link add their0 up address 02:00:00:00:00:01 type bridge; ip addr add ${hostSegment}.1/24 dev their0
+    ip link add spare1 master their0 up type veth peer name spare0`;
+  for (const member of await cluster.lab.listMembers())
+    assert.equal((await cluster.onHost(member, ['sh', '-ec', wiring])).code, 0);
+  await addWorld(cluster);
+  const routes = [`${describeNetwork(cluster.lab.spec)}.192/27`];
+  const networks: Readonly<Record<string, NetworkSpec>> = {
+    vxlan: { type: 'bridge', bridge: { mode: 'vxlan' } },
+    fan: { type: 'bridge', bridge: { mode: 'fan' }, ipv4: { address: '100.64.0.1/16' } },
+    ovn: { type: 'ovn' },
+    macvlan: { type: 'macvlan', parent: 'eth0' },
+    port: { type: 'host-bridge', parent: 'their0' },
+    routed: { type: 'routed', parent: 'eth0', grants: [{ instances: ['*'], routes }] },
+    physical: { type: 'physical', parent: 'spare0', unfilteredInstances: ['*'] },
+  };
+  const pools = {
+    btrfs: { driver: 'btrfs', size: '2GiB' },
+    ceph: { driver: 'ceph', ceph: { configFile, user: testUsers.ceph, client: 'Userspace' } },
+    cephfs: { driver: 'cephfs', cephfs: { configFile, user: testUsers.cephfs, fileSystem: testFileSystem } },
+  };
+  await cluster.apply(buildList([...buildEach('Network', networks), ...buildEach('StoragePool', pools)]));
+  await importMachineImage(cluster);
+  const wait = ['wait', '--for=condition=Ready', 'networks,storagepools', '--all', '--timeout=5m'];
+  await cluster.kubectl(wait, { timeoutMs: 6 * 60_000 });
+  await waitForDatabases(cluster, 3);
+}
+
+function buildEach(kind: string, specs: Readonly<Record<string, object>>): readonly object[] {
+  return Object.entries(specs).map(([name, spec]) => ({
+    apiVersion: musterApiVersion,
+    kind,
+    metadata: { name },
+    spec,
+  }));
+}
