@@ -15,6 +15,7 @@ import { usePrompt } from '../support/prompt.ts';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runSection } from '../support/docs/run-section.ts';
 import { restoreOnNewHosts } from '../support/restore-cluster.ts';
+import { setTimeout as delay } from 'node:timers/promises';
 
 const waitMs = 240_000;
 
@@ -199,6 +200,7 @@ describe('long: the Ceph that one member runs', function () {
   it('is taken down only when it, its pool and its disks are all deleted', async () => {
     await cluster().kubectl(['delete', 'cephcluster,cephdisk', '--all', '--wait=false']);
     await waitForCondition('InUse', /pool remote/, 'True');
+    await delay(30_000); // the keeper has seen the deletions by then
     await inside('web', 'echo more >>/root/file; sync');
     await muster('delete web --force');
     await muster('profile device set default root pool=local');

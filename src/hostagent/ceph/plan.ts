@@ -1,4 +1,4 @@
-import { defaultCopies, isMajority } from '../../api/ceph.ts';
+import { defaultCopies, findLackOfPlaces, isMajority } from '../../api/ceph.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { isGivenUp } from '../../api/is-given-up.ts';
@@ -87,8 +87,10 @@ export function planUpkeep(
   disks: readonly CephDisk[],
   state: CephState,
 ): readonly Order[] {
-  const outs = listLeaving(disks, state.osdmap).flatMap(({ id, isIn }) =>
-    isIn
+  // Data that is sent away and has nowhere to go has a copy too few, or none that answers.
+  const hasPlaces = findLackOfPlaces(cluster, disks) === undefined;
+  const outs = listLeaving(disks, state.osdmap).flatMap(({ id, isIn, mayHoldData }) =>
+    isIn && (hasPlaces || !mayHoldData)
       ? [
           ['osd', 'crush', 'reweight', `osd.${id}`, '0'],
           ['osd', 'out', `osd.${id}`],

@@ -108,6 +108,18 @@ describe('hostagent/ceph: the orders of the keeper', () => {
     );
   });
 
+  it('leaves the data on a deleted disk as long as no other could take it', () => {
+    const cluster = seated('a b c');
+    const osds = ['a1', 'b1'].map((uid, id) => ({ id, uid, state: 'Up' as const }));
+    const keeping = (copies: number) => ({
+      ...cluster,
+      status: { ...cluster.status, report: { by: 'a', osds, ...layoutOf(`${copies} Member`) } },
+    });
+    const disks = [buildCephDisk('a1', { deletionTimestamp }), buildCephDisk('b1')];
+    assert.deepEqual(planUpkeep(keeping(2), disks, stateOf('a1 b1')), []);
+    assert.equal(planUpkeep(keeping(1), disks, stateOf('a1 b1')).length, 2);
+  });
+
   it('has a damaged group scrubbed again once it has all its copies', () => {
     const detail = [
       'pg 4.0 is active+clean+inconsistent, acting [0,3,2]',
