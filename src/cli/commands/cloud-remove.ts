@@ -12,6 +12,7 @@ import { UsageError } from '../usage-error.ts';
 import { listDraining } from './cloud-disks.ts';
 import { evacuateMember } from './cluster-maintenance.ts';
 import { findLosses, removeMember } from './cluster-remove.ts';
+import { outlastElection } from '../outlast-election.ts';
 
 interface RemoveFlags extends GlobalFlags {
   readonly force?: true;
@@ -39,7 +40,9 @@ export async function removeFromCloud(name: string, flags: RemoveFlags): Promise
     throw new UsageError(`${name} is online, and can hand over what it has; leave out --force`);
   if (lack !== undefined && !force) throw new UsageError(`${name} stays: ${lack}`);
   const requireNoLoss = async (): Promise<void> => {
-    const losses = await withCluster(kubeconfig, (connection) => findLosses(connection, name));
+    const losses = await outlastElection(() =>
+      withCluster(kubeconfig, (connection) => findLosses(connection, name)),
+    );
     const advice = isOnline
       ? 'Move or delete them, and run this again'
       : 'Start it, or pass --force to lose them';
@@ -56,11 +59,13 @@ export async function removeFromCloud(name: string, flags: RemoveFlags): Promise
     await withCluster(kubeconfig, (connection) => evacuateMember(connection, name, { yes: true }), longestMs);
     await requireNoLoss();
   }
-  await withCluster(kubeconfig, async (connection) => {
-    for (const disk of own)
-      await connection.clusterApi.delete(cephDisks, disk.metadata, {}, connection.signal);
-    await forgetEntries(connection, name);
-  });
+  await outlastElection(() =>
+    withCluster(kubeconfig, async (connection) => {
+      for (const disk of own)
+        await connection.clusterApi.delete(cephDisks, disk.metadata, {}, connection.signal);
+      await forgetEntries(connection, name);
+    }),
+  );
   if (force) {
     if (own.length > 0)
       console.error(
@@ -75,7 +80,7 @@ export async function removeFromCloud(name: string, flags: RemoveFlags): Promise
       ({ metadata, spec }) => spec.member === name && (isOnline || inCeph.has(metadata.uid ?? '')),
     );
   });
-  await removeMember(name, flags);
+  await outlastElection(() => removeMember(name, flags));
 }
 
 /** Another host may get the name, and has other disks and interfaces. */

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isApiError } from '../../api/api-error.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { isCordoned, readStay, type EvacuationMode } from '../../api/evacuation.ts';
 import type {
@@ -19,6 +18,7 @@ import type { WaitFlags } from '../program/flags.ts';
 import { openProgressLine } from '../progress-line.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntilReady } from '../wait-until-ready.ts';
+import { outlastElection } from '../outlast-election.ts';
 
 interface MaintenanceFlags<Action> extends WaitFlags {
   readonly action?: Action;
@@ -144,16 +144,8 @@ async function follow(connection: ClusterConnection, { metadata: { name }, spec 
 }
 
 /** The leader changes when it is the one that is evacuated. */
-async function getPatiently({ clusterApi, signal }: ClusterConnection, name: string): Promise<Member> {
-  const endMs = performance.now() + answerMs;
-  for (;;) {
-    try {
-      return await getMember(clusterApi, name, signal);
-    } catch (error) {
-      if (!isApiError(error, 'ServiceUnavailable', 'Timeout') || performance.now() > endMs) throw error;
-      await sleep(lookEveryMs, undefined, { signal });
-    }
-  }
+function getPatiently({ clusterApi, signal }: ClusterConnection, name: string): Promise<Member> {
+  return outlastElection(() => getMember(clusterApi, name, signal));
 }
 
 function describeProgress({ evacuation, message = '' }: MemberStatus, total: number): string {
