@@ -44,7 +44,12 @@ const dataDirOption = (): Option =>
 function addRunOptions(command: Command): Command {
   return command
     .addOption(dataDirOption())
-    .option('--manifests <dir>', 'keep the YAML files of this directory applied (repeatable)', collect, [])
+    .option(
+      '--manifests <dir>',
+      'keep the YAML files of this directory applied; may be repeated',
+      collect,
+      [],
+    )
     .addOption(new Option('--log-level <level>', 'what to log').choices(logLevels).default('info'))
     .addOption(
       new Option(
@@ -68,7 +73,7 @@ function addPrepareOptions(command: Command): Command {
       .option('--listen <host:port>', 'where to listen, when that differs from the address', checkAddress)
       .option(
         '--client-address <host:port>',
-        'serve clients there too, apart from the other members; 0.0.0.0 or [::] for every address (repeatable)',
+        'serve clients there too, apart from the other members; 0.0.0.0 or [::] for every address; may be repeated',
         collectAddress,
         [],
       )
@@ -132,7 +137,7 @@ export function buildProgram(): Command {
     )
     .option(
       '--member-config <entity/name/key=value>',
-      'own part of a pool or network, such as storage-pool/local/source=/srv/muster (repeatable)',
+      'own part of a pool or network, such as storage-pool/local/source=/srv/muster; may be repeated',
       collectMemberConfig,
       [],
     )

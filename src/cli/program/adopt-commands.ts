@@ -15,17 +15,12 @@ export function addAdoptCommands(program: Command): void {
       .description(description)
       .option(
         '--from <socket|url>',
-        'its socket or its folder, or https://HOST:8443; by default the socket on this host',
+        'LXD or Incus: its socket or folder, or https://HOST:8443; by default the socket on this host',
       )
       .option('--cert <file>', 'with an address: a client certificate that it trusts')
       .option('--key <file>', 'the key of that certificate')
       .option('--server-cert <file>', 'with an address: its own certificate')
-      .addOption(
-        listOption(
-          '--map <kind/old=new>',
-          'another name, such as pool/default=local; may be given more than once',
-        ),
-      );
+      .addOption(listOption('--map <kind/old=new>', 'another name, such as pool/default=local'));
   add('plan', 'print what it would become, as YAML, and what would be left', true).action(
     does(async () => (await load()).showPlan),
   );

@@ -8,7 +8,7 @@ export function addAuthCommands(program: Command): void {
   auth
     .command('add <name>')
     .description('make a login, and print a kubeconfig with its key')
-    .addOption(listOption('-g, --group <user-group>', 'a group of the user; may be given more than once'))
+    .addOption(listOption('-g, --group <user-group>', 'a group of the user'))
     .option('--expires <duration>', 'how long the certificate is good, such as 8H, 90d or 1y', '1y')
     .option('--description <text>', 'a note for people')
     .option('--renew', 'another certificate for a login that there is; the others stay good')
@@ -44,7 +44,7 @@ function addGrantCommands(auth: Command): void {
       .option('--cluster-wide', 'of the whole cluster')
       .addHelpText('after', roles);
   placed(auth.command('grant <who> <role>'))
-    .description('make somebody viewer, operator or manager of the cluster, a namespace or an instance')
+    .description('give somebody a role in the cluster, a namespace or an instance')
     .action(doesInCluster(async () => (await load()).grantRole));
   placed(auth.command('revoke <who> [role]'))
     .alias('rm')

@@ -83,12 +83,12 @@ function addScheduleCommands(backup: Command): void {
 
 function addChoice(command: Command): Command {
   return command
-    .option('--id <backup>', 'which of the backups there; by default the newest complete one')
+    .option('--id <backup>', 'which of the backups there; by default the newest, unless that is partial')
     .option('--key-file <file>', 'the key of an encrypted backup')
     .addHelpText('after', places);
 }
 
 function readCount(text: string): number {
-  if (!/^[1-9]\d{0,5}$/.test(text)) throw new InvalidArgumentError('write a number from 1 on');
+  if (!/^[1-9]\d{0,5}$/.test(text)) throw new InvalidArgumentError('write a number of 1 or more');
   return Number(text);
 }

@@ -54,7 +54,7 @@ function addDiskCommands(disk: Command): void {
     .description('take a disk out of Ceph, by its path, its CephDisk or as osd.N, after its data has moved')
     .option('-f, --force', 'do not wait for its data; what no other disk has is lost')
     .option('-y, --yes', 'do not ask')
-    .option('--no-wait', 'return when the cluster has the wish')
+    .option('--no-wait', 'return as soon as the cluster has accepted it')
     .action(does(async () => (await disks()).removeDisk));
   disk
     .command('wipe <member> <path>')
@@ -81,7 +81,7 @@ function withPlan(command: Command): Command {
   return command
     .option('--dry-run', 'show the plan, and change nothing')
     .option('-y, --yes', 'carry out the plan without asking')
-    .option('--no-wait', 'return when the cluster has the wish');
+    .option('--no-wait', 'return as soon as the cluster has accepted it');
 }
 
 function readCount(text: string): number {

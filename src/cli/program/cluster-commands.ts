@@ -104,8 +104,11 @@ function addVirtualAddressCommands(cluster: Command): void {
   const load = () => import('../commands/cluster-virtual-address.ts');
   const virtual = cluster
     .command('virtual-address')
-    .description('an address for the API that a member holds which is ready');
-  virtual.command('get').action(doesInCluster(async () => (await load()).printVirtualAddress));
+    .description('one address for the API, which moves to a member that is ready');
+  virtual
+    .command('get')
+    .description('print the address')
+    .action(doesInCluster(async () => (await load()).printVirtualAddress));
   virtual
     .command('set <address>')
     .description('let the members hold this address; they need keepalived for it')
@@ -113,5 +116,8 @@ function addVirtualAddressCommands(cluster: Command): void {
     .option('--port <port>', 'of the API there; by default 8443')
     .option('--router-id <id>', 'of VRRP, where other routers use the same; by default 51')
     .action(doesInCluster(async () => (await load()).setVirtualAddress));
-  virtual.command('unset').action(doesInCluster(async () => (await load()).unsetVirtualAddress));
+  virtual
+    .command('unset')
+    .description('have the members give the address up')
+    .action(doesInCluster(async () => (await load()).unsetVirtualAddress));
 }

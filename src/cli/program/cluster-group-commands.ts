@@ -14,14 +14,17 @@ export function addClusterGroupCommands(cluster: Command): void {
     .action(doesInCluster(async () => (await load()).listGroups));
   group
     .command('show <group>')
+    .description('show everything about a group')
     .addOption(outputOption('yaml'))
     .action(doesInCluster(async () => (await load()).showGroup));
   group
     .command('create <group>')
+    .description('make a group, without members')
     .option('--description <text>', 'a note for people')
     .action(doesInCluster(async () => (await load()).createGroup));
   group
     .command('delete <group>')
+    .description('delete a group that has no members')
     .alias('rm')
     .action(doesInCluster(async () => (await load()).deleteGroup));
   group

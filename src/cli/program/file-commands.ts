@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { doesInCluster, longestMs, namespaceOption } from './flags.ts';
 
 const help = `
-A file of an instance is written INSTANCE/PATH: web/etc/hosts. The instance need not run.`;
+A file of an instance is written INSTANCE/PATH: web/etc/hosts. A container need not run.`;
 
 /** `muster file …`: what `lxc file` does. */
 export function addFileCommands(program: Command): void {

@@ -104,5 +104,5 @@ export function noSizeOption(): Option {
 export function listOption(flags: string, description: string): Option {
   return new Option(flags, description)
     .argParser<readonly string[]>((value, values) => [...values, value])
-    .default([], 'none');
+    .default([], 'none; may be repeated');
 }

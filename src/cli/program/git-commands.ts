@@ -28,7 +28,7 @@ export function addGitCommands(program: Command): void {
       'a Secret with username, password and ca.crt, or ssh-privatekey and known_hosts',
     )
     .option('--webhook-secret <name>', 'a Secret with the token of webhooks')
-    .addOption(listOption('--signed-by <file>', 'a public key of SSH or GnuPG; may be given more than once'))
+    .addOption(listOption('--signed-by <file>', 'a public key of SSH or GnuPG'))
     .option('--interval <seconds>', 'how often the server is asked; by default 60')
     .addOption(
       new Option('--prune <what>', 'what is deleted when it leaves; by default KeepData').choices([

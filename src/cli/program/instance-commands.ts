@@ -14,11 +14,10 @@ import { instanceCommandMs } from '../instances/wait-for-instance.ts';
 
 const filtersHelp = `
 A word KEY=VALUE is a filter, and all of them have to hold: status, type, location, image, profile, ipv4 and ipv6 (an address or
-a subnet), or a setting such as user.team, also from a profile. Commas part values of which one is enough.`;
+a subnet), or a setting such as user.team, also from a profile. Of values separated by commas, one is enough.`;
 
 const launchHelp = `
-What follows -- is handed to the entry point of an application, in place of the command of its image.
-The flags that can be given more than once: --config, --device, --profile, --env, --publish, --volume.`;
+What follows -- is handed to the entry point of an application, in place of the command of its image.`;
 
 /** The everyday commands of `lxc`, on the objects that kubectl shows as well. */
 export function addInstanceCommands(program: Command): void {

@@ -7,8 +7,8 @@ export function addJoinCommand(program: Command): void {
   program
     .command('join')
     .description('make this host a member of a cluster')
-    .option('--discover', 'of the one that "muster init --discover" on the same network lets it into')
-    .option('--token <token>', 'of the one that has made this token')
+    .option('--discover', 'find a host of this network on which "muster init --discover" waits')
+    .option('--token <token>', 'what "muster cluster add NAME" has printed on a member')
     .option('--name <name>', 'with --discover: name of this member; the host name by default')
     .option(
       '--address <host:port>',

@@ -4,7 +4,8 @@ import { does, doesInCluster } from './flags.ts';
 const settingsHelp = `
 Of a member: scheduler.instance, description, failure_domain, cluster.https_address, core.https_address, user.*
 Of the cluster, in place of a member: cluster.max_voters, cluster.max_standby, cluster.offline_threshold,
-  cluster.healing_threshold, cluster.images_minimal_replica, cluster.join_token_expiry
+  cluster.healing_threshold, cluster.images_minimal_replica, cluster.join_token_expiry,
+  images.auto_update_interval, images.remote_cache_expiry, acme.*
 "core.trust_password" in place of a member is the trust password of the cluster; it is read from standard input.`;
 
 const load = () => import('../commands/settings.ts');
@@ -41,7 +42,7 @@ function addRoleCommands(cluster: Command): void {
   const role = cluster.command('role').description('the roles that people give');
   role
     .command('add <member> <roles>')
-    .description('give roles, separated by commas: control-plane, event-hub')
+    .description('give roles, separated by commas: control-plane, ovn-chassis, event-hub')
     .action(doesInCluster(async () => (await load()).addRoles));
   role
     .command('remove <member> <roles>')

@@ -6,7 +6,7 @@ import { addReplicaModeCommands } from './replication-commands.ts';
 /** `lxc project …`. A project is a namespace. */
 export function addProjectCommands(program: Command): void {
   const load = () => import('../commands/projects.ts');
-  const project = program.command('project').description('namespaces, as LXD calls them');
+  const project = program.command('project').description('namespaces, which LXD calls projects');
   project
     .command('list')
     .alias('ls')

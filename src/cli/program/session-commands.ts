@@ -20,7 +20,7 @@ export function addSessionCommands(program: Command): void {
     .action(doesInCluster(async () => (await import('../commands/log.ts')).printLog, longestMs));
   program
     .command('console <instance>')
-    .description('sit down at the console of an instance')
+    .description('attach to the console of an instance; Ctrl-A q leaves it')
     .option('--vga', 'serve the screen of a virtual machine to a VNC viewer on this host')
     .addOption(namespaceOption())
     .action(does(async () => (await load()).openConsole));
@@ -37,6 +37,6 @@ function addExecFlags(command: Command): Command {
     .option('--user <uid>', 'as the user of this number')
     .option('--group <gid>', 'as the group of this number')
     .option('--cwd <directory>', "where it starts; else the user's home")
-    .addOption(listOption('--env <name=value>', 'a variable of its environment; may be given more than once'))
+    .addOption(listOption('--env <name=value>', 'a variable of its environment'))
     .addOption(namespaceOption());
 }

@@ -36,7 +36,7 @@ export function addSnapshotCommands(program: Command): void {
   program
     .command('import <file> [name]')
     .description(
-      'make an instance from such a file, an export of LXD or Incus, a dump of Proxmox, a root file system or a disk',
+      'make an instance from an export of Muster, LXD or Incus, a dump of Proxmox, a root file system or a disk',
     )
     .option('--target <member>', 'where it goes, or @GROUP')
     .option('-s, --storage <pool>', 'where its root disk is')

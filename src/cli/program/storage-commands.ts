@@ -37,7 +37,7 @@ export function addStorageCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).printPool));
   storage
     .command('create <pool> <driver> [settings...]')
-    .description('make a pool on every member, with a driver such as dir, btrfs or lvm')
+    .description('make a pool on every member, with the driver dir, btrfs, lvm, zfs, ceph or cephfs')
     .option('--target <member>', 'whose source=... it is')
     .action(doesInCluster(async () => (await load()).createPool, instanceCommandMs));
   storage
@@ -169,7 +169,7 @@ function addVolumeCopyCommands(volume: Command): void {
     .action(doesInCluster(async () => (await load()).exportVolume, longestMs));
   volume
     .command('import <pool> <file> [name]')
-    .description('make a volume from such a file, an export of LXD or Incus, a tarball or an ISO image')
+    .description('make a volume from an export of Muster, LXD or Incus, a tarball or an ISO image')
     .addOption(
       new Option('--type <type>', 'by default iso for a name that ends with .iso').choices(['backup', 'iso']),
     )

@@ -38,7 +38,7 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
     .requiredOption('--name <name>', 'name of this member; that of a member of the backup takes its place')
     .requiredOption('--address <host:port>', 'where the others and clients reach this member')
     .option('--listen <host:port>', 'where to listen, when that differs from the address')
-    .option('--id <backup>', 'which of the backups there; by default the newest')
+    .option('--id <backup>', 'which of the backups there; by default the newest, unless that is partial')
     .option('--key-file <file>', 'the key of an encrypted backup')
     .action(async (file: string, flags: RestoreFlags) => {
       const { restoreBackup } = await import('./restore.ts');
@@ -67,7 +67,7 @@ function addEditCommands(cluster: Command, dataDirOption: () => Option): void {
     });
   cluster
     .command('remove-raft-node <address-or-id>')
-    .description('remove a raft node that belongs to no member from the running cluster')
+    .description('remove a Raft node that belongs to no member from the running cluster')
     .addOption(dataDirOption())
     .option('-y, --yes', 'do not ask')
     .action(async (node: string, flags: DataDirFlag & { readonly yes?: true }) => {
