@@ -3,7 +3,7 @@ import type { Condition } from './meta.ts';
 
 /** Says to everybody who the cluster's authority is: certificates are no secret. */
 export const authorityPath = '/muster/v1/authority';
-/** Where the exchange of the authority for one with a new key is begun, hurried, canceled and looked at. */
+/** Where the exchange of the authority for one with a new key is begun, hurried, cancelled and looked at. */
 export const rotateAuthorityPath = '/muster/v1/rotate-authority';
 
 /** Each may be the last for a while: a member carries out the one that it finds. */

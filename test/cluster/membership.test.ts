@@ -219,7 +219,7 @@ describe('cluster: membership', function () {
     const [member] = await open().lab.listMembers();
     assert(member !== undefined);
     const reset = runMusterd(member, ['reset', '--yes', '--data-dir', member.dataDirectory]);
-    await assert.rejects(reset, /daemon is running, please stop it first/);
+    await assert.rejects(reset, /musterd runs on .*; stop it first/);
   });
 
   async function waitUntilClean(member: LabMember): Promise<void> {

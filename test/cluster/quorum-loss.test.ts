@@ -30,7 +30,7 @@ describe('cluster: the loss of the quorum', function () {
   });
 
   it('recovers nothing while the daemon runs, or others do', async () => {
-    await assert.rejects(recover(3), /The Muster daemon is running, please stop it first/);
+    await assert.rejects(recover(3), /musterd runs on .*; stop it first/);
     await stopMember(member(3));
     await assert.rejects(recover(3), /these members are running: n1 \(.*\), n2 \(/);
   });
@@ -116,7 +116,7 @@ describe('cluster: the loss of the quorum', function () {
     const remove = (node: string): Promise<string> =>
       musterdCluster(member(3), ['remove-raft-node', node, '--yes']);
     assert.match(await remove('4711'), /Raft node 4711 removed/);
-    await assert.rejects(remove('4711'), /No raft node with address "4711"/);
+    await assert.rejects(remove('4711'), /no Raft node has the id or address "4711"/);
     await assert.rejects(remove(member(2).address), /is the member n2: delete the Member n2 instead/);
   });
 
@@ -130,10 +130,7 @@ describe('cluster: the loss of the quorum', function () {
     };
     await Promise.all([stopMember(member(2)), stopMember(member(3))]);
     const shown = await musterdCluster(member(3), ['show']);
-    await assert.rejects(
-      edit(3, shown.replace('name: n2', 'name: other')),
-      /Changing cluster member name is not supported/,
-    );
+    await assert.rejects(edit(3, shown.replace('name: n2', 'name: other')), /a name cannot be edited/);
     // All three start at once.
     const musterd = [...musterdProgram(), 'cluster'].join(' ');
     const own = `--data-dir ${member(3).dataDirectory}`;

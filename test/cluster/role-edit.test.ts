@@ -71,7 +71,7 @@ describe('cluster: removed members that meet, and roles that are edited', functi
     await rm(lost.dataDirectory, { recursive: true });
     await assert.rejects(
       edit(left, (yaml) => yaml.replace('role: voter', 'role: spare')),
-      /At least one member must be a "voter"/,
+      /at least one member has to be a voter/,
     );
     assert.match(await edit(left, toVoter), /the cluster begins anew/);
     await cluster().lab.start(left);

@@ -48,7 +48,7 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
         `Forced removal of ${name}: this loses ${lost}. Its host keeps what it has until "musterd reset --yes" there.`,
       );
       if (compromised) console.error(compromisedConsequence);
-      if (!yes && !(await confirm(`Are you really sure you want to force removing ${name}?`, '--yes'))) {
+      if (!yes && !(await confirm(`Remove ${name} by force?`, '--yes'))) {
         throw new UsageError('nothing was removed');
       }
     }

@@ -78,7 +78,7 @@ export async function requireFreeName(
   name: string,
 ): Promise<void> {
   if ((await clusterApi.get(instances, { name, namespace }, signal)) !== undefined)
-    throw new UsageError(`instance "${name}" exists already; say another name behind the file`);
+    throw new UsageError(`instance "${name}" exists already; give another name after the file`);
 }
 
 export function withoutRootSize(spec: InstanceSpec): InstanceSpec {

@@ -71,7 +71,7 @@ function parsePeer(word: string): Peer {
   const [address = '', prefix = address.includes(':') ? 128 : 32] = word.split('/');
   if (isIP(address) !== 0) return { ipBlock: { cidr: `${address}/${prefix}` } };
   throw new UsageError(
-    `"${word}" is nobody: write an address, a subnet, $SET, LABEL=VALUE, * for the namespace, or @internal`,
+    `"${word}" is no source or destination: write an address, a subnet, $SET, LABEL=VALUE, * for the namespace, or @internal`,
   );
 }
 

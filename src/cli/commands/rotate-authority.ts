@@ -215,7 +215,7 @@ function describeEnd({ view: { step, endsAt }, away }: Look): string {
     case 'Trusted':
     case 'Returning':
     case 'Canceled':
-      return `Canceled: only the former authority counts on every member that runs.${later}`;
+      return `Cancelled: only the former authority counts on every member that runs.${later}`;
   }
 }
 

@@ -22,7 +22,7 @@ export async function findListeningProblem(address: string): Promise<string | un
     const { code } = error as NodeJS.ErrnoException; // what listen() fails with
     if (code === 'EADDRNOTAVAIL') return `this host has no address ${host}; it has ${listAddresses()}`;
     if (code === 'EADDRINUSE')
-      return `another program listens on port ${port} already; stop it, or write another port behind the address`;
+      return `another program listens on port ${port} already; stop it, or name another port, as ADDRESS:PORT`;
     return `nothing can listen on ${address}: ${describeError(error)}`;
   }
 }

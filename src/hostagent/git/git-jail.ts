@@ -111,7 +111,7 @@ function explain({ code, message, failed }: HostError, hidden: readonly string[]
   }
   if (said.includes('terminal prompts disabled')) return 'the server wants another username or password';
   if (/returned error: 30\d/.test(said))
-    return 'the server sends us on, which is not followed: write the url that it leads to, often with .git at its end';
+    return 'the server answers with a redirect, which is not followed: write the url that it leads to, often with .git at its end';
   // How long git has tried, and kubectl's clock, would be news each time, and be written. Nobody knows our folder.
   const lasting = said.replaceAll(/ after \d+ ms|E\d{4} [\d:.]+ +\d+ \S+\] |\/disk\/tree\//g, '');
   return briefLine(lasting.slice(-600), 600) || 'it failed without a word';

@@ -51,7 +51,7 @@ async function answerExchange(deps: AuthorityRoutesDeps, exchange: Exchange): Pr
     await record.refresh(signal);
     return answerWith(record.read().exchange);
   }
-  if (method !== 'POST') throw apiError('MethodNotAllowed', 'an exchange is begun and canceled with POST');
+  if (method !== 'POST') throw apiError('MethodNotAllowed', 'an exchange is begun and cancelled with POST');
   const request = parseExchangeRequest(await readBody(exchange));
   const changed =
     request.action === 'cancel'

@@ -42,7 +42,7 @@ export async function beginExchange(
 function tellOpen(step: ExchangeStep): string {
   return step === 'Ended'
     ? 'a member is missing; bring it back, or remove it ("muster cluster show" says which)'
-    : 'it was canceled, and members are on the way back';
+    : 'it was cancelled, and members are on the way back';
 }
 
 /** Goes back: what the new authority has signed so far will not count. */
@@ -57,7 +57,7 @@ export async function cancelExchange(
       if (stored.step === 'Ended') {
         throw apiError(
           'Conflict',
-          'the former authority has ceased to count already: it cannot be canceled any more',
+          'the former authority has ceased to count already: it cannot be cancelled any more',
         );
       }
       return stored.step === 'Trusted' || stored.step === 'Signing'

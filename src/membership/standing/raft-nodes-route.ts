@@ -35,12 +35,12 @@ async function answer(deps: RaftNodesDeps, exchange: Exchange): Promise<Answer> 
   }
   const ids = findIds(deps, wanted);
   const node = nodes.find(({ id }) => ids.has(id));
-  if (node === undefined) throw apiError('NotFound', `No raft node with address "${wanted}"`);
+  if (node === undefined) throw apiError('NotFound', `no Raft node has the id or address "${wanted}"`);
   const member = membership.peers.findById(node.id);
   if (member !== undefined) {
     throw apiError(
       'Conflict',
-      `that raft node is the member ${member.name}: delete the Member ${member.name} instead`,
+      `that Raft node is the member ${member.name}: delete the Member ${member.name} instead`,
     );
   }
   await membership.removeLeftover(node.id, signal);

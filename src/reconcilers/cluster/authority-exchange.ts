@@ -97,7 +97,7 @@ function describeExchange(view: ExchangeView, { missing, away }: ExchangeVerdict
   const isKept = step === 'Returning' || step === 'Canceled';
   if (finishedAt !== undefined) {
     const message = isKept
-      ? `the exchange of the authority was canceled; the new one (SHA-256 ${id}) does not count`
+      ? `the exchange of the authority was cancelled; the new one (SHA-256 ${id}) does not count`
       : `every member has the new authority (SHA-256 ${id}) since ${finishedAt}, and the former one does not count`;
     return {
       kind: 'settled',
@@ -123,8 +123,8 @@ function tellStep(step: ExchangeStep, id: string, endsAt: string): string {
     case 'Ended':
       return `step 3 of 3: only the new authority (SHA-256 ${id}) counts`;
     case 'Returning':
-      return `canceled: members sign with the former authority again; the new one (SHA-256 ${id}) still counts`;
+      return `cancelled: members sign with the former authority again; the new one (SHA-256 ${id}) still counts`;
     case 'Canceled':
-      return `canceled: the new authority (SHA-256 ${id}) does not count any more`;
+      return `cancelled: the new authority (SHA-256 ${id}) does not count any more`;
   }
 }

@@ -72,7 +72,7 @@ describe('what an import makes of archives that tar has written', () => {
     [
       'a header of zeros',
       `touch in/0; tar -cf archive -C in 0 .; head -c 512 /dev/zero | ${overwrite} seek=512`,
-      /behind its end/,
+      /after its end/,
     ],
     [
       'a wrong checksum at its very end',

@@ -319,7 +319,7 @@ describe('hostagent/git', () => {
   it('follows no redirection', async () => {
     server.intercept = (_, response) =>
       Boolean(response.writeHead(302, { location: `${server.url}elsewhere` }).end());
-    await refuses(fetch(), 'FetchFailed', /sends us on/);
+    await refuses(fetch(), 'FetchFailed', /answers with a redirect/);
     assert.equal(server.requests.length, 1);
   });
 

@@ -100,7 +100,7 @@ export function readIdRanges(config: Values | null | undefined): readonly IdRang
   return ranges.map(({ Isuid, Isgid, Hostid, Nsid, Maprange }) => {
     const [hostId, insideId, count] = [Hostid, Nsid, Maprange].map((id) => {
       if (typeof id === 'number' && id >>> 0 === id) return id;
-      throw new Error('its map of ids has a number that is none');
+      throw new Error('its map of ids has an invalid number');
     }) as [number, number, number]; // three were given
     return { isUser: Isuid === true, isGroup: Isgid === true, hostId, insideId, count };
   });

@@ -14,12 +14,12 @@ export function readNumber(header: Buffer, at: number, length: number): number {
     return Number(header.readUInt8(at) === 0xff ? last : BigInt.asUintN(52, last));
   }
   const digits = readString(header, at, length).trim();
-  if (!/^[0-7]*$/.test(digits)) throw damaged('a header has a number that is none');
+  if (!/^[0-7]*$/.test(digits)) throw damaged('a header has an invalid number');
   return Number.parseInt(digits || '0', 8);
 }
 
 export function readCount(digits: string): number {
-  if (!/^\d{1,15}$/.test(digits)) throw damaged('a header has a number that is none');
+  if (!/^\d{1,15}$/.test(digits)) throw damaged('a header has an invalid number');
   return Number(digits);
 }
 

@@ -33,7 +33,7 @@ export async function* readEntries(reader: ByteReader): AsyncGenerator<Entry> {
     await reader.exactly(paddedBytes(storedBytes) - storedBytes);
   }
   for (let rest; (rest = await reader.some(Infinity)) !== undefined;)
-    if (!isZero(rest)) throw damaged('it goes on behind its end');
+    if (!isZero(rest)) throw damaged('it goes on after its end');
 }
 
 async function* readPieces(reader: ByteReader, extents: readonly Extent[]): AsyncGenerator<Piece> {
@@ -78,7 +78,7 @@ function describe(
   const mtime = records.get('mtime') ?? String(readNumber(header, 136, 12));
   const readId = (key: string, at: number): number =>
     readCount(records.get(key) ?? String(readNumber(header, at, 8)));
-  if (!/^-?\d{1,18}(\.\d+)?$/.test(mtime)) throw damaged(`${showName(name)} has a time that is none`);
+  if (!/^-?\d{1,18}(\.\d+)?$/.test(mtime)) throw damaged(`${showName(name)} has an invalid time`);
   return {
     name,
     type,

@@ -52,7 +52,7 @@ async function readLog(member: StoppedMember): Promise<LogSummary> {
   try {
     return await requireLog(member);
   } catch (error) {
-    if (error instanceof OperatorError && error.message.includes('no raft role')) {
+    if (error instanceof OperatorError && error.message.includes('holds no copy of the database')) {
       return { configuration: [], lastTerm: 0, lastIndex: 0 };
     }
     throw error;

@@ -63,8 +63,10 @@ function findProblem(
   before: readonly EditableMember[],
   members: readonly EditableMember[],
 ): string | undefined {
-  if (members.length < before.length) return 'Removing cluster members is not supported';
-  if (members.length > before.length) return 'Adding cluster members is not supported';
+  if (members.length < before.length)
+    return 'an edit removes no member: put its entry back, and remove it once the cluster runs';
+  if (members.length > before.length)
+    return 'an edit adds no member: take its entry out, and let its host join once the cluster runs';
   for (const [index, member] of members.entries()) {
     const problem = findChangeProblem(before[index], member);
     if (problem !== undefined) return problem;
@@ -81,17 +83,19 @@ function findChangeProblem(
   before: EditableMember | undefined,
   { id, name, address, role }: EditableMember,
 ): string | undefined {
-  if (id !== before?.id) return 'Changing cluster member ID is not supported';
-  if (name !== before.name) return 'Changing cluster member name is not supported';
-  if (!roles.includes(role)) return `unknown raft role: "${role}"`;
-  if (before.role === 'spare' && role === 'voter') return 'A "spare" cluster member cannot become a "voter"';
+  if (id !== before?.id) return 'the id of a member cannot be edited, nor the order of the entries';
+  if (name !== before.name)
+    return 'a name cannot be edited: "muster cluster rename" changes it once the cluster runs';
+  if (!roles.includes(role)) return `there is no role "${role}"; there are ${roles.join(', ')}`;
+  if (before.role === 'spare' && role === 'voter')
+    return 'a spare has no copy of the database, and cannot become a voter';
   const { problem } = parseAddress(address);
   return problem === undefined ? undefined : `the address of ${name}: ${problem}`;
 }
 
 function findVoterProblem(members: readonly EditableMember[]): string | undefined {
   const voterCount = members.filter(({ role }) => role === 'voter').length;
-  if (voterCount === 0) return 'At least one member must be a "voter"';
-  if (voterCount < 2 && members.length > 2) return 'Number of "voter" must be 2 or more';
+  if (voterCount === 0) return 'at least one member has to be a voter';
+  if (voterCount < 2 && members.length > 2) return 'of three or more members, at least two have to be voters';
   return undefined;
 }

@@ -25,9 +25,9 @@ export async function removeRaftNode(
   const endpoint = await readAdminEndpoint(dataDir);
   const wanted = /^\d+$|:/.test(given) ? given : `${given}:${defaultPort}`;
   await confirmOrAbort(
-    `This removes the raft node ${wanted} from the configuration of the running cluster. Use it only for a node that ` +
+    `This removes the Raft node ${wanted} from the configuration of the running cluster. Use it only for a node that ` +
       'is left over; a member is removed by deleting its Member.',
-    { operation: 'Remove raft node', yes: yes === true },
+    { operation: 'Remove Raft node', yes: yes === true },
   );
   const path = `${raftNodesPath}/${encodeURIComponent(wanted)}`;
   let reply = await send(endpoint, path);

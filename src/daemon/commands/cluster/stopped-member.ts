@@ -30,7 +30,7 @@ export async function withStoppedMember<T>(
   const dataDir = describeDataDir(directory);
   const config = await requireConfig(dataDir);
   if (await isDataDirLocked(dataDir)) {
-    throw new OperatorError('The Muster daemon is running, please stop it first.');
+    throw new OperatorError(`musterd runs on ${directory}; stop it first`);
   }
   await using _lock = await lockDataDir(dataDir);
   // A daemon that was killed leaves its helper behind for the moment that an orderly end takes.
@@ -61,7 +61,7 @@ export async function requireLog({
   const summary = check.kind === 'empty' ? undefined : await readLogSummary(database);
   if (summary?.configuration.some(({ id, role }) => id === config.id && role !== 'spare') !== true) {
     throw new OperatorError(
-      'This cluster member has no raft role: it holds no copy of the database. Use one of the members that ' +
+      'this member holds no copy of the database; use one of the members that ' +
         '"musterd cluster list-database" names',
     );
   }

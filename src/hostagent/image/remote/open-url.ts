@@ -43,11 +43,11 @@ export async function openUrl(
       throw new HostError(code, `fetching ${url.href}: its server answered ${statusCode}`);
     }
     if (next.protocol !== 'https:' && next.protocol !== url.protocol) {
-      throw new HostError('NotSupported', `fetching ${url.href}: its server sends us on to ${next.protocol}`);
+      throw new HostError('NotSupported', `fetching ${url.href}: its server redirects to ${next.protocol}`);
     }
     url = next;
   }
-  throw new HostError('NotSupported', `fetching ${wanted}: its server sends us on and on`);
+  throw new HostError('NotSupported', `fetching ${wanted}: its server redirects too often`);
 }
 
 /** Whether a url lies in the folder of another one. */

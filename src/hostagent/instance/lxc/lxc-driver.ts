@@ -194,7 +194,7 @@ class LxcDriver implements InstanceDriver {
 
   async log(name: string, options: LogOptions, signal: AbortSignal): Promise<Session> {
     if ((await this.#states.load(name)) === undefined) {
-      throw new HostError('NotFound', `reading the log of ${name}: there is none`);
+      throw new HostError('NotFound', `reading the log of ${name}: this member has no such instance`);
     }
     return this.#deps.sessions.open(describeLog(join(this.#deps.directory, name), options), signal);
   }
@@ -203,7 +203,8 @@ class LxcDriver implements InstanceDriver {
     const { directory, sessions } = this.#deps;
     const observed = await this.observe(name, signal);
     const spec = observed?.spec;
-    if (spec === undefined) throw new HostError('NotFound', `opening the files of ${name}: there is none`);
+    if (spec === undefined)
+      throw new HostError('NotFound', `opening the files of ${name}: this member has no such instance`);
     if (observed?.state === 'Stopped') {
       const { ids, isStoredAsInside } = await this.#lifecycle.readIds(spec, signal);
       const stored = isStoredAsInside ? { ...ids, base: 0 } : ids;
@@ -220,7 +221,7 @@ class LxcDriver implements InstanceDriver {
 
 function requireRunning(name: string, observed: InstanceObservation | undefined): InstanceSpec {
   if (observed?.spec === undefined)
-    throw new HostError('NotFound', `opening a session in ${name}: there is none`);
+    throw new HostError('NotFound', `opening a session in ${name}: this member has no such instance`);
   if (observed.state === 'Running' && !observed.isFrozen) return observed.spec;
   throw new HostError('Busy', `opening a session in ${name}: it does not run, or is frozen`);
 }

@@ -16,7 +16,8 @@ export function createSimSessions(
   const refuse = (name: string, signal: AbortSignal): void => {
     signal.throwIfAborted();
     const state = stateOf(name);
-    if (state === undefined) throw new HostError('NotFound', `opening a session in ${name}: there is none`);
+    if (state === undefined)
+      throw new HostError('NotFound', `opening a session in ${name}: this member has no such instance`);
     if (state === 'Busy') throw new HostError('Busy', `opening a session in ${name}: it does not run`);
   };
   return {
@@ -30,7 +31,7 @@ export function createSimSessions(
     },
     log: async (name, { isFollowed }, signal) => {
       if (stateOf(name) === undefined)
-        throw new HostError('NotFound', `reading the log of ${name}: there is none`);
+        throw new HostError('NotFound', `reading the log of ${name}: this member has no such instance`);
       return Promise.resolve(openSession([isFollowed ? 'cat' : 'true'], signal));
     },
     console: async (name, signal) => {

@@ -37,7 +37,7 @@ describe('cli/commands/policy-words', () => {
     ['source=10.0.0.1', /an action is one of allow, drop, reject/],
     ['action=allow destination=10.0.0.1', /for ingress has no "destination"/],
     ['action=allow source_port=1', /has no "source_port"/],
-    ['action=allow source=web', /"web" is nobody/],
+    ['action=allow source=web', /"web" is no source or destination/],
     ['action=allow source=', /empty part/],
     ['action=allow destination_port=http', /is no port/],
     ['action=allow protocol=icmp4 icmp_type=echo', /is a number/],

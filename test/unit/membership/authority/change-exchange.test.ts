@@ -103,7 +103,7 @@ describe('daemon/authority/change-exchange', () => {
       assert.equal((await cancelExchange(deps, signal)).step, 'Returning');
       assert.match(
         await refusalOf(beginExchange(deps, 0, signal)),
-        /it was canceled, and members are on the way back/,
+        /it was cancelled, and members are on the way back/,
       );
       for (const move of ['Canceled', 'finish'] as const) await advance(move);
       assert.equal((await beginExchange(deps, 0, signal)).step, 'Trusted');
@@ -111,7 +111,7 @@ describe('daemon/authority/change-exchange', () => {
     const { deps, advance } = await buildWorld();
     await beginExchange(deps, 0, signal);
     for (const move of ['Signing', 'Ended'] as const) await advance(move);
-    assert.match(await refusalOf(cancelExchange(deps, signal)), /cannot be canceled any more/);
+    assert.match(await refusalOf(cancelExchange(deps, signal)), /cannot be cancelled any more/);
   });
 
   it('takes a step once, and only for the leader', async () => {

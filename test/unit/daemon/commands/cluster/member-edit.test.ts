@@ -16,37 +16,45 @@ describe('daemon/commands/cluster/member-edit', () => {
 
   const refusals = [
     { name: 'what is no list', members: 'n1', want: 'a list "members" is wanted' },
-    { name: 'a missing entry', members: before.slice(1), want: 'Removing cluster members is not supported' },
+    {
+      name: 'a missing entry',
+      members: before.slice(1),
+      want: 'an edit removes no member: put its entry back, and remove it once the cluster runs',
+    },
     {
       name: 'another entry',
       members: [...before, member(5, 'spare')],
-      want: 'Adding cluster members is not supported',
+      want: 'an edit adds no member: take its entry out, and let its host join once the cluster runs',
     },
     {
       name: 'another id',
       members: change(0, { id: '9' }),
-      want: 'Changing cluster member ID is not supported',
+      want: 'the id of a member cannot be edited, nor the order of the entries',
     },
     {
       name: 'another name',
       members: change(0, { name: 'x' }),
-      want: 'Changing cluster member name is not supported',
+      want: 'a name cannot be edited: "muster cluster rename" changes it once the cluster runs',
     },
-    { name: 'an unknown role', members: change(0, { role: 'boss' }), want: 'unknown raft role: "boss"' },
+    {
+      name: 'an unknown role',
+      members: change(0, { role: 'boss' }),
+      want: 'there is no role "boss"; there are voter, stand-by, spare',
+    },
     {
       name: 'a vote for a spare',
       members: change(3, { role: 'voter' }),
-      want: 'A "spare" cluster member cannot become a "voter"',
+      want: 'a spare has no copy of the database, and cannot become a voter',
     },
     {
       name: 'one voter among many',
       members: change(1, { role: 'spare' }),
-      want: 'Number of "voter" must be 2 or more',
+      want: 'of three or more members, at least two have to be voters',
     },
     {
       name: 'no voter at all',
       members: before.map((one) => ({ ...one, role: 'spare' })),
-      want: 'At least one member must be a "voter"',
+      want: 'at least one member has to be a voter',
     },
     {
       name: 'an address for two',
