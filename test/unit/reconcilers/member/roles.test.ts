@@ -191,6 +191,11 @@ describe('reconcilers/member/roles', () => {
       given: 'V* Sl! V V S -',
       want: ['f stand-by', 'b spare'],
     },
+    {
+      name: 'has further members of the control plane stand by',
+      given: 'V*c Vc Vc -c -c -',
+      want: ['d stand-by', 'e stand-by'],
+    },
     { name: 'ignores a control plane of two', given: 'V* Vc Vc', want: [] },
     { name: 'never votes less for lack of control-plane members', given: 'V*c Vc V -c!', want: [] },
   ];

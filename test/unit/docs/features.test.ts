@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+const docs = path.join(import.meta.dirname, '../../../docs');
+const page = readFileSync(path.join(docs, 'features.md'), 'utf8');
+const testLink = /\[([^\]]+)\]\((\.\.\/test\/[^)]+)\)/g;
+
+const rows = [...page.matchAll(/^\| +(\d+) \|[^|]+\|([^|]+)\|(.*)\|$/gm)].map(
+  ([, number = '', state = '', remarks = '']) => ({
+    number: Number(number),
+    state: state.replaceAll('*', '').trim(),
+    reason: remarks.replaceAll(testLink, '').replaceAll('·', '').trim(),
+    tests: [...remarks.matchAll(testLink)].map(([, words = '', file = '']) => ({ words, file })),
+  }),
+);
+const count = (wanted: string): number => rows.filter(({ state }) => state === wanted).length;
+
+function isQuoted({ words, file }: { readonly words: string; readonly file: string }): boolean {
+  const whole = path.join(docs, file);
+  return existsSync(whole) && readFileSync(whole, 'utf8').includes(words);
+}
+
+describe('docs: the table of features', () => {
+  it('leaves no row out, and counts them rightly', () => {
+    assert.deepEqual(
+      rows.filter(({ number }, index) => number !== index + 1),
+      [],
+    );
+    const said = /of (\d+) things (\d+) are there, (\d+) partly, and (\d+) /.exec(page)?.slice(1).map(Number);
+    assert.deepEqual(said, [rows.length, count('yes'), count('partly'), count('no')]);
+  });
+
+  it('has a test for each yes, and a reason for all else', () => {
+    const silent = rows.filter(({ state, tests, reason }) =>
+      state === 'yes' ? tests.length === 0 : !['no', 'partly'].includes(state) || reason === '',
+    );
+    assert.deepEqual(silent, []);
+  });
+
+  it('quotes tests that are there', () => {
+    assert.deepEqual(
+      rows.flatMap(({ tests }) => tests).filter((test) => !isQuoted(test)),
+      [],
+    );
+  });
+});
