@@ -33,10 +33,11 @@ const homes = {
   'age-encryption': ['src/backup/encryption.ts'],
   pino: ['src/base/logger.ts'],
 };
+// A backend imports no folder beside its own, but for those that are there for all of them.
 const backends = {
-  storage: 'src/hostagent/storage',
-  network: 'src/hostagent/network',
-  instance: 'src/hostagent/instance',
+  storage: { folders: '[^/]+', shared: ['block', 'content', 'mounted'] },
+  network: { folders: '[^/]+', shared: [] },
+  instance: { folders: 'lxc|qemu|sim|backend', shared: ['backend'] },
 };
 
 // The folders of web/, from below: each imports those before it. The editor is loaded by the pages of objects, and uses their parts.
@@ -60,11 +61,14 @@ const oneHome = ([name, folders]) => ({
   from: { path: '^src/', pathNot: folders.map((folder) => `^${folder}`) },
   to: { path: `^node_modules/${name}/` },
 });
-const noSiblings = ([name, folder]) => ({
+const noSiblings = ([name, { folders, shared }]) => ({
   name: `${name}-backends-stand-alone`,
   severity: 'error',
-  from: { path: `^${folder}/([^/]+)/` },
-  to: { path: `^${folder}/[^/]+/`, pathNot: [`^${folder}/$1/`, '^src/hostagent/storage/(block|mounted)/'] },
+  from: { path: `^src/hostagent/${name}/(${folders})/` },
+  to: {
+    path: `^src/hostagent/${name}/[^/]+/`,
+    pathNot: ['$1', ...shared].map((folder) => `^src/hostagent/${name}/${folder}/`),
+  },
 });
 
 export default {

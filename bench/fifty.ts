@@ -4,7 +4,7 @@ import { cp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { encodeJoinToken } from '../src/api/join-token.ts';
+import { encodeJoinToken } from '../src/api/formats/join-token.ts';
 import { systemClock } from '../src/base/clock.ts';
 import type { ApiEndpoint } from '../src/runtime/api-connection.ts';
 import { createClusterApi } from '../src/runtime/create-cluster-api.ts';

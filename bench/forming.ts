@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { encodeJoinToken } from '../src/api/join-token.ts';
+import { encodeJoinToken } from '../src/api/formats/join-token.ts';
 import { systemClock } from '../src/base/clock.ts';
 import { createClusterApi } from '../src/runtime/create-cluster-api.ts';
 import { issueJoinToken } from '../src/membership/client/issue-join-token.ts';

@@ -8,11 +8,11 @@ import path from 'node:path';
 import { runCommand } from '../scripts/lab/run-command.ts';
 import { readFlags } from '../scripts/read-flags.ts';
 import { instances, members } from '../src/api/generated/resources.ts';
-import { launchBusyMachine } from '../test/support/busy-machine.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
 import { eventually } from '../test/support/eventually.ts';
-import { driveMachine, importMachineImage } from '../test/support/machines.ts';
-import { findTraces, waitUntilSettled } from '../test/support/moves.ts';
+import { launchBusyMachine } from '../test/support/workloads/busy-machine.ts';
+import { driveMachine, importMachineImage } from '../test/support/workloads/machines.ts';
+import { findTraces, waitUntilSettled } from '../test/support/workloads/moves.ts';
 import { summarizeLatencies } from './kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from './kit/markdown-table.ts';
 

@@ -8,8 +8,8 @@ import type { ClusterPlacement } from '../src/api/generated/cluster.ts';
 import type { InstancePlacement } from '../src/api/generated/instance.ts';
 import { hostnameLabel, zoneLabel } from '../src/api/label-selector.ts';
 import { buildInstance } from '../test/support/build-objects.ts';
-import { buildHost } from '../test/support/placement-world.ts';
-import { startSimulator } from '../test/support/simulator.ts';
+import { buildHost } from '../test/support/controllers/placement-world.ts';
+import { startSimulator } from '../test/support/controllers/simulator.ts';
 import { formatFigure, formatMarkdownTable } from './kit/markdown-table.ts';
 
 interface Scenario {
@@ -126,7 +126,7 @@ const text = `# Placement, measured
 Written by \`npm run bench:placement\`; ${cpus().length} cores (${cpus()[0]?.model ?? ''}), load average ${formatFigure(loadavg()[1] ?? 0)}. With a load above 1
 other programs ran beside it, which lowers the figure by the clock and, by sharing caches and cores, also that by CPU time.
 
-All controllers run as on a leader, with their caches, queues and Events, under virtual time (\`test/support/simulator.ts\`). A placement is the
+All controllers run as on a leader, with their caches, queues and Events, under virtual time (\`test/support/controllers/simulator.ts\`). A placement is the
 whole way from the new object to its member in the status. **The API is one in memory and members are simulated**: HTTPS, validation, Raft and
 the hosts are not in these figures. [What limits a real cluster](../how-to/placement.md#how-far-one-cluster-goes).
 

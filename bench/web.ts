@@ -5,7 +5,7 @@ import path from 'node:path';
 
 import { readFlags } from '../scripts/read-flags.ts';
 import { addVisitorHost, launchChromium, startForwarder } from '../test/support/browser/chromium.ts';
-import { runMuster } from '../test/support/run-muster.ts';
+import { runMuster } from '../test/support/clients/run-muster.ts';
 import { createNamespaces, fillInstances } from './api/instance-load.ts';
 import { leaderTarget } from './api/measure-calls.ts';
 import { startBenchCluster } from './kit/bench-cluster.ts';

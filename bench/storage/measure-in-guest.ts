@@ -8,7 +8,7 @@ import { claimCheckoutNumber } from '../../scripts/lab/checkout.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { runInGuest } from '../../scripts/lab/run-in-guest.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
-import { startCeph } from '../../test/support/ceph.ts';
+import { startCeph } from '../../test/support/ceph/ceph.ts';
 import { buildBenchImage } from '../instances/build-bench-image.ts';
 import { rowsPrefix, type GuestOrder, type Order, type Row } from './order.ts';
 

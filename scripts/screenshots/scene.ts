@@ -1,7 +1,7 @@
 import path from 'node:path';
 
 import { kubectlPath } from '../../test/support/cluster.ts';
-import { buildList } from '../../test/support/instances.ts';
+import { buildList } from '../../test/support/workloads/instances.ts';
 import { tryCommand } from '../lab/run-command.ts';
 
 const demo = path.join(import.meta.dirname, '..', '..', 'manifests', 'demo');

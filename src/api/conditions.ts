@@ -1,5 +1,5 @@
+import { formatTimestamp } from './formats/timestamp.ts';
 import type { Condition } from './meta.ts';
-import { formatTimestamp } from './timestamp.ts';
 
 /** What the owner of a condition has to say; the rest follows. */
 export interface ConditionUpdate {

@@ -4,7 +4,7 @@ import type { InstanceSpec } from './generated/instance.ts';
 import type { MemberSpec } from './generated/member.ts';
 import type { Network, NetworkSpec } from './generated/network.ts';
 import { defaultClusterGroup, defaultProfile } from './names.ts';
-import { isParentType } from './parent-network.ts';
+import { isParentType } from './network/parent-network.ts';
 
 type PlainSettings = Omit<
   ClusterSpec,

@@ -1,6 +1,6 @@
+import { webPaths } from '../api/access/web-session.ts';
 import { apiError } from '../api/api-error.ts';
 import { musterGroup, musterVersion } from '../api/meta.ts';
-import { webPaths } from '../api/web-session.ts';
 import { asOperation } from './admission/operation.ts';
 import type { AuditLog } from './audit/audit-log.ts';
 import { isMoreThanMetadata } from './audit/audit-policy.ts';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { formatTimestamp } from '../api/timestamp.ts';
+import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { compareText } from '../base/compare-text.ts';
 import { BackupFolder } from './backup-folder.ts';
 import type { BackupLabel } from './backup-index.ts';

@@ -1,10 +1,10 @@
 import { isApiError } from '../api/api-error.ts';
-import { keptBackups } from '../api/backup.ts';
 import { secrets } from '../api/builtin.ts';
+import { keptBackups } from '../api/cluster/backup.ts';
+import { decodeSecretText } from '../api/formats/secret-text.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { backupSchedules as resource } from '../api/generated/resources.ts';
 import { systemNamespace } from '../api/names.ts';
-import { decodeSecretText } from '../api/secret-text.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { briefLine } from '../base/plain-line.ts';

@@ -1,7 +1,7 @@
 import type { Image } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { backupLabel } from '../api/backup.ts';
+import { backupLabel } from '../api/cluster/backup.ts';
 import { defaultNamespace, systemNamespace } from '../api/names.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
 import type { BackupItem, Subject } from './backup-index.ts';

@@ -1,9 +1,9 @@
 import type { Saying } from '../api/conditions.ts';
+import { sayBytes } from '../api/formats/quantity.ts';
+import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
+import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
-import { sayBytes } from '../api/quantity.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
-import { findDueMs, parseSchedule } from '../api/schedule.ts';
-import { formatTimestamp } from '../api/timestamp.ts';
 import { listMissing } from './backup-index.ts';
 import type { TakenBackup } from './take-backup.ts';
 

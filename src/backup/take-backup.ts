@@ -1,5 +1,5 @@
 import { buffer } from 'node:stream/consumers';
-import { backupLabel } from '../api/backup.ts';
+import { backupLabel } from '../api/cluster/backup.ts';
 import { images, instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import { describeError } from '../base/describe-error.ts';
 import { briefLine } from '../base/plain-line.ts';

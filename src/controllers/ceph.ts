@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { secrets } from '../api/builtin.ts';
-import { cephKeysSecret, cephName, encodeCephKey, usesManagedCeph } from '../api/ceph.ts';
 import type { CephCluster } from '../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../api/generated/ceph-disk.ts';
 import { cephClusters, cephDisks } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { systemNamespace } from '../api/names.ts';
 import { keyOf } from '../api/resource.ts';
+import { cephKeysSecret, cephName, encodeCephKey, usesManagedCeph } from '../api/storage/ceph.ts';
 import type { Clock } from '../base/clock.ts';
 import type { CephDeps } from '../reconcilers/ceph/ceph-view.ts';
 import { diskFinalizer, diskReady } from '../reconcilers/ceph/disk.ts';

@@ -1,6 +1,6 @@
 import { controllerComponent } from '../api/names.ts';
-import type { OvnSigner } from '../api/ovn.ts';
-import type { CompileExpression } from '../api/placement-program.ts';
+import type { OvnSigner } from '../api/network/ovn.ts';
+import type { CompileExpression } from '../api/placement/placement-program.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { orAborted } from '../base/or-aborted.ts';

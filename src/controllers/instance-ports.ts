@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../api/api-error.ts';
-import { expandInstance } from '../api/expand-instance.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { NetworkPort } from '../api/generated/network-port.ts';
 import { networkPorts as resource, networks as networkResource } from '../api/generated/resources.ts';
+import { expandInstance } from '../api/instance/expand-instance.ts';
 import { controllerComponent, defaultNamespace } from '../api/names.ts';
-import { admitsNamespace, spansMembers } from '../api/network.ts';
+import { admitsNamespace, spansMembers } from '../api/network/network.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
 import { hasLeftItsAddresses, listPortWishes } from '../reconcilers/network/port-wishes.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';

@@ -1,7 +1,7 @@
 import { isApiError } from '../api/api-error.ts';
 import type { InstanceSet } from '../api/generated/instance-set.ts';
 import { instances, instanceSets as resource } from '../api/generated/resources.ts';
-import { findOwningSet } from '../api/instance-set.ts';
+import { findOwningSet } from '../api/instance/instance-set.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
 import { replicas, type ReplicasDeps } from '../reconcilers/instanceset/replicas.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';

@@ -1,7 +1,7 @@
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
-import { findHostAccess } from '../api/host-access.ts';
-import { isHeirOf } from '../api/is-heir-of.ts';
+import { findHostAccess } from '../api/instance/host-access.ts';
+import { isHeirOf } from '../api/placement/is-heir-of.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
@@ -24,7 +24,7 @@ import { onRoom } from './views/on-room.ts';
 import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
 import { isBeside, onAvailability, onChange, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
-import { expandInstance } from '../api/expand-instance.ts';
+import { expandInstance } from '../api/instance/expand-instance.ts';
 
 type InstanceDeps = DeletionDeps & FinalizerDeps & MoveDeps & PlacementDeps & ResolvedDeps & TakeOverDeps;
 

@@ -1,7 +1,7 @@
 import type { NetworkZone } from '../api/generated/network-zone.ts';
 import { networkZones as resource } from '../api/generated/resources.ts';
+import { buildZoneContent } from '../api/network/zone-records.ts';
 import { keyOf } from '../api/resource.ts';
-import { buildZoneContent } from '../api/zone-records.ts';
 import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
 import { published, type PublishedDeps } from '../reconcilers/networkzone/published.ts';

@@ -2,7 +2,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource, snapshots } from '../api/generated/resources.ts';
 import { controllerComponent, defaultNamespace } from '../api/names.ts';
 import { keyBeside } from '../api/resource.ts';
-import { findSource } from '../api/snapshot-source.ts';
+import { findSource } from '../api/storage/snapshot-source.ts';
 import { planRename, renameSnapshot } from '../reconcilers/instance/rename.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';

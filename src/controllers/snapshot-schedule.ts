@@ -1,8 +1,8 @@
 import { isApiError } from '../api/api-error.ts';
+import { ScheduleError } from '../api/formats/schedule.ts';
 import { snapshots as resource } from '../api/generated/resources.ts';
-import { isUnheard } from '../api/is-unheard.ts';
+import { isUnheard } from '../api/healing/is-unheard.ts';
 import { keyOf } from '../api/resource.ts';
-import { ScheduleError } from '../api/schedule.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { buildScheduled, findDue, type Scheduled } from '../reconcilers/snapshot/due.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';

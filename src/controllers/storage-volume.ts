@@ -1,12 +1,12 @@
 import { crc32 } from 'node:zlib';
+import { isInGroups } from '../api/access/restriction.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { storageVolumes as resource } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { isWrittenOff } from '../api/healing/outage.ts';
 import { isCreatedOn } from '../api/is-created-on.ts';
-import { isOnOrBoundFor } from '../api/move.ts';
-import { isWrittenOff } from '../api/outage.ts';
+import { isOnOrBoundFor } from '../api/placement/move.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
-import { isInGroups } from '../api/restriction.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { unavailability } from '../reconcilers/member/availability.ts';
 import { following, type FollowingDeps } from '../reconcilers/storagevolume/following.ts';

@@ -1,6 +1,6 @@
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
-import { isUnheard } from '../api/is-unheard.ts';
+import { isUnheard } from '../api/healing/is-unheard.ts';
 import { controllerComponent } from '../api/names.ts';
 import type { Draft } from '../reconcilers/draft.ts';
 import { looksKnown, sayUnknown } from '../reconcilers/instance/unknown.ts';

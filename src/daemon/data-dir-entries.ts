@@ -1,6 +1,6 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
-import { acmeHooksFolder } from '../api/acme.ts';
+import { acmeHooksFolder } from '../api/cluster/acme.ts';
 import { hostFolders } from '../hostagent/host-places.ts';
 import { listMemberFiles, type DataDir } from '../membership/files/data-dir.ts';
 

@@ -1,4 +1,4 @@
-import { ownFeatureLevels, type FeatureLevels } from '../api/feature-level.ts';
+import { ownFeatureLevels, type FeatureLevels } from '../api/cluster/feature-level.ts';
 
 /**
  * What this release can do. The variable, such as "2" or "3 from 2", makes it pass for another one, so that an

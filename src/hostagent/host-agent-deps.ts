@@ -1,10 +1,10 @@
-import type { FeatureLevels } from '../api/feature-level.ts';
+import type { FeatureLevels } from '../api/cluster/feature-level.ts';
 import type { AgentTools } from './agent-tools.ts';
 import type { Host } from './host.ts';
 import type { FetchContent } from './image/peer-source.ts';
 import type { Uploads } from './image/uploads.ts';
 import type { AgentInformers, InformerFactory } from './informers.ts';
-import type { AskLinked } from './instance/heirs.ts';
+import type { AskLinked } from './instance/start/heirs.ts';
 import type { DatabaseDisk } from './member/database-disk.ts';
 import type { OpenLinkedSource, OpenRemoteSource } from './transfer/remote-source.ts';
 

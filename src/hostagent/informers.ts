@@ -20,16 +20,16 @@ import {
 } from '../api/generated/resources.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { isUnheard } from '../api/is-unheard.ts';
+import { isUnheard } from '../api/healing/is-unheard.ts';
 import { discardAnnotation } from '../api/names.ts';
-import { readReplicaState } from '../api/replica.ts';
+import { readReplicaState } from '../api/link/replica.ts';
 import { formatKey, keyOf, type Resource, keyBeside } from '../api/resource.ts';
 import type { InformerOptions } from '../runtime/create-informer.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import type { AgentTools } from './agent-tools.ts';
-import { concernsNetworks, listConcernedNetworks } from './instance/network-ports.ts';
+import { concernsNetworks, listConcernedNetworks } from './instance/spec/network-ports.ts';
 import { concernsInstancesOn, concernsPartOf } from './member-part-agent.ts';
 import { concernsHost } from './member/member-agent.ts';
 

@@ -1,4 +1,4 @@
-import { readPeerCertificate } from '../base/read-peer-certificate.ts';
+import { readPeerCertificate } from '../base/net/read-peer-certificate.ts';
 import { apiError } from '../api/api-error.ts';
 import { jsonAnswer, type Answer } from '../apiserver/http/answer.ts';
 import { connectionOf, type Exchange } from '../apiserver/http/exchange.ts';

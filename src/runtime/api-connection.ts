@@ -10,7 +10,7 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
-import { readPeerCertificate } from '../base/read-peer-certificate.ts';
+import { readPeerCertificate } from '../base/net/read-peer-certificate.ts';
 
 /** How to reach an API server, and who is calling. Everything is in memory; nothing is read again later. */
 export interface ApiEndpoint {

@@ -1,4 +1,4 @@
-import { linkProxyPath } from '../api/link.ts';
+import { linkProxyPath } from '../api/link/link.ts';
 import type { Clock } from '../base/clock.ts';
 import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
 import { createRequester } from './request.ts';

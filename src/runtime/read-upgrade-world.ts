@@ -1,5 +1,5 @@
+import type { UpgradeWorld } from '../api/cluster/upgrade.ts';
 import { cephClusters, members, storagePools } from '../api/generated/resources.ts';
-import type { UpgradeWorld } from '../api/upgrade.ts';
 import type { ClusterReader } from './cluster-api.ts';
 
 /** From the API and not from a cache: a host is switched off on the strength of it. */

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { apiError, isApiError } from '../api/api-error.ts';
 import { events, type Event } from '../api/builtin.ts';
+import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName } from '../api/resource.ts';
-import { formatTimestamp } from '../api/timestamp.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';

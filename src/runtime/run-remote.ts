@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { WebSocket } from 'ws';
 import { isStatus, refusalFrom, unreachable } from './to-api-error.ts';
 import { ApiError } from '../api/api-error.ts';
-import { channelProtocols, channels, readExit } from '../api/channels.ts';
+import { channelProtocols, channels, readExit } from '../api/formats/channels.ts';
 import { systemClock } from '../base/clock.ts';
 import { chooseAgent, requestHeaders, type ApiEndpoint } from './api-connection.ts';
 

@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { apiError, isApiError } from '../api/api-error.ts';
 import type { Image } from '../api/generated/image.ts';
 import { images } from '../api/generated/resources.ts';
-import { importerOf } from '../api/image-source.ts';
+import { importerOf } from '../api/image/image-source.ts';
 import { musterGroup } from '../api/meta.ts';
 import { keyOf } from '../api/resource.ts';
 import type {

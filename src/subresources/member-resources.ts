@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { apiError } from '../api/api-error.ts';
+import { describeWipe } from '../api/cluster/host-resources.ts';
 import type { Member } from '../api/generated/member.ts';
 import { members } from '../api/generated/resources.ts';
-import { describeWipe } from '../api/host-resources.ts';
 import { musterGroup } from '../api/meta.ts';
 import type {
   StreamedSubresource,

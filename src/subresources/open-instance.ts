@@ -1,6 +1,6 @@
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { isHeldStill } from '../api/move.ts';
+import { isHeldStill } from '../api/placement/move.ts';
 import { isHostError } from '../hostagent/exec/host-error.ts';
 import type { InstanceDriver } from '../hostagent/instance/driver.ts';
 import { instanceHostName } from '../hostagent/instance/names.ts';

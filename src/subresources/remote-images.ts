@@ -2,7 +2,7 @@ import type { ImageRemote } from '../api/generated/image-remote.ts';
 import { imageRemotes } from '../api/generated/resources.ts';
 import { musterGroup } from '../api/meta.ts';
 import { apiError } from '../api/api-error.ts';
-import type { RemoteImageEntry, RemoteImageList } from '../api/remote-images.ts';
+import type { RemoteImageEntry, RemoteImageList } from '../api/image/remote-images.ts';
 import type { StreamedSubresource } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';

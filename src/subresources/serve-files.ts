@@ -7,13 +7,13 @@ import { StringDecoder } from 'node:string_decoder';
 import { getSystemErrorMap } from 'node:util';
 import { apiError, type StatusReason } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { isHeldStill } from '../api/move.ts';
+import { isHeldStill } from '../api/placement/move.ts';
 import { breakOff } from '../apiserver/http/exchange.ts';
 import { isTrue } from '../apiserver/http/request-info.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Session } from '../hostagent/exec/session.ts';
+import { parseFileEntry, type FileEntry } from '../hostagent/instance/backend/file-work.ts';
 import type { FileWork, InstanceDriver } from '../hostagent/instance/driver.ts';
-import { parseFileEntry, type FileEntry } from '../hostagent/instance/file-work.ts';
 import { openInstance } from './open-instance.ts';
 import { readId } from './read-id.ts';
 

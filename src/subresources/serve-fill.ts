@@ -1,8 +1,8 @@
-import { adoptionHold, type FillNews, type FillOrder } from '../api/adoption.ts';
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances, storageVolumes } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { adoptionHold, type FillNews, type FillOrder } from '../api/instance/adoption.ts';
 import { musterGroup } from '../api/meta.ts';
 import { mastersGroup } from '../api/names.ts';
 import type {

@@ -1,6 +1,6 @@
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { channelProtocols } from '../api/channels.ts';
+import { channelProtocols } from '../api/formats/channels.ts';
 import { serveChannels } from '../apiserver/channels/serve-channels.ts';
 import { servePorts } from '../apiserver/channels/serve-ports.ts';
 import { serveStreams } from '../apiserver/channels/serve-streams.ts';

@@ -4,11 +4,11 @@ import type { Instance } from '../api/generated/instance.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { linkOfUser } from '../api/link.ts';
-import { readLiveLimits, type LiveLimits } from '../api/live-move.ts';
-import { findLiveReport, findLiveWish } from '../api/live-transfer.ts';
+import { linkOfUser } from '../api/link/link.ts';
+import { findLiveReport, findLiveWish } from '../api/link/live-transfer.ts';
 import { musterGroup } from '../api/meta.ts';
 import { membersGroup } from '../api/names.ts';
+import { readLiveLimits, type LiveLimits } from '../api/placement/live-move.ts';
 import type {
   StreamedSubresource,
   SubresourceRequest,

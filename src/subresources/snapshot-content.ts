@@ -3,7 +3,7 @@ import { apiError } from '../api/api-error.ts';
 import { snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import { musterGroup } from '../api/meta.ts';
-import { metadataBytesHeader } from '../api/snapshot-content.ts';
+import { metadataBytesHeader } from '../api/storage/snapshot-content.ts';
 import type { StreamedSubresource } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';

@@ -7,9 +7,9 @@ import { setTimeout } from 'node:timers/promises';
 import { instances, sessions } from '../../src/api/generated/resources.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import type { Visit } from '../support/browser/visit.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
-import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
 describe('the web page: signing in, and rights', function () {
   this.timeout(180_000);

@@ -5,10 +5,10 @@ import path from 'node:path';
 import { clusters, instances, networks, profiles } from '../../src/api/generated/resources.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import type { Visit } from '../support/browser/visit.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/workloads/instances.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 

@@ -9,7 +9,7 @@ import { fillAll, hostileText } from '../support/browser/hostile-objects.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import type { Visit } from '../support/browser/visit.ts';
 import { useTestCluster } from '../support/cluster.ts';
-import { applyImage, applyInstances, buildInstance } from '../support/instances.ts';
+import { applyImage, applyInstances, buildInstance } from '../support/workloads/instances.ts';
 
 const megabyte = 'W'.repeat(2 ** 20);
 const shownText = /<img src=x onerror=.*\\u001b\[2J\\u202egnp/;

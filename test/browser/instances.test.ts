@@ -13,7 +13,7 @@ import {
   buildList,
   waitForState,
   waitUntilReady,
-} from '../support/instances.ts';
+} from '../support/workloads/instances.ts';
 
 describe('the web page: instances', function () {
   this.timeout(180_000);

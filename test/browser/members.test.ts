@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 
-import { decodeJoinToken } from '../../src/api/join-token.ts';
+import { decodeJoinToken } from '../../src/api/formats/join-token.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/instances.ts';
+import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/workloads/instances.ts';
 
 const brokenConnection = /net::ERR_|status of 50[234]|WebSocket connection/;
 

@@ -8,11 +8,16 @@ import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
-import { changeAcme, waitForAcme } from '../support/acme-cluster.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { changeAcme, waitForAcme } from '../support/clusters/acme-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { createServerCertificate, fetchFingerprint, startPebble, type Pebble } from '../support/pebble.ts';
-import { runMuster } from '../support/run-muster.ts';
+import {
+  createServerCertificate,
+  fetchFingerprint,
+  startPebble,
+  type Pebble,
+} from '../support/servers/pebble.ts';
 
 const domain = 'api.muster.test';
 

@@ -7,9 +7,9 @@ import { startMember } from '../../scripts/lab/member-process.ts';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../scripts/lab/run-command.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
-import type { AuditEntry } from '../../src/api/audit.ts';
+import type { AuditEntry } from '../../src/api/access/audit.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
-import { waitForRoles } from '../support/member-roles.ts';
+import { waitForRoles } from '../support/observers/member-roles.ts';
 import { waitUntil } from '../support/wait-until.ts';
 
 describe('cluster: the audit log of three members', function () {

@@ -9,8 +9,8 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { clusterTimeoutMs, useTestCluster, writeContexts } from '../support/cluster.ts';
+import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
 import { eventually } from '../support/eventually.ts';
-import { waitUntilDatabaseIsClosed } from '../support/wait-for-database.ts';
 
 describe('cluster: backup and restore', function () {
   this.timeout(clusterTimeoutMs);

@@ -6,13 +6,13 @@ import { WebSocket } from 'ws';
 
 import { describeTestFolder } from '../../scripts/lab/checkout.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
-import { createTestClient, type TestClient } from '../support/api-client.ts';
+import { createTestClient, type TestClient } from '../support/apiserver/api-client.ts';
+import { createTenant, type Tenant } from '../support/apiserver/tenant.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { fillDisk, freeDisk, mountSmallDisk } from '../support/disks/small-disk.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
-import { fillDisk, freeDisk, mountSmallDisk } from '../support/small-disk.ts';
-import { createTenant, type Tenant } from '../support/tenant.ts';
+import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
 const pods = '/api/v1/namespaces/default/pods';
 const usage = '/apis/metrics.k8s.io/v1beta1';

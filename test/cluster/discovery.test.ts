@@ -12,7 +12,7 @@ import { tryCommand } from '../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { claimDirectory, type ClaimedDirectory } from '../support/claim-directory.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertNothingLeft } from '../support/host-state.ts';
+import { assertNothingLeft } from '../support/observers/host-state.ts';
 
 const muster = path.join(import.meta.dirname, '..', '..', 'build', 'bin', 'muster');
 

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 
 import { members } from '../../src/api/generated/resources.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
+import { readWhereabouts } from '../support/observers/whereabouts.ts';
 import {
   applyImage,
   buildInstance,
   buildList,
   readContainers,
   waitUntilReady,
-} from '../support/instances.ts';
-import { usePrompt } from '../support/prompt.ts';
-import { readWhereabouts } from '../support/whereabouts.ts';
+} from '../support/workloads/instances.ts';
 
 const modes = ['auto', 'force-stop', 'migrate', 'stop'] as const;
 const atHome = { auto: 'n1', 'force-stop': 'n1', migrate: 'n1', stop: 'n1' };

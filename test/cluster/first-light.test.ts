@@ -4,7 +4,8 @@ import { spawn } from 'node:child_process';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import { clusterTimeoutMs, kubectlPath, type TestCluster, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertHostsAre, type HostState, readHostState } from '../support/host-state.ts';
+import { assertHostsAre, type HostState, readHostState } from '../support/observers/host-state.ts';
+import { waitForRoles } from '../support/observers/member-roles.ts';
 import {
   applyImage,
   applyInstances,
@@ -13,8 +14,7 @@ import {
   listInstances,
   waitForState,
   waitUntilReady,
-} from '../support/instances.ts';
-import { waitForRoles } from '../support/member-roles.ts';
+} from '../support/workloads/instances.ts';
 
 const ten = Array.from({ length: 10 }, (_, index) => `ten-${index}`);
 

@@ -5,8 +5,10 @@ import path from 'node:path';
 import { findCondition } from '../../src/api/conditions.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { block } from '../proof/cluster/firewall.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
+import { readUptimeMs } from '../support/runs/watch-runs.ts';
 import {
   healingWaitMs,
   launchHealable,
@@ -15,10 +17,8 @@ import {
   turnHealingOn,
   untilHealing,
   untilHeld,
-} from '../support/healing.ts';
-import { buildInstance, waitUntilReady } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
-import { readUptimeMs } from '../support/runs/watch-runs.ts';
+} from '../support/workloads/healing.ts';
+import { buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
 describe('cluster: healing a member that is cut off', function () {
   this.timeout(clusterTimeoutMs);

@@ -7,10 +7,10 @@ import { runCommand } from '../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { images } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { startImageServer, type ImageServer } from '../support/image-server.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { startImageServer, type ImageServer } from '../support/servers/image-server.ts';
 
 const longAgo = '2020-01-01T00:00:00Z';
 const metadata = `architecture: amd64

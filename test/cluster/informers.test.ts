@@ -12,7 +12,7 @@ import {
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { clusterTimeoutMs, type TestCluster, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { findLeader, waitForRoles } from '../support/member-roles.ts';
+import { findLeader, waitForRoles } from '../support/observers/member-roles.ts';
 
 const namespace = 'default';
 const label = 'followed=yes';

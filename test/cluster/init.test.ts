@@ -10,7 +10,7 @@ import { identifyProcess } from '../../scripts/lab/processes.ts';
 import { tryCommand, type CommandResult } from '../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { claimDirectory, type ClaimedDirectory } from '../support/claim-directory.ts';
-import { assertNothingLeft } from '../support/host-state.ts';
+import { assertNothingLeft } from '../support/observers/host-state.ts';
 import { waitUntil } from '../support/wait-until.ts';
 
 const muster = path.join(import.meta.dirname, '..', '..', 'build', 'bin', 'muster');

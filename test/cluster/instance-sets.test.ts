@@ -3,8 +3,8 @@ import path from 'node:path';
 
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, listInstances } from '../support/instances.ts';
-import { watchFewestRunning } from '../support/watch-fewest.ts';
+import { watchFewestRunning } from '../support/observers/watch-fewest.ts';
+import { applyImage, listInstances } from '../support/workloads/instances.ts';
 
 describe('cluster: a set of instances', function () {
   this.timeout(clusterTimeoutMs);

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { Network } from '../../src/api/generated/network.ts';
 import { instances, networkPorts, networks } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage } from '../support/instances.ts';
+import { applyImage } from '../support/workloads/instances.ts';
 import {
   addNamespace,
   applyNetwork,
@@ -15,8 +16,7 @@ import {
   reaches,
   untilReaches,
   type Guest,
-} from '../support/networks.ts';
-import { runMuster } from '../support/run-muster.ts';
+} from '../support/workloads/networks.ts';
 
 const fabric: Network['spec'] = {
   type: 'bridge',

@@ -4,6 +4,7 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import { clusterTimeoutMs, type TestCluster, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
+import { findLeader, listMembers, waitForRoles } from '../support/observers/member-roles.ts';
 import {
   applyImage,
   applyInstances,
@@ -13,8 +14,7 @@ import {
   readContainers,
   waitForState,
   waitUntilReady,
-} from '../support/instances.ts';
-import { findLeader, listMembers, waitForRoles } from '../support/member-roles.ts';
+} from '../support/workloads/instances.ts';
 
 const names = ['old-1', 'old-2', 'old-3', 'old-4', 'old-5', 'old-6'];
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { storageVolumes } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs } from '../support/cluster.ts';
-import { applyImage } from '../support/instances.ts';
-import { useLinkedClusters } from '../support/linked-clusters.ts';
-import { launchDiarist, runInside } from '../support/moves.ts';
-import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support/replication.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { useLinkedClusters } from '../support/clusters/linked-clusters.ts';
+import { applyImage } from '../support/workloads/instances.ts';
+import { launchDiarist, runInside } from '../support/workloads/moves.ts';
+import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support/workloads/replication.ts';
 
 describe('cluster: an instance goes to a linked cluster', function () {
   this.timeout(clusterTimeoutMs);

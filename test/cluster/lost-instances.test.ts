@@ -11,9 +11,9 @@ import type { MemberStatusStray } from '../../src/api/generated/member.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { hostFolders } from '../../src/hostagent/host-places.ts';
 import { clusterTimeoutMs, useTestCluster, writeContexts } from '../support/cluster.ts';
+import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, readContainers, waitUntilReady } from '../support/instances.ts';
-import { waitUntilDatabaseIsClosed } from '../support/wait-for-database.ts';
+import { applyImage, buildInstance, readContainers, waitUntilReady } from '../support/workloads/instances.ts';
 
 const ofHost = ['import', ...hostFolders];
 

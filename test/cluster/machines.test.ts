@@ -10,11 +10,11 @@ import path from 'node:path';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { members } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertAnswers } from '../support/instances.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { assertAnswers } from '../support/workloads/instances.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 
 /** One real guest, booted once. What takes further boots is in test/long/machines.test.ts. */
 describe('cluster: a virtual machine', function () {

@@ -12,7 +12,7 @@ import {
   readContainers,
   waitForState,
   waitUntilReady,
-} from '../support/instances.ts';
+} from '../support/workloads/instances.ts';
 
 const folder = 'manifests';
 const web = buildInstance('web-1', { running: true });

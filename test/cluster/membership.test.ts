@@ -11,8 +11,8 @@ import type { Member } from '../../src/api/generated/member.ts';
 import { networks, storagePools } from '../../src/api/generated/resources.ts';
 import { clusterTimeoutMs, useTestCluster, waitForMembers, writeContexts } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
-import { findLeader, listMembers, waitForRoles } from '../support/member-roles.ts';
+import { findLeader, listMembers, waitForRoles } from '../support/observers/member-roles.ts';
+import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
 const six = { 'database-leader': 1, 'database-standby': 2, 'database-voter': 2, spare: 1 };
 const apiVersion = 'muster.dev/v1alpha1';

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { buildInstance, waitUntilReady } from '../support/instances.ts';
+import { buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 import {
   findTraces,
   launchDiarist,
@@ -11,8 +12,7 @@ import {
   runInside,
   waitUntilSettled,
   waitUntilVolumeSettled,
-} from '../support/moves.ts';
-import { runMuster } from '../support/run-muster.ts';
+} from '../support/workloads/moves.ts';
 
 describe('cluster: moving, copying, renaming and rebuilding', function () {
   this.timeout(clusterTimeoutMs);

@@ -11,7 +11,7 @@ import {
   buildInstance,
   waitForState,
   waitUntilReady,
-} from '../support/instances.ts';
+} from '../support/workloads/instances.ts';
 
 const used = ['image/busybox', 'profile/default', 'storagepool/local', 'network/musterbr0'];
 const manifests = path.join(import.meta.dirname, '..', '..', 'manifests', 'default');

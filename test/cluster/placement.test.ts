@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { totalmem } from 'node:os';
 
-import { allocatableMemoryBytes } from '../../src/api/allocatable.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { InstancePlacement, InstanceSpec } from '../../src/api/generated/instance.ts';
 import { clusterGroups, instances, placementGroups } from '../../src/api/generated/resources.ts';
+import { allocatableMemoryBytes } from '../../src/api/placement/allocatable.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { buildGroup } from '../support/controllers/placement-world.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, buildList } from '../support/instances.ts';
-import { buildGroup } from '../support/placement-world.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, buildInstance, buildList } from '../support/workloads/instances.ts';
 
 const waits = '-';
 

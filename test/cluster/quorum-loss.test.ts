@@ -10,8 +10,8 @@ import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { createDatabaseClient } from '../../src/consensus/engine/wire/connection.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
 import { eventually } from '../support/eventually.ts';
-import { waitUntilDatabaseIsClosed } from '../support/wait-for-database.ts';
 
 describe('cluster: the loss of the quorum', function () {
   this.timeout(clusterTimeoutMs);

@@ -8,7 +8,7 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { waitUntilDatabaseIsClosed } from '../support/wait-for-database.ts';
+import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
 
 describe('cluster: a member without its database', function () {
   this.timeout(clusterTimeoutMs);

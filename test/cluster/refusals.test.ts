@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { images, instances, networks } from '../../src/api/generated/resources.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertHostsAre, readHostState } from '../support/host-state.ts';
-import { applyImage, buildImage, buildInstance } from '../support/instances.ts';
+import { assertHostsAre, readHostState } from '../support/observers/host-state.ts';
+import { applyImage, buildImage, buildInstance } from '../support/workloads/instances.ts';
 
 describe('cluster: refusals', function () {
   this.timeout(clusterTimeoutMs);

@@ -13,7 +13,7 @@ import {
   buildList,
   listInstances,
   readContainers,
-} from '../support/instances.ts';
+} from '../support/workloads/instances.ts';
 
 describe('cluster: stop and resume', function () {
   this.timeout(clusterTimeoutMs);

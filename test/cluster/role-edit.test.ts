@@ -7,9 +7,9 @@ import { tryCommand } from '../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
 import { eventually } from '../support/eventually.ts';
-import { listMembers } from '../support/member-roles.ts';
-import { waitUntilDatabaseIsClosed } from '../support/wait-for-database.ts';
+import { listMembers } from '../support/observers/member-roles.ts';
 
 const lonelyMs = 8_000; // a dozen elections, and none may succeed
 

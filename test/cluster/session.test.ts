@@ -6,8 +6,8 @@ import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runCommand, tryCommand } from '../../scripts/lab/run-command.ts';
 import { imageRemotes } from '../../src/api/generated/resources.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
-import { startImageServer, type ImageServer } from '../support/image-server.ts';
-import { applyImage } from '../support/instances.ts';
+import { startImageServer, type ImageServer } from '../support/servers/image-server.ts';
+import { applyImage } from '../support/workloads/instances.ts';
 
 interface Typed {
   readonly line: string;

@@ -6,12 +6,12 @@ import { text } from 'node:stream/consumers';
 
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
+import { musterPath, openShellSocket } from '../support/apiserver/web-bench.ts';
+import { useKubectlInside } from '../support/clients/use-kubectl-inside.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
-import { useKubectlInside } from '../support/use-kubectl-inside.ts';
 import { waitUntil } from '../support/wait-until.ts';
-import { musterPath, openShellSocket } from '../support/web-bench.ts';
+import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
 describe('cluster: shells in an instance, through another member', function () {
   this.timeout(clusterTimeoutMs);

@@ -8,10 +8,10 @@ import { images, instances } from '../../src/api/generated/resources.ts';
 import { type KubernetesObject, musterApiVersion } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
+import { createTenant, type Tenant } from '../support/apiserver/tenant.ts';
+import { musterAs } from '../support/clients/muster-as.ts';
 import { clusterTimeoutMs, type TestCluster, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { musterAs } from '../support/muster-as.ts';
-import { createTenant, type Tenant } from '../support/tenant.ts';
 
 interface Owner extends Tenant {
   /** Its container. */

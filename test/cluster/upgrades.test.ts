@@ -5,8 +5,8 @@ import { stopMember } from '../../scripts/lab/member-process.ts';
 import { clusters } from '../../src/api/generated/resources.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, applyInstances, listInstances, readContainers } from '../support/instances.ts';
-import { listMembers } from '../support/member-roles.ts';
+import { applyImage, applyInstances, listInstances, readContainers } from '../support/workloads/instances.ts';
+import { listMembers } from '../support/observers/member-roles.ts';
 
 describe('cluster: upgrades', function () {
   this.timeout(clusterTimeoutMs);

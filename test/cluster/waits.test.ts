@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
-import { createTestClient, type TestClient } from '../support/api-client.ts';
+import { createTestClient, type TestClient } from '../support/apiserver/api-client.ts';
+import { isReady, readWaitMessage, readWaitStatus, type Watched } from '../support/apiserver/wait-status.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import {
   applyImage,
@@ -11,8 +12,7 @@ import {
   buildInstance,
   buildList,
   readContainers,
-} from '../support/instances.ts';
-import { isReady, readWaitMessage, readWaitStatus, type Watched } from '../support/wait-status.ts';
+} from '../support/workloads/instances.ts';
 
 type Seen = Watched & { readonly spec: Readonly<Record<string, unknown>> };
 

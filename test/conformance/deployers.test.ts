@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
-import { createTestClient, type TestBody, type TestClient } from '../support/api-client.ts';
-import { startTestApiServer, type TestApiServer } from '../support/api-server.ts';
+import { createTestClient, type TestBody, type TestClient } from '../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../support/apiserver/api-server.ts';
 
 const rbac = 'rbac.authorization.k8s.io';
 const instances = '/apis/muster.dev/v1alpha1/namespaces/default/instances';

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type TestApiServer, startTestApiServer } from '../support/api-server.ts';
-import { createClient, createKubectl, succeed, writeKubeconfig } from '../support/run-kubectl.ts';
-import { useEveryCommand } from '../support/use-every-command.ts';
+import { type TestApiServer, startTestApiServer } from '../support/apiserver/api-server.ts';
+import { createClient, createKubectl, succeed, writeKubeconfig } from '../support/clients/run-kubectl.ts';
+import { useEveryCommand } from '../support/clients/use-every-command.ts';
 
 const run = promisify(execFile);
 const versions = ['kubectl-1.27', 'kubectl-1.30', 'kubectl-1.32', 'kubectl'];

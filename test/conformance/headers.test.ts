@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type ClientHttp2Session, connect } from 'node:http2';
-import { type TestClient, createTestClient } from '../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../support/api-server.ts';
+import { type TestClient, createTestClient } from '../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../support/apiserver/api-server.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const zipped = { accept: 'application/yaml', 'accept-encoding': 'gzip' };

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { createTestClient, type TestClient } from '../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../support/api-server.ts';
+import { createTestClient, type TestClient } from '../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../support/apiserver/api-server.ts';
 import { configMaps, hostileRequests } from './hostile-requests.ts';
 
 const megabyte = 1024 * 1024;

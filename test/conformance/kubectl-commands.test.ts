@@ -3,8 +3,8 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type TestApiServer, startTestApiServer } from '../support/api-server.ts';
-import { createKubectl, type Kubectl } from '../support/run-kubectl.ts';
+import { type TestApiServer, startTestApiServer } from '../support/apiserver/api-server.ts';
+import { createKubectl, type Kubectl } from '../support/clients/run-kubectl.ts';
 
 const widgets = `
 apiVersion: apiextensions.k8s.io/v1

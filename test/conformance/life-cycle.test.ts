@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { type TestClient, createTestClient } from '../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../support/api-server.ts';
+import { type TestClient, createTestClient } from '../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../support/apiserver/api-server.ts';
 
 const profiles = '/apis/muster.dev/v1alpha1/namespaces/default/profiles';
 const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';

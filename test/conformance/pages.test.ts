@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { type TestBody, type TestClient, createTestClient } from '../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../support/api-server.ts';
+import { type TestBody, type TestClient, createTestClient } from '../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../support/apiserver/api-server.ts';
 
 const names = fc.stringMatching(/^[a-z][a-z0-9]{0,5}$/);
 /** What goes on between two pages. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { type TestClient, type TestResponse, createTestClient } from '../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../support/api-server.ts';
+import { type TestClient, type TestResponse, createTestClient } from '../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../support/apiserver/api-server.ts';
 import { configMaps, type WireRow, widgets } from './wire/row.ts';
 import { wireTable } from './wire-table.ts';
 

@@ -1,5 +1,5 @@
+import { describeJoinedBridge } from '../support/contracts/joined-bridge-contract.ts';
 import { useGuestHost } from '../support/guest/guest-host.ts';
-import { describeJoinedBridge } from '../support/joined-bridge-contract.ts';
 
 const guest = useGuestHost();
 

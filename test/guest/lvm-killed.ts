@@ -1,7 +1,7 @@
+import { describeKilledGrowth } from '../support/contracts/killed-growth-contract.ts';
+import { describeKilledSteps } from '../support/contracts/killed-steps-contract.ts';
 import { useGuestHost } from '../support/guest/guest-host.ts';
 import { describeKilledWorlds } from '../support/guest/killed-world.ts';
-import { describeKilledGrowth } from '../support/killed-growth-contract.ts';
-import { describeKilledSteps } from '../support/killed-steps-contract.ts';
 
 const guest = useGuestHost();
 // Each of some thousand commands would search all disks, and set up and lock many megabytes.

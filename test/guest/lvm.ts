@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-error.ts';
 import type { PoolSettings, StorageStep } from '../../src/hostagent/storage/driver.ts';
-import { describeBlockDriver } from '../support/block-driver-contract.ts';
+import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
+import { describeMachineDisk } from '../support/contracts/machine-disk-contract.ts';
+import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
+import { describeTransfer, runInVolume } from '../support/contracts/transfer-contract.ts';
 import { blankDisks, useGuestHost } from '../support/guest/guest-host.ts';
-import { describeMachineDisk } from '../support/machine-disk-contract.ts';
-import { describeStorageDriver } from '../support/storage-driver-contract.ts';
-import { describeTransfer, runInVolume } from '../support/transfer-contract.ts';
 
 const signal = new AbortController().signal;
 const mib = 1024 ** 2;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NetworkPort } from '../../src/api/generated/network-port.ts';
-import { formatRemote, ovnDatabases, type OvnCredentials } from '../../src/api/ovn.ts';
+import { formatRemote, ovnDatabases, type OvnCredentials } from '../../src/api/network/ovn.ts';
 import { systemClock as clock } from '../../src/base/clock.ts';
 import { writeRows } from '../../src/controllers/ovn/northbound.ts';
 import { connectToLeader } from '../../src/controllers/ovn/ovsdb-connection.ts';

@@ -1,8 +1,8 @@
+import { describeKilledGrowth } from '../support/contracts/killed-growth-contract.ts';
+import { describeKilledSteps } from '../support/contracts/killed-steps-contract.ts';
 import { useGuestHost } from '../support/guest/guest-host.ts';
 import { describeKilledWorlds } from '../support/guest/killed-world.ts';
 import { installZfs } from '../support/guest/zfs-host.ts';
-import { describeKilledGrowth } from '../support/killed-growth-contract.ts';
-import { describeKilledSteps } from '../support/killed-steps-contract.ts';
 
 const guest = useGuestHost();
 before(() => installZfs(guest));

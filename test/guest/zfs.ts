@@ -5,15 +5,21 @@ import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-e
 import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/storage/driver.ts';
 import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check.ts';
 import { aboutSnapshot, readOffer, type VolumeSource } from '../../src/hostagent/transfer/volume-transfer.ts';
-import { describeBlockDriver } from '../support/block-driver-contract.ts';
+import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
+import { describeMachineDisk } from '../support/contracts/machine-disk-contract.ts';
+import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
+import {
+  describeTransfer,
+  received,
+  runInVolume,
+  sent,
+  transferOnce,
+} from '../support/contracts/transfer-contract.ts';
 import { describeDelegation } from '../support/guest/describe-delegation.ts';
 import { describeZfsImports } from '../support/guest/describe-zfs-imports.ts';
 import { blankDisks, uidOf, useGuestHost, wornDisk } from '../support/guest/guest-host.ts';
 import { installZfs, zfsOf } from '../support/guest/zfs-host.ts';
 import { eventually } from '../support/host/test-host.ts';
-import { describeMachineDisk } from '../support/machine-disk-contract.ts';
-import { describeStorageDriver } from '../support/storage-driver-contract.ts';
-import { describeTransfer, received, runInVolume, sent, transferOnce } from '../support/transfer-contract.ts';
 
 const signal = new AbortController().signal;
 const mib = 1024 ** 2;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import { ownFeatureLevels } from '../../src/api/feature-level.ts';
-import { decodeJoinToken } from '../../src/api/join-token.ts';
+import { ownFeatureLevels } from '../../src/api/cluster/feature-level.ts';
+import { decodeJoinToken } from '../../src/api/formats/join-token.ts';
 import { publicKeyPemOf } from '../../src/membership/pki/keys.ts';
 import type { Attack } from './attack.ts';
 import { damage, damageBytes, type Damage } from './damage.ts';

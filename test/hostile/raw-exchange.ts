@@ -1,5 +1,5 @@
 import { connect, type ConnectionOptions } from 'node:tls';
-import type { ClientTls } from '../support/api-client.ts';
+import type { ClientTls } from '../support/apiserver/api-client.ts';
 import type { Answer } from './judge.ts';
 
 const patienceMs = 10_000;

@@ -4,13 +4,13 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { configMaps } from '../../src/api/builtin.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
-import { changeAcme, waitForAcme } from '../support/acme-cluster.ts';
+import { openShell } from '../support/clients/open-shell.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { changeAcme, waitForAcme } from '../support/clusters/acme-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, applyInstances } from '../support/instances.ts';
-import { findLeader, waitForRoles } from '../support/member-roles.ts';
-import { openShell } from '../support/open-shell.ts';
-import { startPebble, type Pebble } from '../support/pebble.ts';
+import { findLeader, waitForRoles } from '../support/observers/member-roles.ts';
+import { startPebble, type Pebble } from '../support/servers/pebble.ts';
+import { applyImage, applyInstances } from '../support/workloads/instances.ts';
 
 const { signal } = new AbortController();
 const domain = 'api.muster.test';

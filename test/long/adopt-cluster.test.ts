@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ensureMemberNetwork } from '../../scripts/lab/host-network.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { readCard, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
 import { furnish } from '../support/old-hosts/furnish.ts';
 import { startLxdCluster, type LxdCluster } from '../support/old-hosts/lxd-cluster.ts';
 import type { OldDaemon } from '../support/old-hosts/old-daemon.ts';
-import { usePrompt } from '../support/prompt.ts';
 
 const numbers = [1, 2, 3];
 

@@ -6,12 +6,12 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { useAdopt } from '../support/old-hosts/adopt-prompt.ts';
 import { furnish } from '../support/old-hosts/furnish.ts';
 import { startOldDaemon, type OldDaemon } from '../support/old-hosts/old-daemon.ts';
-import { usePrompt } from '../support/prompt.ts';
 
 describe('long: adoptions that are not the plain case', function () {
   this.timeout(900_000);

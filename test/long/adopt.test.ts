@@ -4,11 +4,11 @@ import { statfs, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { images, instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { readCard, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
 import { furnish, mountBtrfs } from '../support/old-hosts/furnish.ts';
 import { startOldDaemon, type OldDaemon } from '../support/old-hosts/old-daemon.ts';
-import { usePrompt } from '../support/prompt.ts';
 
 const makeFiles = `mkdir -p /srv/odd; cd /srv/odd; echo one > file; chown 33:44 file; chmod 4750 file; ln file twin; ln -s /etc/shadow link
   mkfifo pipe; dd if=/dev/zero of=holes bs=1 count=1 seek=9999999 2>&-`;

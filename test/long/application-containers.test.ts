@@ -4,17 +4,23 @@ import { join } from 'node:path';
 
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { images, instances } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { addressOf, buildImage, buildInstance, buildList, waitUntilReady } from '../support/instances.ts';
 import {
   busyboxLayer,
   login,
   startRegistry,
   type TestImage,
   type TestRegistry,
-} from '../support/registry.ts';
-import { runMuster } from '../support/run-muster.ts';
+} from '../support/servers/registry.ts';
+import {
+  addressOf,
+  buildImage,
+  buildInstance,
+  buildList,
+  waitUntilReady,
+} from '../support/workloads/instances.ts';
 
 const entryPoint = `#!/bin/sh
 trap 'echo "left by QUIT" | tee -a /data/ends; exit 0' QUIT

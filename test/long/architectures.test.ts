@@ -4,11 +4,11 @@ import path from 'node:path';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { instances } from '../../src/api/generated/resources.ts';
-import { provideArmTree } from '../support/arm-tree.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster, waitForMembers } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, buildList } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { provideArmTree } from '../support/images/arm-tree.ts';
+import { applyImage, buildInstance, buildList } from '../support/workloads/instances.ts';
 
 const waitMs = 600_000;
 const bundle = path.join(import.meta.dirname, '..', '..', 'build', 'app', 'musterd.js');

@@ -7,14 +7,14 @@ import { S3mini } from 's3mini';
 
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { backupSchedules, storagePools } from '../../src/api/generated/resources.ts';
-import { testUsers } from '../support/ceph-users.ts';
-import { startCeph, type TestCeph } from '../support/ceph.ts';
+import { testUsers } from '../support/ceph/ceph-users.ts';
+import { startCeph, type TestCeph } from '../support/ceph/ceph.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { restoreOnNewHosts, tryMuster } from '../support/clusters/restore-cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { findFreePort } from '../support/find-free-port.ts';
-import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
-import { restoreOnNewHosts, tryMuster } from '../support/restore-cluster.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
 const access = { accessKeyId: 'backups', secretAccessKey: 'not-much-of-a-secret' };
 const variables = { AWS_ACCESS_KEY_ID: access.accessKeyId, AWS_SECRET_ACCESS_KEY: access.secretAccessKey };

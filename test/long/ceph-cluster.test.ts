@@ -4,8 +4,8 @@ import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { findProcessesIn, identifyProcess, sendSignal } from '../../scripts/lab/processes.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { instances, members, storagePools, storageVolumes } from '../../src/api/generated/resources.ts';
-import { testUsers } from '../support/ceph-users.ts';
-import { startCeph, type TestCeph } from '../support/ceph.ts';
+import { testUsers } from '../support/ceph/ceph-users.ts';
+import { startCeph, type TestCeph } from '../support/ceph/ceph.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import {
@@ -15,10 +15,10 @@ import {
   turnHealingOn,
   untilHealing,
   untilHeld,
-} from '../support/healing.ts';
-import { buildInstance } from '../support/instances.ts';
-import { findTraces, runInside } from '../support/moves.ts';
-import { runMuster } from '../support/run-muster.ts';
+} from '../support/workloads/healing.ts';
+import { buildInstance } from '../support/workloads/instances.ts';
+import { findTraces, runInside } from '../support/workloads/moves.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { readUptimeMs } from '../support/runs/watch-runs.ts';
 
 // The cluster of the tests itself fails if an instance ever ran on two members at the same time.

@@ -1,7 +1,7 @@
-import { describeBlockDriver } from '../support/block-driver-contract.ts';
-import { useCephHosts } from '../support/ceph-hosts.ts';
-import { describeStorageDriver } from '../support/storage-driver-contract.ts';
-import { describeTransfer } from '../support/transfer-contract.ts';
+import { useCephHosts } from '../support/ceph/ceph-hosts.ts';
+import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
+import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
+import { describeTransfer } from '../support/contracts/transfer-contract.ts';
 
 describe('long: the driver ceph', () => {
   const { describePool } = useCephHosts('ceph');

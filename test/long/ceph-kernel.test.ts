@@ -5,8 +5,8 @@ import { claimCheckoutNumber } from '../../scripts/lab/checkout.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { runInGuest } from '../../scripts/lab/run-in-guest.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
-import { describeCapsInOsdPool } from '../support/ceph-users.ts';
-import { startCeph } from '../support/ceph.ts';
+import { describeCapsInOsdPool } from '../support/ceph/ceph-users.ts';
+import { startCeph } from '../support/ceph/ceph.ts';
 
 const limitMs = 20 * 60_000;
 

@@ -1,5 +1,5 @@
-import { useCephHosts } from '../support/ceph-hosts.ts';
-import { describeKilledSteps } from '../support/killed-steps-contract.ts';
+import { useCephHosts } from '../support/ceph/ceph-hosts.ts';
+import { describeKilledSteps } from '../support/contracts/killed-steps-contract.ts';
 
 // The names of all images and their snapshots, and those in the trash that no clone needs. Each resizing adds one that is needed.
 const stockScript = `

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { instances } from '../../src/api/generated/resources.ts';
-import { endClients, useCephCluster } from '../support/ceph-cluster.ts';
+import { endClients, useCephCluster } from '../support/ceph/ceph-cluster.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance } from '../support/instances.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, buildInstance } from '../support/workloads/instances.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 
 describe('long: a virtual machine on Ceph', function () {
   this.timeout(2 * bootMs);

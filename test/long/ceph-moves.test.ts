@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { instances, storagePools } from '../../src/api/generated/resources.ts';
-import { useCephCluster } from '../support/ceph-cluster.ts';
+import { useCephCluster } from '../support/ceph/ceph-cluster.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage } from '../support/instances.ts';
-import { findTraces } from '../support/moves.ts';
-import { usePrompt } from '../support/prompt.ts';
+import { applyImage } from '../support/workloads/instances.ts';
+import { findTraces } from '../support/workloads/moves.ts';
 
 describe('long: moves into Ceph and out of it', function () {
   this.timeout(300_000);

@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process';
 import { readdir, readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nameDraft } from '../../src/hostagent/storage/mounted/disk-names.ts';
-import { useCephHosts } from '../support/ceph-hosts.ts';
-import { describeCapsInOsdPool } from '../support/ceph-users.ts';
-import { CutCommands } from '../support/cut-commands.ts';
+import { useCephHosts } from '../support/ceph/ceph-hosts.ts';
+import { describeCapsInOsdPool } from '../support/ceph/ceph-users.ts';
+import { CutCommands } from '../support/contracts/cut-commands.ts';
 import { eventually } from '../support/eventually.ts';
 
 const { signal } = new AbortController();

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findProcessesOf, sendSignal, waitUntilGone } from '../../scripts/lab/processes.ts';
-import { useCephHosts } from '../support/ceph-hosts.ts';
-import { describeCapsInFolder } from '../support/ceph-users.ts';
-import { testFileSystem } from '../support/ceph.ts';
-import { describeStorageDriver } from '../support/storage-driver-contract.ts';
+import { useCephHosts } from '../support/ceph/ceph-hosts.ts';
+import { describeCapsInFolder } from '../support/ceph/ceph-users.ts';
+import { testFileSystem } from '../support/ceph/ceph.ts';
+import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 
 const { signal } = new AbortController();
 const name = 'volume_default_data_1';

@@ -1,7 +1,7 @@
 import type { StorageDriver } from '../../src/hostagent/storage/driver.ts';
 import { aboutSnapshot } from '../../src/hostagent/transfer/volume-transfer.ts';
-import { useCephHosts } from '../support/ceph-hosts.ts';
-import { describeKilledSteps } from '../support/killed-steps-contract.ts';
+import { useCephHosts } from '../support/ceph/ceph-hosts.ts';
+import { describeKilledSteps } from '../support/contracts/killed-steps-contract.ts';
 
 // All files with where their links lead, and the snapshots that Ceph has.
 const stockScript = `

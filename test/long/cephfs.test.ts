@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { storageVolumes } from '../../src/api/generated/resources.ts';
-import { endClients, useCephCluster } from '../support/ceph-cluster.ts';
+import { endClients, useCephCluster } from '../support/ceph/ceph-cluster.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/instances.ts';
-import { driveMachine } from '../support/machines.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/workloads/instances.ts';
+import { driveMachine } from '../support/workloads/machines.ts';
 
 // Says whether it got a lock of either kind; with an argument it keeps them.
 const locker = `

@@ -10,7 +10,7 @@ import {
   getInstance,
 } from '../support/host/host-objects.ts';
 import { createTestHost, eventually, type TestAgent, type TestHost } from '../support/host/test-host.ts';
-import { provideDebianImage } from '../support/debian-image.ts';
+import { provideDebianImage } from '../support/images/debian-image.ts';
 
 describe('long: Debian’s cloud-init in an instance', function () {
   this.timeout(30 * 60_000);

@@ -8,13 +8,13 @@ import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { instances } from '../../src/api/generated/resources.ts';
-import { provideCloudImage } from '../support/cloud-image.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster, type TestCluster } from '../support/cluster.ts';
-import { provideDebianMachine } from '../support/debian-image.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertAnswers, buildInstance } from '../support/instances.ts';
-import { bootMs, driveMachine } from '../support/machines.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { provideCloudImage } from '../support/images/cloud-image.ts';
+import { provideDebianMachine } from '../support/images/debian-image.ts';
+import { assertAnswers, buildInstance } from '../support/workloads/instances.ts';
+import { bootMs, driveMachine } from '../support/workloads/machines.ts';
 
 const userData = '#cloud-config\nruncmd: ["hostname >/root/user"]\n';
 const vendorData = '#cloud-config\nwrite_files: [{ path: /root/vendor, content: done }]\n';

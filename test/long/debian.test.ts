@@ -11,11 +11,11 @@ import { describeNetwork } from '../../scripts/lab/spec.ts';
 import type { InstanceSpec } from '../../src/api/generated/instance.ts';
 import { images } from '../../src/api/generated/resources.ts';
 import { musterApiVersion } from '../../src/api/meta.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { kubectlPath, useTestCluster } from '../support/cluster.ts';
-import { provideDebianImage } from '../support/debian-image.ts';
 import { eventually } from '../support/eventually.ts';
-import { buildImage } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { provideDebianImage } from '../support/images/debian-image.ts';
+import { buildImage } from '../support/workloads/instances.ts';
 
 const waitMs = 300_000;
 const memoryLimit =

@@ -7,11 +7,11 @@ import { load } from 'js-yaml';
 import { tryCommand, type CommandResult } from '../../scripts/lab/run-command.ts';
 import { instances } from '../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
-import { createTestClient, type TestBody, type TestClient } from '../support/api-client.ts';
+import { createTestClient, type TestBody, type TestClient } from '../support/apiserver/api-client.ts';
+import { readWaitMessage, readWaitStatus, type Watched } from '../support/apiserver/wait-status.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance } from '../support/instances.ts';
-import { readWaitMessage, readWaitStatus, type Watched } from '../support/wait-status.ts';
+import { applyImage, buildInstance } from '../support/workloads/instances.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 const fixtures = path.join(root, 'test/fixtures/deployers');

@@ -7,17 +7,17 @@ import { runCommand } from '../../scripts/lab/run-command.ts';
 import { describeHub } from '../../scripts/lab/spec.ts';
 import { namespaces } from '../../src/api/builtin.ts';
 import { findCondition } from '../../src/api/conditions.ts';
-import { failoverCondition } from '../../src/api/failover.ts';
 import { clusterLinks, fenceDevices, instances } from '../../src/api/generated/resources.ts';
-import { readReplicaState } from '../../src/api/replica.ts';
+import { failoverCondition } from '../../src/api/link/failover.ts';
+import { readReplicaState } from '../../src/api/link/replica.ts';
 import { readBootId } from '../../src/hostagent/exec/process-identity.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import type { TestCluster } from '../support/cluster.ts';
+import { useLinkedClusters } from '../support/clusters/linked-clusters.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, applyInstances } from '../support/instances.ts';
-import { useLinkedClusters } from '../support/linked-clusters.ts';
-import { runInside } from '../support/moves.ts';
-import { assertNeverTwice, letIn, untilStates } from '../support/replication.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, applyInstances } from '../support/workloads/instances.ts';
+import { runInside } from '../support/workloads/moves.ts';
+import { assertNeverTwice, letIn, untilStates } from '../support/workloads/replication.ts';
 
 describe('long: a standby takes over when it has switched the leader off', function () {
   this.timeout(400_000);

@@ -10,9 +10,9 @@ import { images, instances, networks, storagePools } from '../../src/api/generat
 import type { Resource } from '../../src/api/resource.ts';
 import type { Reconcilable } from '../../src/hostagent/agent-tools.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { fillDisk, freeDisk, mountSmallDisk } from '../support/disks/small-disk.ts';
 import { eventually } from '../support/eventually.ts';
-import { addressOf, applyImage, buildImage, buildInstance } from '../support/instances.ts';
-import { fillDisk, freeDisk, mountSmallDisk } from '../support/small-disk.ts';
+import { addressOf, applyImage, buildImage, buildInstance } from '../support/workloads/instances.ts';
 
 // What fails is tried again at least once a minute.
 const waitMs = 90_000;

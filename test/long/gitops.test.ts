@@ -3,18 +3,18 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { configMaps, events, secrets } from '../../src/api/builtin.ts';
+import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
 import { clusters, gitRepositories, instances, profiles } from '../../src/api/generated/resources.ts';
-import { gitRepositoryLabel } from '../../src/api/git.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
-import { createTestClient } from '../support/api-client.ts';
+import { createTestClient } from '../support/apiserver/api-client.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { buildConfigMap, makeTenant } from '../support/git-objects.ts';
-import { startGitServer, type GitServer, type TestRepository } from '../support/git-server.ts';
-import { applyImage, buildInstance, readContainers, waitUntilReady } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { startGitServer, type GitServer, type TestRepository } from '../support/servers/git-server.ts';
+import { buildConfigMap, makeTenant } from '../support/workloads/git-objects.ts';
+import { applyImage, buildInstance, readContainers, waitUntilReady } from '../support/workloads/instances.ts';
 
 const { signal } = new AbortController();
 const running = ['web-0', 'web-1', 'web-2'];

@@ -8,7 +8,8 @@ import { stopMember } from '../../scripts/lab/member-process.ts';
 import { sendSignal } from '../../scripts/lab/processes.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { clusters, fenceDevices, instances } from '../../src/api/generated/resources.ts';
-import { runLeaseMs } from '../../src/api/run-lease.ts';
+import { runLeaseMs } from '../../src/api/healing/run-lease.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import {
@@ -19,9 +20,8 @@ import {
   turnHealingOn,
   untilHealing,
   untilHeld,
-} from '../support/healing.ts';
-import { buildInstance } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
+} from '../support/workloads/healing.ts';
+import { buildInstance } from '../support/workloads/instances.ts';
 
 describe('long: healing', function () {
   this.timeout(3 * healingWaitMs);

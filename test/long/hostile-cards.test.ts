@@ -4,7 +4,7 @@ import { instances, networkPorts } from '../../src/api/generated/resources.ts';
 import { musterApiVersion } from '../../src/api/meta.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage } from '../support/instances.ts';
+import { applyImage } from '../support/workloads/instances.ts';
 import {
   addNamespace,
   applyNetwork,
@@ -13,7 +13,7 @@ import {
   reaches,
   untilReaches,
   type Guest,
-} from '../support/networks.ts';
+} from '../support/workloads/networks.ts';
 
 const namespace = 'red';
 const fabric: Network['spec'] = {

@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { formatTarHeader, tarEnd } from '../../src/base/tar.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 
 const encode = (bytes: Buffer | string): string => Buffer.from(bytes).toString('base64');
 

@@ -14,8 +14,8 @@ import type { BareHost } from '../support/bare-hosts/bare-host.ts';
 import { BareHosts } from '../support/bare-hosts/bare-hosts.ts';
 import { runSection } from '../support/docs/run-section.ts';
 import { eventually } from '../support/eventually.ts';
-import { maasKey, startMaas, type MaasMachine, type TestMaas } from '../support/maas-server.ts';
-import { serveFolder, type ServedFolder } from '../support/serve-folder.ts';
+import { maasKey, startMaas, type MaasMachine, type TestMaas } from '../support/servers/maas-server.ts';
+import { serveFolder, type ServedFolder } from '../support/servers/serve-folder.ts';
 
 const target = { suite: 'trixie', architecture: 'amd64' } as const;
 // The disks and the network of a test host are the machine's business.

@@ -9,12 +9,12 @@ import { memberPrograms } from '../../scripts/package/relations.ts';
 import { instances, storageVolumes } from '../../src/api/generated/resources.ts';
 import { withCluster } from '../../src/cli/cluster-connection.ts';
 import { readBootLog } from '../../src/cli/hosts/vm/read-boot-log.ts';
-import { provideCloudImage } from '../support/cloud-image.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { runSection } from '../support/docs/run-section.ts';
-import { applyImage } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
-import { serveFolder } from '../support/serve-folder.ts';
+import { provideCloudImage } from '../support/images/cloud-image.ts';
+import { serveFolder } from '../support/servers/serve-folder.ts';
+import { applyImage } from '../support/workloads/instances.ts';
 
 describe('long: hosts that are virtual machines', function () {
   this.timeout(90 * 60_000);

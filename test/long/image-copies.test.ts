@@ -3,10 +3,10 @@ import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 
 import { images } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage } from '../support/instances.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage } from '../support/workloads/instances.ts';
 
 describe('long: copies of an image', function () {
   this.timeout(600_000);

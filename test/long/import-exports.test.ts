@@ -7,12 +7,12 @@ import { text } from 'node:stream/consumers';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { describeOddFiles, writeOddFiles } from '../support/disks/odd-files.ts';
 import { eventually } from '../support/eventually.ts';
-import { useImports } from '../support/imports.ts';
-import { prepareMoves } from '../support/moves.ts';
-import { describeOddFiles, writeOddFiles } from '../support/odd-files.ts';
 import { furnish, mountBtrfs } from '../support/old-hosts/furnish.ts';
 import { startOldDaemon, type OldDaemon } from '../support/old-hosts/old-daemon.ts';
+import { useImports } from '../support/workloads/imports.ts';
+import { prepareMoves } from '../support/workloads/moves.ts';
 
 const compressions = ['none', 'gzip', 'bzip2', 'xz', 'lzma', 'zstd', 'squashfs'];
 

@@ -6,10 +6,10 @@ import { buildBusyboxMachine } from '../../scripts/build-machine-image.ts';
 import { instances, storageVolumes } from '../../src/api/generated/resources.ts';
 import { formatYaml } from '../../src/cli/yaml.ts';
 import { useTestCluster } from '../support/cluster.ts';
-import { useImports } from '../support/imports.ts';
-import { driveMachine } from '../support/machines.ts';
-import { prepareMoves } from '../support/moves.ts';
-import { describeOddFiles, writeOddFiles } from '../support/odd-files.ts';
+import { describeOddFiles, writeOddFiles } from '../support/disks/odd-files.ts';
+import { useImports } from '../support/workloads/imports.ts';
+import { driveMachine } from '../support/workloads/machines.ts';
+import { prepareMoves } from '../support/workloads/moves.ts';
 
 const pctConfig = `arch: amd64
 cores: 1

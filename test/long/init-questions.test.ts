@@ -13,10 +13,10 @@ import { identifyProcess } from '../../scripts/lab/processes.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { claimDirectory, type ClaimedDirectory } from '../support/claim-directory.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { kubectlPath } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertNothingLeft } from '../support/host-state.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { assertNothingLeft } from '../support/observers/host-state.ts';
 
 const key = 'consumer:token:unseen';
 

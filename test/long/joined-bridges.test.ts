@@ -4,10 +4,10 @@ import { isTrue } from '../../src/api/conditions.ts';
 import { networks } from '../../src/api/generated/resources.ts';
 import { buildNetwork } from '../support/build-objects.ts';
 import { useTestCluster } from '../support/cluster.ts';
-import { assertConnectionSurvivesMove } from '../support/connection-over-move.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildList } from '../support/instances.ts';
-import { applyNetwork, describeHosts } from '../support/networks.ts';
+import { assertConnectionSurvivesMove } from '../support/workloads/connection-over-move.ts';
+import { applyImage, buildList } from '../support/workloads/instances.ts';
+import { applyNetwork, describeHosts } from '../support/workloads/networks.ts';
 
 const [rounds, each] = [10, 10];
 

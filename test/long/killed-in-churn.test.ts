@@ -13,9 +13,9 @@ import type { Snapshot } from '../../src/api/generated/snapshot.ts';
 import { createRandom } from '../proof/random.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertHostsAre, readHostState, type HostState } from '../support/host-state.ts';
 import { readCgroupFile } from '../support/host/cgroup-file.ts';
-import { applyImage, assertAnswers } from '../support/instances.ts';
+import { assertHostsAre, readHostState, type HostState } from '../support/observers/host-state.ts';
+import { applyImage, assertAnswers } from '../support/workloads/instances.ts';
 import { addWish, changeWish, deleteWish, type Request, type Wish } from './churn/wishes.ts';
 
 const seed = Number(process.env['MUSTER_TEST_SEED'] ?? randomInt(2 ** 31));

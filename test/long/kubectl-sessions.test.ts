@@ -4,11 +4,11 @@ import { readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { usePrompt } from '../support/clients/prompt.ts';
+import { useKubectlInside } from '../support/clients/use-kubectl-inside.ts';
 import { kubectlPath, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, waitUntilReady } from '../support/instances.ts';
-import { usePrompt } from '../support/prompt.ts';
-import { useKubectlInside } from '../support/use-kubectl-inside.ts';
+import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
 describe('long: kubectl in an instance on another member', function () {
   this.timeout(600_000);

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { type TestApiServer, startTestApiServer } from '../support/api-server.ts';
-import { createKubectl } from '../support/run-kubectl.ts';
-import { useEveryCommand } from '../support/use-every-command.ts';
+import { type TestApiServer, startTestApiServer } from '../support/apiserver/api-server.ts';
+import { createKubectl } from '../support/clients/run-kubectl.ts';
+import { useEveryCommand } from '../support/clients/use-every-command.ts';
 
 /** Those between are part of every run of the tests: `test/conformance/foreign-clients.test.ts`. */
 const minors = [20, 22, 23, 24, 25, 26, 28, 29, 31, 33, 34];

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { describeHub } from '../../scripts/lab/spec.ts';
 import { instances, networks, snapshots } from '../../src/api/generated/resources.ts';
-import { linkProxyPath } from '../../src/api/link.ts';
-import { launchBusyMachine } from '../support/busy-machine.ts';
+import { linkProxyPath } from '../../src/api/link/link.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import type { TestCluster } from '../support/cluster.ts';
+import { useLinkedClusters } from '../support/clusters/linked-clusters.ts';
 import { eventually } from '../support/eventually.ts';
-import { buildInstance } from '../support/instances.ts';
-import { useLinkedClusters } from '../support/linked-clusters.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
-import { assertNeverTwice, letIn, readReceivedBytes, untilStates } from '../support/replication.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { launchBusyMachine } from '../support/workloads/busy-machine.ts';
+import { buildInstance } from '../support/workloads/instances.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
+import { assertNeverTwice, letIn, readReceivedBytes, untilStates } from '../support/workloads/replication.ts';
 
 describe('long: a virtual machine goes to a linked cluster', function () {
   this.timeout(2 * bootMs);

@@ -7,13 +7,13 @@ import {
   transfers,
 } from '../../src/api/generated/resources.ts';
 import type { TransferSpec } from '../../src/api/generated/transfer.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import type { TestCluster } from '../support/cluster.ts';
+import { useLinkedClusters } from '../support/clusters/linked-clusters.ts';
 import { eventually } from '../support/eventually.ts';
-import { buildInstance, buildList } from '../support/instances.ts';
-import { useLinkedClusters } from '../support/linked-clusters.ts';
-import { findTraces, launchDiarist, prepareMoves, runInside } from '../support/moves.ts';
-import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support/replication.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { buildInstance, buildList } from '../support/workloads/instances.ts';
+import { findTraces, launchDiarist, prepareMoves, runInside } from '../support/workloads/moves.ts';
+import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support/workloads/replication.ts';
 
 // Cluster a has the pool "fast" on btrfs, and b only "local". Both are asked through n1, and web is not there.
 describe('long: copies and moves between linked clusters', function () {

@@ -4,17 +4,17 @@ import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runCommand, tryCommand } from '../../scripts/lab/run-command.ts';
 import { describeHub } from '../../scripts/lab/spec.ts';
 import { clusterLinks } from '../../src/api/generated/resources.ts';
-import { linkProxyPath } from '../../src/api/link.ts';
+import { linkProxyPath } from '../../src/api/link/link.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { linkEndpoint } from '../../src/runtime/link-connection.ts';
+import { openShell } from '../support/clients/open-shell.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import type { TestCluster } from '../support/cluster.ts';
+import { routeTo, useLinkedClusters } from '../support/clusters/linked-clusters.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, applyInstances } from '../support/instances.ts';
-import { tamperWith } from '../support/link-attacks.ts';
-import { routeTo, useLinkedClusters } from '../support/linked-clusters.ts';
-import { waitForRoles } from '../support/member-roles.ts';
-import { openShell } from '../support/open-shell.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { tamperWith } from '../support/members/link-attacks.ts';
+import { waitForRoles } from '../support/observers/member-roles.ts';
+import { applyImage, applyInstances } from '../support/workloads/instances.ts';
 
 const muster = (cluster: TestCluster, line: string, input = '') =>
   runMuster(cluster, line.split(' '), { input });

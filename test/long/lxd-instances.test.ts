@@ -4,10 +4,10 @@ import path from 'node:path';
 
 import { events } from '../../src/api/builtin.ts';
 import { snapshots } from '../../src/api/generated/resources.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, waitForState, waitUntilReady } from '../support/instances.ts';
-import { usePrompt } from '../support/prompt.ts';
+import { applyImage, waitForState, waitUntilReady } from '../support/workloads/instances.ts';
 
 /** Those of `docs/cases/instances.md` that no other test covers. */
 describe('long: what LXD tests of instances', function () {

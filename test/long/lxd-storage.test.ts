@@ -3,10 +3,10 @@ import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { findCondition } from '../../src/api/conditions.ts';
 import { instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { findTraces, prepareMoves } from '../support/moves.ts';
-import { usePrompt } from '../support/prompt.ts';
+import { findTraces, prepareMoves } from '../support/workloads/moves.ts';
 
 /** Those of `docs/cases/storage.md` that no other test covers. */
 describe('long: what LXD tests of storage', function () {

@@ -7,10 +7,10 @@ import { buildBusyboxImage } from '../../scripts/build-image.ts';
 import { writeGuestKernel } from '../../scripts/lab/guest-kernel.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { networks, storageVolumes } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 
 const isoScript = `
 cd "$1"; mkdir -p cd boot/EFI/BOOT boot/loader/entries

@@ -9,14 +9,14 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import type { InstanceMigration } from '../../src/api/generated/instance.ts';
 import { instances } from '../../src/api/generated/resources.ts';
-import type { Move } from '../../src/api/move.ts';
-import { launchBusyMachine } from '../support/busy-machine.ts';
+import type { Move } from '../../src/api/placement/move.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { kubectlPath, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { runningOn } from '../support/healing.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
-import { prepareMoves, waitUntilSettled } from '../support/moves.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { launchBusyMachine } from '../support/workloads/busy-machine.ts';
+import { runningOn } from '../support/workloads/healing.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
+import { prepareMoves, waitUntilSettled } from '../support/workloads/moves.ts';
 
 const waitMs = 90_000;
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertAnswers, buildInstance } from '../support/instances.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
-import { waitUntilSettled } from '../support/moves.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { assertAnswers, buildInstance } from '../support/workloads/instances.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
+import { waitUntilSettled } from '../support/workloads/moves.ts';
 
 const moveCount = Number(process.env['MUSTER_TEST_MOVES'] ?? 2);
 // Counts in its memory and writes each number through to its disk: if the two are ever of different moments, a line is wrong.

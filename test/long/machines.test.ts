@@ -3,11 +3,11 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertAnswers, buildInstance } from '../support/instances.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { assertAnswers, buildInstance } from '../support/workloads/instances.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 
 describe('long: virtual machines, booted again and again', function () {
   this.timeout(3 * bootMs);

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import type { InstanceSpec } from '../../src/api/generated/instance.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { musterApiVersion } from '../../src/api/meta.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster, waitForMembers, writeContexts } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance, buildList, listInstances } from '../support/instances.ts';
-import { usePrompt } from '../support/prompt.ts';
-import { watchFewestRunning } from '../support/watch-fewest.ts';
-import { readWhereabouts } from '../support/whereabouts.ts';
+import { watchFewestRunning } from '../support/observers/watch-fewest.ts';
+import { readWhereabouts } from '../support/observers/whereabouts.ts';
+import { applyImage, buildInstance, buildList, listInstances } from '../support/workloads/instances.ts';
 
 const patienceMs = 300_000;
 

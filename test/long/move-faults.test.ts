@@ -7,9 +7,10 @@ import type { InstanceStatus } from '../../src/api/generated/instance.ts';
 import { clusters, instances, members } from '../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { waitUntilReady } from '../support/instances.ts';
+import { waitUntilReady } from '../support/workloads/instances.ts';
 import {
   findTraces,
   launchDiarist,
@@ -17,8 +18,7 @@ import {
   runInside,
   waitUntilSettled,
   waitUntilVolumeSettled,
-} from '../support/moves.ts';
-import { runMuster } from '../support/run-muster.ts';
+} from '../support/workloads/moves.ts';
 
 // The cluster of the tests itself fails if an instance ever ran on two members at the same time.
 describe('long: moves that are disturbed', function () {

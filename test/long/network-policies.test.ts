@@ -5,10 +5,9 @@ import type { Network } from '../../src/api/generated/network.ts';
 import { instances, networkACLs, networkForwards, networks } from '../../src/api/generated/resources.ts';
 import type { Condition, KubernetesObject } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildList, readContainers } from '../support/instances.ts';
-import { addNamespace, applyNetwork, buildGuest, describeHosts, findGuest } from '../support/networks.ts';
 import type { Party } from '../support/policy/acl-cases.ts';
 import { describeAclCases } from '../support/policy/acl-contract.ts';
 import {
@@ -22,7 +21,14 @@ import {
   type PolicyObjects,
 } from '../support/policy/cast.ts';
 import { probeBetween, startProber, type Prober } from '../support/policy/prober.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, buildList, readContainers } from '../support/workloads/instances.ts';
+import {
+  addNamespace,
+  applyNetwork,
+  buildGuest,
+  describeHosts,
+  findGuest,
+} from '../support/workloads/networks.ts';
 
 const listen = '203.0.113.10';
 const shared: Network['spec'] = {

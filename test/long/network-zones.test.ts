@@ -11,8 +11,8 @@ import { networkPorts, networkZones } from '../../src/api/generated/resources.ts
 import { musterApiVersion } from '../../src/api/meta.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage } from '../support/instances.ts';
-import { applyNetwork, describeHosts, launchGuests, type Guest } from '../support/networks.ts';
+import { applyImage } from '../support/workloads/instances.ts';
+import { applyNetwork, describeHosts, launchGuests, type Guest } from '../support/workloads/networks.ts';
 
 const nic = { network: 'fabric' };
 const secondaryPort = 5_300;

@@ -3,13 +3,13 @@ import type { InstanceSpec, InstanceStatus } from '../../src/api/generated/insta
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
+import { padToLimit } from '../support/apiserver/pad-to-limit.ts';
+import { createTenant, type Tenant } from '../support/apiserver/tenant.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { launchHealable, runningOn, turnHealingOn, untilHeld } from '../support/healing.ts';
-import { buildInstance, waitUntilReady } from '../support/instances.ts';
-import { runInside } from '../support/moves.ts';
-import { padToLimit } from '../support/pad-to-limit.ts';
-import { createTenant, type Tenant } from '../support/tenant.ts';
+import { launchHealable, runningOn, turnHealingOn, untilHeld } from '../support/workloads/healing.ts';
+import { buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
+import { runInside } from '../support/workloads/moves.ts';
 
 const patienceMs = 60_000;
 

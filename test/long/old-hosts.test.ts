@@ -5,10 +5,10 @@ import { ensureMemberNetwork } from '../../scripts/lab/host-network.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, applyInstances, assertAnswers, listInstances } from '../support/instances.ts';
 import { furnish, mountBtrfs } from '../support/old-hosts/furnish.ts';
 import { startLxdCluster } from '../support/old-hosts/lxd-cluster.ts';
 import { startOldDaemon, type OldDaemon } from '../support/old-hosts/old-daemon.ts';
+import { applyImage, applyInstances, assertAnswers, listInstances } from '../support/workloads/instances.ts';
 
 describe('long: LXD and Incus on the hosts of a cluster', function () {
   this.timeout(400_000);

@@ -2,9 +2,6 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { clusters, instances, networks } from '../../src/api/generated/resources.ts';
-import { eventually } from '../support/eventually.ts';
-import { readHostState, type HostState } from '../support/host-state.ts';
-import { buildList } from '../support/instances.ts';
 import {
   applyOvnNetwork,
   buildGuest,
@@ -13,7 +10,10 @@ import {
   ovnFile,
   useOvnCluster,
   waitForDatabases,
-} from '../support/ovn-cluster.ts';
+} from '../support/clusters/ovn-cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { readHostState, type HostState } from '../support/observers/host-state.ts';
+import { buildList } from '../support/workloads/instances.ts';
 
 const rounds = 10;
 const atOnce = 10;

@@ -5,8 +5,13 @@ import { onHostOf } from '../../scripts/lab/member-process.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { clusters, networks } from '../../src/api/generated/resources.ts';
 import { ovnSigner } from '../../src/membership/pki/ovn-signer.ts';
+import {
+  applyOvnNetwork,
+  buildNetworkObject,
+  launchGuests,
+  useOvnCluster,
+} from '../support/clusters/ovn-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyOvnNetwork, buildNetworkObject, launchGuests, useOvnCluster } from '../support/ovn-cluster.ts';
 
 describe('long: an OVN that somebody else runs', function () {
   this.timeout(240_000);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { buildInstance, addressOf } from '../support/instances.ts';
-import { driveMachine, importMachineImage } from '../support/machines.ts';
-import { applyOvnNetwork, launchGuests, useOvnCluster } from '../support/ovn-cluster.ts';
+import { applyOvnNetwork, launchGuests, useOvnCluster } from '../support/clusters/ovn-cluster.ts';
+import { buildInstance, addressOf } from '../support/workloads/instances.ts';
+import { driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 
 describe('long: a virtual machine on OVN', function () {
   this.timeout(900_000);

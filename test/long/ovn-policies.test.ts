@@ -4,7 +4,6 @@ import { networkACLs, networkAddressSets, networks } from '../../src/api/generat
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
 import { neverAborted } from '../support/build-objects.ts';
-import { eventually } from '../support/eventually.ts';
 import {
   addNamespace,
   applyOvnNetwork,
@@ -13,7 +12,8 @@ import {
   launchGuests,
   runIn,
   useOvnCluster,
-} from '../support/ovn-cluster.ts';
+} from '../support/clusters/ovn-cluster.ts';
+import { eventually } from '../support/eventually.ts';
 import type { Party } from '../support/policy/acl-cases.ts';
 import { describeAclCases } from '../support/policy/acl-contract.ts';
 import {

@@ -5,11 +5,8 @@ import { runMusterd } from '../../scripts/lab/member-process.ts';
 import { runCommand, tryCommand } from '../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { clusters, members, networkPorts, networks } from '../../src/api/generated/resources.ts';
-import { ovnDatabases, type OvnDatabase } from '../../src/api/ovn.ts';
+import { ovnDatabases, type OvnDatabase } from '../../src/api/network/ovn.ts';
 import { parseKey } from '../../src/api/resource.ts';
-import { eventually } from '../support/eventually.ts';
-import { addressOf } from '../support/instances.ts';
-import { waitUntilSettled } from '../support/moves.ts';
 import {
   addNamespace,
   answersPing,
@@ -24,7 +21,10 @@ import {
   useOvnCluster,
   waitForDatabases,
   world,
-} from '../support/ovn-cluster.ts';
+} from '../support/clusters/ovn-cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { addressOf } from '../support/workloads/instances.ts';
+import { waitUntilSettled } from '../support/workloads/moves.ts';
 
 const names = ['c1', 'c2', 'c3'];
 const all = [1, 2, 3];

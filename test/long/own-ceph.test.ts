@@ -10,11 +10,11 @@ import { cephClusters, cephDisks, members } from '../../src/api/generated/resour
 import { musterApiVersion as apiVersion } from '../../src/api/meta.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, waitUntilReady } from '../support/instances.ts';
-import { usePrompt } from '../support/prompt.ts';
+import { applyImage, waitUntilReady } from '../support/workloads/instances.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runSection } from '../support/docs/run-section.ts';
-import { restoreOnNewHosts } from '../support/restore-cluster.ts';
+import { restoreOnNewHosts } from '../support/clusters/restore-cluster.ts';
 import { setTimeout as delay } from 'node:timers/promises';
 
 const waitMs = 240_000;

@@ -10,7 +10,7 @@ import { runCommand } from '../../scripts/lab/run-command.ts';
 import { buildPackages } from '../../scripts/package/build-packages.ts';
 import { readVersionOf } from '../../scripts/package/stage-release.ts';
 import { checkout } from '../../scripts/package/target.ts';
-import { ownFeatureLevels } from '../../src/api/feature-level.ts';
+import { ownFeatureLevels } from '../../src/api/cluster/feature-level.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { readVersion } from '../../src/base/release-root.ts';
 import { containsAll, readCrds } from '../../src/manifests/sync-definitions.ts';

@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
 import type { Network } from '../../src/api/generated/network.ts';
 import { instances } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, buildInstance } from '../support/instances.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
-import { waitUntilSettled } from '../support/moves.ts';
-import { applyNetwork, describeHosts, findGuest, launchGuests, untilReaches } from '../support/networks.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, buildInstance } from '../support/workloads/instances.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
+import { waitUntilSettled } from '../support/workloads/moves.ts';
+import {
+  applyNetwork,
+  describeHosts,
+  findGuest,
+  launchGuests,
+  untilReaches,
+} from '../support/workloads/networks.ts';
 
 /** The parent is the interface by which the members reach each other. n3 has no instances, and looks on from the segment. */
 describe('long: networks on the members’ own interfaces', function () {

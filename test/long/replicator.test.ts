@@ -7,11 +7,11 @@ import { instances, replicators, snapshots } from '../../src/api/generated/resou
 import type { ReplicatorStatus } from '../../src/api/generated/replicator.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, applyInstances } from '../support/instances.ts';
-import { useLinkedClusters } from '../support/linked-clusters.ts';
-import { runInside } from '../support/moves.ts';
-import { letIn, readReceivedBytes, untilStates } from '../support/replication.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { applyImage, applyInstances } from '../support/workloads/instances.ts';
+import { useLinkedClusters } from '../support/clusters/linked-clusters.ts';
+import { runInside } from '../support/workloads/moves.ts';
+import { letIn, readReceivedBytes, untilStates } from '../support/workloads/replication.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 
 const names = ['one', 'two', 'three', 'four', 'five'];
 const allIn = (state: string) => Object.fromEntries(names.map((name) => [name, state]));

@@ -8,11 +8,11 @@ import { root } from '../../scripts/demo/demo-lab.ts';
 import { readDemoObjects } from '../../scripts/demo/demo-objects.ts';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { backupSchedules, images, instances, members, snapshots } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { restoreOnNewHosts, tryMuster } from '../support/clusters/restore-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { assertAnswers, buildInstance, waitUntilReady } from '../support/instances.ts';
-import { restoreOnNewHosts, tryMuster } from '../support/restore-cluster.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { assertAnswers, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
 const demo = path.join(root, 'manifests/demo');
 

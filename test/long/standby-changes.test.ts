@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import { clusters, instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
-import { SimMembers } from '../support/sim-members.ts';
+import { SimMembers } from '../support/members/sim-members.ts';
 
 // A member that is down and not yet missed holds up the next copy.
 describe('long: a standby copy while things change', function () {

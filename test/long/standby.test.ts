@@ -4,6 +4,7 @@ import path from 'node:path';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { InstanceStatus } from '../../src/api/generated/instance.ts';
 import { instances, members, snapshots } from '../../src/api/generated/resources.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import {
@@ -13,15 +14,14 @@ import {
   turnHealingOn,
   untilHealing,
   untilHeld,
-} from '../support/healing.ts';
+} from '../support/workloads/healing.ts';
 import {
   findTraces,
   launchDiarist,
   prepareMoves,
   runInside,
   waitUntilVolumeSettled,
-} from '../support/moves.ts';
-import { runMuster } from '../support/run-muster.ts';
+} from '../support/workloads/moves.ts';
 
 const pools = ['local', 'fast'];
 

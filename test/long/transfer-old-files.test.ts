@@ -5,8 +5,8 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { createCommandBroker } from '../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../src/hostagent/host.ts';
 import { neverAborted } from '../support/build-objects.ts';
+import { received, runInVolume, sent, transferOnce } from '../support/contracts/transfer-contract.ts';
 import { createTestHost } from '../support/host/test-host.ts';
-import { received, runInVolume, sent, transferOnce } from '../support/transfer-contract.ts';
 
 // Files that changed in the last two minutes are always read again, and nothing but time makes a file older.
 const agingMs = 122_000;

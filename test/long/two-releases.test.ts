@@ -10,7 +10,7 @@ import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import type { Member } from '../../src/api/generated/member.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { findLeader, waitForRoles } from '../support/member-roles.ts';
+import { findLeader, waitForRoles } from '../support/observers/member-roles.ts';
 
 const root = path.join(import.meta.dirname, '..', '..');
 const limitMs = 30 * 60_000;

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { buildInstance } from '../support/instances.ts';
-import { bootMs, driveMachine, importMachineImage } from '../support/machines.ts';
+import { buildInstance } from '../support/workloads/instances.ts';
+import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 
 describe('the web page: a virtual machine', function () {
   this.timeout(2 * bootMs);

@@ -3,14 +3,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
+import type { SessionState, SignInCode } from '../../src/api/access/web-session.ts';
 import { members } from '../../src/api/generated/resources.ts';
-import type { SessionState, SignInCode } from '../../src/api/web-session.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { requestOnce } from '../../src/runtime/request.ts';
-import { createTestClient } from '../support/api-client.ts';
-import { DaemonCluster } from '../support/daemon-cluster.ts';
+import { createTestClient } from '../support/apiserver/api-client.ts';
+import { cookieOf, musterPath, openSocket, readState } from '../support/apiserver/web-bench.ts';
+import { DaemonCluster } from '../support/members/daemon-cluster.ts';
 import { waitUntil } from '../support/wait-until.ts';
-import { cookieOf, musterPath, openSocket, readState } from '../support/web-bench.ts';
 
 const { signal } = new AbortController();
 const manifests = [path.join(import.meta.dirname, '..', '..', 'manifests', 'default')];

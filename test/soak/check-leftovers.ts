@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 
 import { tryCommand } from '../../scripts/lab/run-command.ts';
 import { members } from '../../src/api/generated/resources.ts';
-import type { TestCeph } from '../support/ceph.ts';
-import { listCgroups } from '../support/host-state.ts';
+import type { TestCeph } from '../support/ceph/ceph.ts';
+import { listCgroups } from '../support/observers/host-state.ts';
 import type { Stage } from './stage.ts';
 
 // What a host has for an instance bears its name, or is a link, a rule or a port.

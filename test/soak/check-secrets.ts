@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { tryCommand } from '../../scripts/lab/run-command.ts';
-import type { TestCeph } from '../support/ceph.ts';
+import type { TestCeph } from '../support/ceph/ceph.ts';
 import type { Stage } from './stage.ts';
 
 /** No log, audit log or Event has what instances were told in secret, a key of Ceph, or a private key. */

@@ -4,13 +4,13 @@ import { provideImage } from '../../scripts/demo/demo-lab.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import type { NetworkSpec } from '../../src/api/generated/network.ts';
 import { musterApiVersion } from '../../src/api/meta.ts';
-import { testUsers } from '../support/ceph-users.ts';
-import { startCeph, testFileSystem, type TestCeph } from '../support/ceph.ts';
+import { testUsers } from '../support/ceph/ceph-users.ts';
+import { startCeph, testFileSystem, type TestCeph } from '../support/ceph/ceph.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { waitForMembers } from '../support/cluster.ts';
-import { applyImage, buildList } from '../support/instances.ts';
-import { importMachineImage } from '../support/machines.ts';
-import { addWorld, waitForDatabases } from '../support/ovn-cluster.ts';
-import { runMuster } from '../support/run-muster.ts';
+import { addWorld, waitForDatabases } from '../support/clusters/ovn-cluster.ts';
+import { applyImage, buildList } from '../support/workloads/instances.ts';
+import { importMachineImage } from '../support/workloads/machines.ts';
 import { memberCount, type Stage } from './stage.ts';
 
 /** The first three octets of a segment inside each host: its own bridge, which is `.1`, and a spare interface that leads there. */

@@ -6,7 +6,7 @@ import type { Fault } from '../proof/faults/fault.ts';
 import { collection } from '../proof/client/object-requests.ts';
 import { createRandom, type Random } from '../proof/random.ts';
 import { runFaults } from '../proof/run/run-faults.ts';
-import type { TestCeph } from '../support/ceph.ts';
+import type { TestCeph } from '../support/ceph/ceph.ts';
 import { findOverlaps } from '../support/runs/find-overlaps.ts';
 import { judgeGrowth, measureHolding, type Holding } from './check-growth.ts';
 import { checkLeftovers, describeNetworks } from './check-leftovers.ts';

@@ -18,8 +18,8 @@ import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { claimDirectory, type ClaimedDirectory } from './claim-directory.ts';
 import { eventually } from './eventually.ts';
-import { assertNothingLeft } from './host-state.ts';
-import { createLogReader } from './log-reader.ts';
+import { assertNothingLeft } from './observers/host-state.ts';
+import { createLogReader } from './observers/log-reader.ts';
 import { findOverlaps } from './runs/find-overlaps.ts';
 import { watchRuns, type RunWatcher } from './runs/watch-runs.ts';
 

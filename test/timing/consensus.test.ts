@@ -5,8 +5,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { isConsensusError } from '../../src/consensus/consensus-error.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
-import { ConsensusCluster, type ConsensusMember } from '../support/consensus-cluster.ts';
-import { mustCommit, put, textOf } from '../support/store-contract.ts';
+import { ConsensusCluster, type ConsensusMember } from '../support/consensus/consensus-cluster.ts';
+import { mustCommit, put, textOf } from '../support/contracts/store-contract.ts';
 
 // An answer comes after 4 s at the latest; the rest is for a busy machine.
 const answerLimit = (): AbortSignal => AbortSignal.timeout(10_000);

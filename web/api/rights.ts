@@ -1,4 +1,4 @@
-import type { Rule } from '../../src/api/permissions.ts';
+import type { Rule } from '../../src/api/access/permissions.ts';
 import { allows, describeLack, type Right } from '../model/rules.ts';
 import { asked } from './asked.ts';
 import { session, silentSinceMs } from './session.ts';

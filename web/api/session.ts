@@ -1,6 +1,6 @@
 import { effect, signal } from '@preact/signals';
 
-import { webPaths, type SessionState } from '../../src/api/web-session.ts';
+import { webPaths, type SessionState } from '../../src/api/access/web-session.ts';
 import { request, rest, unauthorizedCount } from './request.ts';
 
 const path = webPaths.session;

@@ -1,9 +1,9 @@
 import { computed } from '@preact/signals';
 
+import type { UsageSample } from '../../src/api/cluster/usage-sample.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { musterApiVersion, type KubernetesObject } from '../../src/api/meta.ts';
 import { resourcePath } from '../../src/api/resource.ts';
-import type { UsageSample } from '../../src/api/usage-sample.ts';
 import { asked, type Answer } from './asked.ts';
 import { namespace } from './namespace.ts';
 import { may } from './rights.ts';

@@ -1,5 +1,5 @@
 import type { Status } from '../../src/api/api-error.ts';
-import { channelProtocols, channels } from '../../src/api/channels.ts';
+import { channelProtocols, channels } from '../../src/api/formats/channels.ts';
 import { instances } from '../../src/api/generated/resources.ts';
 import { resourcePath } from '../../src/api/resource.ts';
 import { openSocket, withQuery } from '../api/request.ts';

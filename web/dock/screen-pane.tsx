@@ -2,7 +2,7 @@ import Rfb from '@novnc/novnc';
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-import { channels } from '../../src/api/channels.ts';
+import { channels } from '../../src/api/formats/channels.ts';
 import { sleep } from '../api/request.ts';
 import { ask } from '../widgets/ask.tsx';
 import { Button } from '../widgets/button.tsx';

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import type { Terminal } from '@xterm/xterm';
 
-import { channels, readExit } from '../../src/api/channels.ts';
+import { channels, readExit } from '../../src/api/formats/channels.ts';
 import type { Query } from '../model/links.ts';
 import { openChannel, type Channel, type ChannelEnd } from './channel.ts';
 import type { Pane } from './panes.ts';

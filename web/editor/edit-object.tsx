@@ -3,7 +3,7 @@ import { Eye } from 'lucide';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { secrets } from '../../src/api/builtin.ts';
-import { gitRepositoryLabel } from '../../src/api/git.ts';
+import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { schemaOf } from '../api/discovery.ts';

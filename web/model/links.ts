@@ -1,5 +1,5 @@
 // Every address of the page is made here, and read here.
-import { webPaths } from '../../src/api/web-session.ts';
+import { webPaths } from '../../src/api/access/web-session.ts';
 import {
   findKnownResource,
   groupOf,

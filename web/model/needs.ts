@@ -1,8 +1,8 @@
 import { instanceProfiles } from '../../src/api/defaults.ts';
-import { expandPresent } from '../../src/api/expand-instance.ts';
 import type { Instance, InstanceDevice } from '../../src/api/generated/instance.ts';
 import type { Profile } from '../../src/api/generated/profile.ts';
 import * as kinds from '../../src/api/generated/resources.ts';
+import { expandPresent } from '../../src/api/instance/expand-instance.ts';
 import { musterApiVersion, type KubernetesObject } from '../../src/api/meta.ts';
 import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
 import { findKnownResource, identify, refer, type AnyResource, type Reference } from './kinds.ts';

@@ -1,4 +1,4 @@
-import type { Rule } from '../../src/api/permissions.ts';
+import type { Rule } from '../../src/api/access/permissions.ts';
 import { groupOf, type AnyResource } from './kinds.ts';
 
 export interface Right {

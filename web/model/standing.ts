@@ -3,7 +3,7 @@ import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from '../../src/api/meta.ts';
-import { describeMove } from '../../src/api/move.ts';
+import { describeMove } from '../../src/api/placement/move.ts';
 import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
 import { memoize } from './memoize.ts';
 

@@ -1,4 +1,4 @@
-import { sayBytes } from '../../src/api/quantity.ts';
+import { sayBytes } from '../../src/api/formats/quantity.ts';
 
 export function pluralOf(word: string): string {
   return word.replace(/(?<![aeiou])y$/, 'ie').replace(/s$/, 'se') + 's';

@@ -1,6 +1,6 @@
 import { Ellipsis, Pencil, Trash2 } from 'lucide';
 
-import { gitRepositoryLabel } from '../../src/api/git.ts';
+import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { formatKey } from '../../src/api/resource.ts';
 import { navigate, pathname } from '../api/address.ts';

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 
+import { webPaths } from '../../src/api/access/web-session.ts';
 import type { Session } from '../../src/api/generated/session.ts';
-import { webPaths } from '../../src/api/web-session.ts';
 import { asked } from '../api/asked.ts';
 import { request } from '../api/request.ts';
 import { session } from '../api/session.ts';

@@ -1,8 +1,8 @@
-import { allocatableOf } from '../../src/api/allocatable.ts';
 import { events } from '../../src/api/builtin.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
 import { instances, members, storagePools } from '../../src/api/generated/resources.ts';
+import { allocatableOf } from '../../src/api/placement/allocatable.ts';
 import { namespace } from '../api/namespace.ts';
 import { listObjects } from '../api/objects.ts';
 import { problems, type Problem, areProblemsKnown } from '../api/relations.ts';

@@ -1,7 +1,7 @@
 import { computed } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 
-import { clientAddressOf } from '../../src/api/client-address.ts';
+import { clientAddressOf } from '../../src/api/cluster/client-address.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { listObjects, staleSinceMs } from '../api/objects.ts';
 import { session, silentSinceMs } from '../api/session.ts';

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 
-import { webPaths, type SessionState } from '../../src/api/web-session.ts';
+import { webPaths, type SessionState } from '../../src/api/access/web-session.ts';
 import { describeError, withQuery } from '../api/request.ts';
 import { signIn } from '../api/session.ts';
 import { capitalize } from '../model/words.ts';

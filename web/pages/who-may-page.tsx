@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 
+import { permissions, type Permission } from '../../src/api/access/permissions.ts';
 import { identities } from '../../src/api/generated/resources.ts';
-import { permissions, type Permission } from '../../src/api/permissions.ts';
 import { resourcePath } from '../../src/api/resource.ts';
 import { readQuery, setQuery } from '../api/address.ts';
 import { asked } from '../api/asked.ts';

@@ -1,8 +1,8 @@
 import { Plus, SlidersHorizontal } from 'lucide';
 
+import { rolesOfCluster, rolesOfNamespace } from '../../src/api/access/role-words.ts';
 import * as builtIn from '../../src/api/builtin.ts';
 import { identities } from '../../src/api/generated/resources.ts';
-import { rolesOfCluster, rolesOfNamespace } from '../../src/api/role-words.ts';
 import { navigate } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { listNames } from '../api/objects.ts';

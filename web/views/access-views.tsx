@@ -1,10 +1,10 @@
 import { KeyRound } from 'lucide';
 
+import { rolesOfCluster, rolesOfNamespace } from '../../src/api/access/role-words.ts';
 import * as builtIn from '../../src/api/builtin.ts';
 import { identities, restrictions, sessions } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { resourcePath } from '../../src/api/resource.ts';
-import { rolesOfCluster, rolesOfNamespace } from '../../src/api/role-words.ts';
 import { isJsonObject, ownProperty, valueAt } from '../../src/base/json-object.ts';
 import { request } from '../api/request.ts';
 import { formatValue } from '../model/words.ts';

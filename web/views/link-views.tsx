@@ -1,9 +1,9 @@
 import { Play, RefreshCw } from 'lucide';
 
+import { shortenCommit, syncRequestAnnotation } from '../../src/api/cluster/git.ts';
 import type { ClusterLink } from '../../src/api/generated/cluster-link.ts';
 import type { GitRepository } from '../../src/api/generated/git-repository.ts';
 import * as kinds from '../../src/api/generated/resources.ts';
-import { shortenCommit, syncRequestAnnotation } from '../../src/api/git.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { mergePatch } from '../api/write.ts';
 import type { AnyResource } from '../model/kinds.ts';

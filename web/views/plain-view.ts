@@ -1,5 +1,5 @@
 import { customResourceDefinitions } from '../../src/api/builtin.ts';
-import { compileJsonPath } from '../../src/api/json-path.ts';
+import { compileJsonPath } from '../../src/api/formats/json-path.ts';
 import { getObject } from '../api/objects.ts';
 import { share } from '../api/on-demand.ts';
 import { groupOf, type AnyResource } from '../model/kinds.ts';

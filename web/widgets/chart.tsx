@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 
-import type { UsageSample } from '../../src/api/usage-sample.ts';
+import type { UsageSample } from '../../src/api/cluster/usage-sample.ts';
 import { formatCpu, formatSize, formatTime, formatSpan } from '../model/words.ts';
 
 interface Measure {

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { h, type ComponentType } from 'preact';
-import { webPaths } from '../../src/api/web-session.ts';
+import { webPaths } from '../../src/api/access/web-session.ts';
 
 const reloadedKey = 'reloaded for a part';
 

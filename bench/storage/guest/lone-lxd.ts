@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 
-import { testFileSystem } from '../../../test/support/ceph.ts';
+import { testFileSystem } from '../../../test/support/ceph/ceph.ts';
 import { lxdPrograms } from '../../../test/support/old-hosts/old-programs.ts';
 import { askForDisks, callAt, type LxdCall } from '../../instances/lxd-system.ts';
 import type { Disks } from '../../instances/system.ts';

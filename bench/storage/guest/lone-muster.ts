@@ -7,7 +7,7 @@ import type { Resource } from '../../../src/api/resource.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { testFileSystem } from '../../../test/support/ceph.ts';
+import { testFileSystem } from '../../../test/support/ceph/ceph.ts';
 import { eventually } from '../../../test/support/eventually.ts';
 import { MusterSystem } from '../../instances/muster-system.ts';
 import { patienceMs, type Disks } from '../../instances/system.ts';

@@ -1,8 +1,8 @@
-import { deriveIpv6, linkLocalAddress } from '../../base/eui64.ts';
+import { deriveIpv6, linkLocalAddress } from '../../base/net/eui64.ts';
 import type { NetworkPort } from '../generated/network-port.ts';
 import type { Network } from '../generated/network.ts';
 import { defaultNamespace } from '../names.ts';
-import { addressesOfPort } from '../network.ts';
+import { addressesOfPort } from '../network/network.ts';
 import type { PolicyCard } from './compiled-policy.ts';
 
 /** With what the port holds, not what it wishes for: that may be another's. */

@@ -1,10 +1,10 @@
-import { canonicalIp } from '../../base/canonical-ip.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { containsSubnet } from '../../base/subnets.ts';
+import { canonicalIp } from '../../base/net/canonical-ip.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import { findCondition } from '../conditions.ts';
 import type { NetworkForwardHealthCheck, NetworkForward } from '../generated/network-forward.ts';
 import type { Network } from '../generated/network.ts';
-import { namesInstance } from '../host-access.ts';
+import { namesInstance } from '../instance/host-access.ts';
 import { selects } from '../label-selector.ts';
 import { keyOf } from '../resource.ts';
 import type { PolicyCard } from './compiled-policy.ts';

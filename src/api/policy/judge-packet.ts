@@ -1,4 +1,4 @@
-import { containsSubnet } from '../../base/subnets.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import type { CompiledPolicy, CompiledRule, Direction, Match, Service } from './compiled-policy.ts';
 
 /** The first of a connection. Without a port it is a ping. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mergeSubnets, parseRange } from '../../base/address-ranges.ts';
+import { mergeSubnets, parseRange } from '../../base/net/address-ranges.ts';
 import type { NetworkAddressSet } from '../generated/network-address-set.ts';
 import { selects, type Labels, type AclPeer } from '../label-selector.ts';
 import { Allowance } from './allowance.ts';

@@ -1,7 +1,7 @@
-import { containsSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { networkSettings } from '../defaults.ts';
 import type { Network } from '../generated/network.ts';
-import { arePeers, hasTunnels, spansMembers } from '../network.ts';
+import { arePeers, hasTunnels, spansMembers } from '../network/network.ts';
 import { hasPolicies } from '../policy/compile-policy.ts';
 import type { TraceCard } from './trace-world.ts';
 

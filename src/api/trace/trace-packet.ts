@@ -1,5 +1,5 @@
-import { containsSubnet } from '../../base/subnets.ts';
-import { admitsNamespace, sayNotAdmitted, spansMembers } from '../network.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
+import { admitsNamespace, sayNotAdmitted, spansMembers } from '../network/network.ts';
 import { compilePolicy, hasPolicies } from '../policy/compile-policy.ts';
 import type { Direction } from '../policy/compiled-policy.ts';
 import { compileForwards } from '../policy/forwards.ts';

@@ -1,11 +1,11 @@
-import { linkLocalAddress } from '../../base/eui64.ts';
-import { deviceId, nicHwaddr } from '../device-names.ts';
-import { expandPresent } from '../expand-instance.ts';
+import { linkLocalAddress } from '../../base/net/eui64.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { NetworkForward } from '../generated/network-forward.ts';
 import type { NetworkPort } from '../generated/network-port.ts';
 import type { Network } from '../generated/network.ts';
 import type { Profile } from '../generated/profile.ts';
+import { deviceId, nicHwaddr } from '../instance/device-names.ts';
+import { expandPresent } from '../instance/expand-instance.ts';
 import { defaultNamespace } from '../names.ts';
 import { cardOfPort } from '../policy/card-of-port.ts';
 import type { PolicySources } from '../policy/compile-policy.ts';

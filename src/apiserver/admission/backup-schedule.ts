@@ -1,8 +1,8 @@
-import { backupPath } from '../../api/backup.ts';
+import { backupPath } from '../../api/cluster/backup.ts';
+import { parseSchedule, ScheduleError } from '../../api/formats/schedule.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';

@@ -1,7 +1,7 @@
-import { judgeQuorum } from '../../api/evacuation.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
+import { judgeQuorum } from '../../api/placement/evacuation.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
-import { heirAnnotation } from '../../api/failover.ts';
 import {
   backupSchedules,
   cephClusters,
@@ -15,9 +14,10 @@ import {
   storageVolumes,
   transfers,
 } from '../../api/generated/resources.ts';
+import { heirAnnotation } from '../../api/link/failover.ts';
+import { replicaModeLabel } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
-import { replicaModeLabel } from '../../api/replica.ts';
 import type { Resource } from '../../api/resource.ts';
 import { isRecord } from '../../base/is-record.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';

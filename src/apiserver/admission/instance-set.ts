@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { buildReplica, nameReplica } from '../../api/instance-set.ts';
+import { buildReplica, nameReplica } from '../../api/instance/instance-set.ts';
 import { musterGroup, musterVersion } from '../../api/meta.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { instanceSetPrefix } from '../quota/prefixes.ts';

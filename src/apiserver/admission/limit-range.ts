@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { formatBytes, parseBytes } from '../../api/quantity.ts';
+import { formatBytes, parseBytes } from '../../api/formats/quantity.ts';
 import { resourcesOf, type ProfileClaim } from '../quota/compute-ledger.ts';
 import { instancePrefix, limitRangePrefix, profilePrefix } from '../quota/prefixes.ts';
 import { sayWhomToAsk } from '../quota/whom-to-ask.ts';

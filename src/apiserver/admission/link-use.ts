@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
+import { parseSchedule, ScheduleError } from '../../api/formats/schedule.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { clusterLinks, replicators, snapshots, transfers } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { Transfer } from '../../api/generated/transfer.ts';
-import { linkOfUser } from '../../api/link.ts';
+import { linkOfUser } from '../../api/link/link.ts';
+import { transferLabel, transferUser } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { transferLabel, transferUser } from '../../api/replica.ts';
-import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';

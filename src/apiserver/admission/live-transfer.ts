@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusterLinks, instances } from '../../api/generated/resources.ts';
-import { linkOfUser } from '../../api/link.ts';
+import { linkOfUser } from '../../api/link/link.ts';
+import { transferUser } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { transferUser } from '../../api/replica.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';

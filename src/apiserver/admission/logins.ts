@@ -1,5 +1,5 @@
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
-import { isAnswering, linkUserName } from '../../api/link.ts';
+import { isAnswering, linkUserName } from '../../api/link/link.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { groupsOf } from '../authn/identities.ts';
 import { checkMayActAs } from '../authn/impersonation.ts';

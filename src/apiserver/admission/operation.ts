@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { forceStopAnnotation } from '../../api/force-stop.ts';
+import { forceStopAnnotation } from '../../api/instance/force-stop.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { isPathAttributes, type Attributes } from '../authz/policy-rule.ts';

@@ -1,7 +1,7 @@
-import { expandInstance } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { findOwningSet } from '../../api/instance-set.ts';
+import { expandInstance } from '../../api/instance/expand-instance.ts';
+import { findOwningSet } from '../../api/instance/instance-set.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { instancePrefix, instanceSetPrefix, profilePrefix } from '../quota/prefixes.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';

@@ -1,7 +1,7 @@
-import { isStopStateful } from '../../api/evacuation.ts';
+import { isStopStateful } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { controllersGroup } from '../../api/names.ts';
-import { isHeirOf } from '../../api/is-heir-of.ts';
+import { isHeirOf } from '../../api/placement/is-heir-of.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';

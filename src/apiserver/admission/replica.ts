@@ -1,8 +1,8 @@
 import { wantsRunning } from '../../api/defaults.ts';
-import { findHeir } from '../../api/failover.ts';
+import { findHeir } from '../../api/link/failover.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusterLinks, instances, storageVolumes } from '../../api/generated/resources.ts';
-import { linkOfUser } from '../../api/link.ts';
+import { linkOfUser } from '../../api/link/link.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
 import {
   readReplicaState,
@@ -11,8 +11,8 @@ import {
   standbySinceAnnotation,
   transferUser,
   type ReplicaMode,
-} from '../../api/replica.ts';
-import { formatMicroTime } from '../../api/timestamp.ts';
+} from '../../api/link/replica.ts';
+import { formatMicroTime } from '../../api/formats/timestamp.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';

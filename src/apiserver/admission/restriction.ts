@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { backupLabel } from '../../api/backup.ts';
+import { backupLabel } from '../../api/cluster/backup.ts';
 import { members, profiles, restrictions, snapshots } from '../../api/generated/resources.ts';
 import type { RestrictionSpec } from '../../api/generated/restriction.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
@@ -10,8 +10,8 @@ import {
   sayViolation,
   type Judge,
   type Violation,
-} from '../../api/restriction.ts';
-import { standbyLabel } from '../../api/snapshot-names.ts';
+} from '../../api/access/restriction.ts';
+import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import type { User } from '../authn/user.ts';
 import { instanceSetPrefix, restrictionPrefix } from '../quota/prefixes.ts';
 import { sayWhomToAsk } from '../quota/whom-to-ask.ts';

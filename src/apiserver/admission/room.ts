@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { allocatableOf, bookingSettings, excessOf } from '../../api/allocatable.ts';
-import { expandPresent } from '../../api/expand-instance.ts';
+import { allocatableOf, bookingSettings, excessOf } from '../../api/placement/allocatable.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
   clusters,
@@ -10,11 +10,16 @@ import {
   storagePools,
   storageVolumes,
 } from '../../api/generated/resources.ts';
-import { isSharedDriver } from '../../api/is-shared-driver.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
-import { sayBytes } from '../../api/quantity.ts';
-import { claimOfInstance, claimOfVolume, Reservations, type Claim } from '../../api/reservations.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
+import {
+  claimOfInstance,
+  claimOfVolume,
+  Reservations,
+  type Claim,
+} from '../../api/placement/reservations.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';

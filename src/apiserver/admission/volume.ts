@@ -1,9 +1,9 @@
 import { isTrue } from '../../api/conditions.ts';
+import { parseBytes, QuantityError } from '../../api/formats/quantity.ts';
+import { parseSchedule, ScheduleError } from '../../api/formats/schedule.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { parseBytes, QuantityError } from '../../api/quantity.ts';
-import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 

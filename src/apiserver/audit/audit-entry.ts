@@ -1,4 +1,4 @@
-import type { AuditEntry } from '../../api/audit.ts';
+import type { AuditEntry } from '../../api/access/audit.ts';
 import { behindView } from '../authz/authorizer.ts';
 import { asObject, type JsonObject } from '../../base/json-object.ts';
 import { dryRunAnnotation } from './audit-event.ts';

@@ -1,4 +1,4 @@
-import { formatMicroTime } from '../../api/timestamp.ts';
+import { formatMicroTime } from '../../api/formats/timestamp.ts';
 import { isMoreThanMetadata, type AuditLevel } from './audit-policy.ts';
 import type { User } from '../authn/user.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';

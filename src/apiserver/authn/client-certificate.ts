@@ -1,5 +1,5 @@
 import { X509Certificate, createHash } from 'node:crypto';
-import { readPeerCertificate, type Certified } from '../../base/read-peer-certificate.ts';
+import { readPeerCertificate, type Certified } from '../../base/net/read-peer-certificate.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Identities } from './identities.ts';

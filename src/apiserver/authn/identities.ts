@@ -1,5 +1,5 @@
 import type { Identity } from '../../api/generated/identity.ts';
-import { linkUserName } from '../../api/link.ts';
+import { linkUserName } from '../../api/link/link.ts';
 import { mastersGroup } from '../../api/names.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { metadataOf } from '../registry/metadata-of.ts';

@@ -1,10 +1,10 @@
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { Secret } from '../../api/builtin.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
-import { linkRecordPlace, readLinkRecord, type LinkRecord } from '../../api/link-secrets.ts';
-import { isAnswering, linkUserName, parseLinkServerName } from '../../api/link.ts';
+import { linkRecordPlace, readLinkRecord, type LinkRecord } from '../../api/link/link-secrets.ts';
+import { isAnswering, linkUserName, parseLinkServerName } from '../../api/link/link.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { readPeerCertificate, type Certified } from '../../base/read-peer-certificate.ts';
+import { readPeerCertificate, type Certified } from '../../base/net/read-peer-certificate.ts';
 import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';

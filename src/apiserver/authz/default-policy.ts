@@ -1,12 +1,12 @@
 import { controllersGroup, mastersGroup, membersGroup } from '../../api/names.ts';
-import { bgpPasswordsSecret } from '../../api/bgp.ts';
-import { ovnClientSecret } from '../../api/ovn.ts';
-import { transferUser } from '../../api/replica.ts';
-import { zoneKeysSecret } from '../../api/zone-records.ts';
+import { bgpPasswordsSecret } from '../../api/network/bgp.ts';
+import { ovnClientSecret } from '../../api/network/ovn.ts';
+import { transferUser } from '../../api/link/replica.ts';
+import { zoneKeysSecret } from '../../api/network/zone-records.ts';
 import { anonymousUser, authenticatedGroup } from '../authn/user.ts';
 import type { Binding, Role } from './parse-policy.ts';
 import { type PolicyRule, rbacGroup } from './policy-rule.ts';
-import { cephKeysSecret } from '../../api/ceph.ts';
+import { cephKeysSecret } from '../../api/storage/ceph.ts';
 
 const readVerbs = ['get', 'list', 'watch'];
 // Not "*": that would be to impersonate everybody, and to give out rights that one does not have.

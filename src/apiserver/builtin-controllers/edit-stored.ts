@@ -1,14 +1,14 @@
 import { isApiError } from '../../api/api-error.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { typesOfKind } from '../managed-fields/field-types.ts';
 import { trackWrite } from '../managed-fields/track-write.ts';
 import { commitWrite, replaceStored } from '../registry/commit-write.ts';
 import { metadataOf, withMetadata, withoutEmptyLists } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import type { DeleteOptions, PropagationPolicy } from '../verbs/delete-options.ts';
-import { removeObject } from '../verbs/remove-object.ts';
+import type { DeleteOptions, PropagationPolicy } from '../verbs/write/delete-options.ts';
+import { removeObject } from '../verbs/write/remove-object.ts';
 import { type ControllerContext, controllerUser } from './controller-context.ts';
 
 /** As managedFields name the server's own edits. */

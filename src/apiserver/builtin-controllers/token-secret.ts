@@ -1,6 +1,6 @@
 import type { ObjectMeta } from '../../api/meta.ts';
 import { isApiError } from '../../api/api-error.ts';
-import { decodeSecretText, encodeSecretText } from '../../api/secret-text.ts';
+import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries, followPrefix } from '../registry/follow-prefix.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';

@@ -1,4 +1,4 @@
-import type { CompileExpression, ProgramInput } from '../../api/placement-program.ts';
+import type { CompileExpression, ProgramInput } from '../../api/placement/placement-program.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isRecord } from '../../base/is-record.ts';
 import { CelBudget } from './cel-budget.ts';

@@ -1,5 +1,5 @@
 import type { WebSocket } from 'ws';
-import { channels } from '../../api/channels.ts';
+import { channels } from '../../api/formats/channels.ts';
 import type { Clock } from '../../base/clock.ts';
 import { askMeanwhile } from './ask-meanwhile.ts';
 import { isTrue } from '../http/request-info.ts';

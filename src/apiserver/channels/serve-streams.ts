@@ -1,4 +1,4 @@
-import { channels } from '../../api/channels.ts';
+import { channels } from '../../api/formats/channels.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { isTrue } from '../http/request-info.ts';
 import { pipeOrDiscard } from './pipe-or-discard.ts';

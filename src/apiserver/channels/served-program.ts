@@ -1,6 +1,6 @@
 import type { Readable, Writable } from 'node:stream';
 import { apiError, isApiError, type Status } from '../../api/api-error.ts';
-import { channels, describeExit } from '../../api/channels.ts';
+import { channels, describeExit } from '../../api/formats/channels.ts';
 import { describeError } from '../../base/describe-error.ts';
 
 /** What runs, with the streams that the client has asked for. */

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { constants, type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
-import type { Certified } from '../../base/read-peer-certificate.ts';
+import type { Certified } from '../../base/net/read-peer-certificate.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { User } from '../authn/user.ts';
 import type { BodyHold } from '../flow/body-budget.ts';

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { duplexPair, type Duplex } from 'node:stream';
-import type { Certified } from '../../base/read-peer-certificate.ts';
+import type { Certified } from '../../base/net/read-peer-certificate.ts';
 import type { Logger } from '../../base/logger.ts';
 import { containFaults } from './contain-faults.ts';
 

@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { auditEvents, type AuditPage, type AuditSources } from '../../api/audit.ts';
+import { auditEvents, type AuditPage, type AuditSources } from '../../api/access/audit.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
 import { orAborted } from '../../base/or-aborted.ts';

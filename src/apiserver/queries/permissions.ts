@@ -1,5 +1,5 @@
+import { permissions, type Permission } from '../../api/access/permissions.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { permissions, type Permission } from '../../api/permissions.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { listLogins } from '../authn/identities.ts';
 import { authenticatedGroup, parseAccount, userOfAccount, type User } from '../authn/user.ts';

@@ -1,8 +1,8 @@
+import { auditEvents } from '../../api/access/audit.ts';
+import { permissions } from '../../api/access/permissions.ts';
 import { apiError } from '../../api/api-error.ts';
-import { auditEvents } from '../../api/audit.ts';
+import { usages } from '../../api/cluster/usage-sample.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { permissions } from '../../api/permissions.ts';
-import { usages } from '../../api/usage-sample.ts';
 import type { User } from '../authn/user.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 

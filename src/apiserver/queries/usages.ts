@@ -1,7 +1,7 @@
+import type { MemberSamples, UsageSample } from '../../api/cluster/usage-sample.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { members } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
-import type { MemberSamples, UsageSample } from '../../api/usage-sample.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { viewStore } from '../admission/store-view.ts';

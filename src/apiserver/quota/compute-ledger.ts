@@ -1,7 +1,7 @@
-import { expandInstance } from '../../api/expand-instance.ts';
+import { parseBytes } from '../../api/formats/quantity.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { parseBytes } from '../../api/quantity.ts';
+import { expandInstance } from '../../api/instance/expand-instance.ts';
 
 /** What instances are allowed; `unlimited` counts those that may have all that their member has. */
 export interface ComputeUse {

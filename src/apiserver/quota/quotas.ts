@@ -1,4 +1,4 @@
-import { formatBytes } from '../../api/quantity.ts';
+import { formatBytes } from '../../api/formats/quantity.ts';
 import type { Store, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';

@@ -6,7 +6,7 @@ import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { warnAboutFinalizers } from '../schema/object-meta.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { limitFields } from './limit-fields.ts';
 import { metadataOf, withMetadata, withoutEmptyLists } from './metadata-of.ts';
 import type { ResourceKind } from './resource-kind.ts';

@@ -1,5 +1,5 @@
 import type { StatusCause } from '../../api/api-error.ts';
-import { explainConfig } from '../../api/config-keys.ts';
+import { explainConfig } from '../../api/instance/config-keys.ts';
 import { childSchema } from './child-schema.ts';
 import { fieldCause } from './field-cause.ts';
 import { childPath, indexPath } from './field-path.ts';

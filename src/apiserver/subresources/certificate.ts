@@ -1,6 +1,6 @@
 import { createPublicKey } from 'node:crypto';
 import { apiError } from '../../api/api-error.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { groupsOf } from '../authn/identities.ts';
 import { checkMayActAs } from '../authn/impersonation.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
@@ -8,8 +8,8 @@ import { readObject } from '../decode/decode-body.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { type JsonObject, asObject } from '../../base/json-object.ts';
-import { getObject } from '../verbs/get-object.ts';
-import type { ReadDeps } from '../verbs/read-revision.ts';
+import { getObject } from '../verbs/read/get-object.ts';
+import type { ReadDeps } from '../verbs/read/read-revision.ts';
 import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
 import { certificateDocument } from './stored-subresources.ts';
 

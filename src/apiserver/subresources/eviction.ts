@@ -1,6 +1,6 @@
 import { apiError } from '../../api/api-error.ts';
-import { isChargedTo } from '../../api/disruption.ts';
-import { isCordoned } from '../../api/evacuation.ts';
+import { isChargedTo } from '../../api/placement/disruption.ts';
+import { isCordoned } from '../../api/placement/evacuation.ts';
 import type { DisruptionBudget } from '../../api/generated/disruption-budget.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -16,11 +16,11 @@ import { conflict } from '../registry/refusals.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { asObject } from '../../base/json-object.ts';
-import { parseDeleteOptions } from '../verbs/delete-options.ts';
+import { parseDeleteOptions } from '../verbs/write/delete-options.ts';
 import { findStored, placeOf } from '../verbs/object-place.ts';
-import { replaceObject } from '../verbs/replace-object.ts';
+import { replaceObject } from '../verbs/write/replace-object.ts';
 import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
-import { trackUpdate } from '../verbs/track-update.ts';
+import { trackUpdate } from '../verbs/write/track-update.ts';
 import { evictionDocument } from './stored-subresources.ts';
 
 /**

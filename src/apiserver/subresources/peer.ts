@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiError } from '../../api/api-error.ts';
 import { setCondition } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { renameAnnotation } from '../../api/names.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { decodePeer, encodePeer, peersPrefix } from '../../consensus/membership/peer-entry.ts';
@@ -18,10 +18,10 @@ import { withRevision } from '../registry/object-codec.ts';
 import { conflict, forbiddenWrite, notFound, resourceDetails } from '../registry/refusals.ts';
 import { storageKey } from '../registry/storage-key.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import { choosePatcher } from '../verbs/choose-patcher.ts';
+import { choosePatcher } from '../verbs/write/choose-patcher.ts';
 import { findStored, placeOf } from '../verbs/object-place.ts';
 import type { ObjectAnswer, ResourceContext } from '../verbs/resource-context.ts';
-import { parseWriteOptions } from '../verbs/write-options.ts';
+import { parseWriteOptions } from '../verbs/write/write-options.ts';
 
 /**
  * Changes the name and the address by which the other members know a member; its Member says what they shall be. With

@@ -1,4 +1,4 @@
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { ServiceAccountTokens } from '../authn/service-account-tokens.ts';
 import { readObject } from '../decode/decode-body.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
@@ -6,8 +6,8 @@ import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { type JsonObject, asObject, isJsonObject } from '../../base/json-object.ts';
-import { getObject } from '../verbs/get-object.ts';
-import type { ReadDeps } from '../verbs/read-revision.ts';
+import { getObject } from '../verbs/read/get-object.ts';
+import type { ReadDeps } from '../verbs/read/read-revision.ts';
 import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
 import { tokenDocument } from './stored-subresources.ts';
 

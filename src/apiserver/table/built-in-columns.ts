@@ -2,7 +2,7 @@ import { type JsonObject, asObject, asText, isJsonObject } from '../../base/json
 import type { ServedKind } from '../schema/served-kind.ts';
 import { type Column, printerColumn } from './column.ts';
 import { formatAgeOf } from './human-age.ts';
-import { compileJsonPath } from '../../api/json-path.ts';
+import { compileJsonPath } from '../../api/formats/json-path.ts';
 
 type Cell = Column['cell'];
 

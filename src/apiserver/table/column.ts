@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../base/json-object.ts';
 import type { PrinterColumn } from '../schema/served-kind.ts';
 import { formatAgeOf } from './human-age.ts';
-import { compileJsonPath } from '../../api/json-path.ts';
+import { compileJsonPath } from '../../api/formats/json-path.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 
 export interface ColumnDefinition {

@@ -17,17 +17,17 @@ import { subresourcesOf } from '../subresources/stored-subresources.ts';
 import { sessionHeader, type StreamedSubresource } from '../subresources/streamed-subresource.ts';
 import { type TokenDeps, issueToken } from '../subresources/token.ts';
 import { findSession } from '../web/session-store.ts';
-import { cordonMember } from './cordon-member.ts';
-import { createObject } from './create-object.ts';
-import { deleteCollection, deleteObject } from './delete-object.ts';
-import { endWhenForbidden } from './end-when-forbidden.ts';
-import { getObject } from './get-object.ts';
-import { listObjects } from './list-objects.ts';
-import { type MeasureDeps, measureObjects } from './measure-objects.ts';
-import { patchObject } from './patch-object.ts';
+import { cordonMember } from './write/cordon-member.ts';
+import { createObject } from './write/create-object.ts';
+import { deleteCollection, deleteObject } from './write/delete-object.ts';
+import { endWhenForbidden } from './watch/end-when-forbidden.ts';
+import { getObject } from './read/get-object.ts';
+import { listObjects } from './read/list-objects.ts';
+import { type MeasureDeps, measureObjects } from './read/measure-objects.ts';
+import { patchObject } from './write/patch-object.ts';
 import type { ResourceContext, VerbAnswer } from './resource-context.ts';
-import { updateObject } from './update-object.ts';
-import { type WatchDeps, watchObjects } from './watch-objects.ts';
+import { updateObject } from './write/update-object.ts';
+import { type WatchDeps, watchObjects } from './watch/watch-objects.ts';
 
 /** What the verbs need together; each says itself what it looks at. */
 export interface DispatchDeps

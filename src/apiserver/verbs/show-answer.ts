@@ -8,7 +8,7 @@ import { dropOwners } from '../registry/object-codec.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { toPartialObjectMetadata, toPartialObjectMetadataList } from '../table/partial-object-metadata.ts';
 import { type TableRequest, parseIncludeObject } from '../table/table.ts';
-import { joinList, joinTable } from './join-list.ts';
+import { joinList, joinTable } from './read/join-list.ts';
 import type { ListAnswer, ObjectAnswer, PlainAnswer, ResourceContext } from './resource-context.ts';
 
 type Shown = ListAnswer | ObjectAnswer | PlainAnswer;

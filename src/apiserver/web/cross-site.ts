@@ -1,6 +1,6 @@
+import { isPagePath, webPaths } from '../../api/access/web-session.ts';
 import { apiError } from '../../api/api-error.ts';
-import { isPagePath, webPaths } from '../../api/web-session.ts';
-import { isCrossSite } from '../../base/is-cross-site.ts';
+import { isCrossSite } from '../../base/net/is-cross-site.ts';
 import { type AnyRequest, type Exchange, headerOf } from '../http/exchange.ts';
 
 /** Before anybody is asked who they are: it holds for every credential. Other pages may lead to ours, and no more. */

@@ -1,7 +1,7 @@
 import type { Session } from '../../api/generated/session.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { readCookie } from '../../base/read-cookie.ts';
+import { readCookie } from '../../base/net/read-cookie.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { bearerTokenOf, type TokenAuthenticator } from '../authn/bearer-token.ts';
 import type { Authenticator } from '../authn/client-certificate.ts';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { extname, join } from 'node:path';
-import { webPaths } from '../../api/web-session.ts';
+import { webPaths } from '../../api/access/web-session.ts';
 import { parseAccept } from '../http/accept.ts';
 import { type Answer, textAnswer, unknownPath } from '../http/answer.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';

@@ -1,9 +1,9 @@
+import type { SessionState, SignInCode } from '../../api/access/web-session.ts';
 import { apiError, isApiError } from '../../api/api-error.ts';
 import { sessions as resource } from '../../api/generated/resources.ts';
-import type { SessionState, SignInCode } from '../../api/web-session.ts';
 import { isRecord } from '../../base/is-record.ts';
-import { readCookie } from '../../base/read-cookie.ts';
-import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
+import { readCookie } from '../../base/net/read-cookie.ts';
+import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import { anonymousUser, unauthorized } from '../authn/user.ts';
 import { parseMediaType } from '../http/accept.ts';

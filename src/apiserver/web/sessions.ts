@@ -1,7 +1,7 @@
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { sessions } from '../../api/generated/resources.ts';
 import type { Session } from '../../api/generated/session.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';

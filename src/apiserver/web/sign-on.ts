@@ -1,11 +1,11 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { decodeJwt } from 'jose';
+import { webPaths } from '../../api/access/web-session.ts';
 import { apiError, isApiError } from '../../api/api-error.ts';
-import { webPaths } from '../../api/web-session.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isSameSecret } from '../../base/is-same-secret.ts';
 import type { Logger } from '../../base/logger.ts';
-import { readCookie } from '../../base/read-cookie.ts';
+import { readCookie } from '../../base/net/read-cookie.ts';
 import type { OidcIssuer, OidcSettings } from '../authn/oidc.ts';
 import type { Answer } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';

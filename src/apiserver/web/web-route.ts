@@ -1,5 +1,5 @@
+import { isPagePath, webPaths } from '../../api/access/web-session.ts';
 import { apiError } from '../../api/api-error.ts';
-import { isPagePath, webPaths } from '../../api/web-session.ts';
 import { type Answer, jsonAnswer } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { ExtraRoute } from '../paths/extra-route.ts';

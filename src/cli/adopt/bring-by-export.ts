@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { snapshots } from '../../api/generated/resources.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import { systemClock } from '../../base/clock.ts';
-import { bringSnapshot } from '../commands/instance-import.ts';
+import { bringSnapshot } from '../commands/instance/instance-import.ts';
 import type { FittedSnapshot } from '../import/fit-snapshots.ts';
 import { openBackup } from '../import/open-backup.ts';
 import { readBackup } from '../import/read-backup.ts';

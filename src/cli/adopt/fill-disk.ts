@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import type { FillNews, FillOrder } from '../../api/adoption.ts';
+import type { FillNews, FillOrder } from '../../api/instance/adoption.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { sendContent } from '../../runtime/send-content.ts';

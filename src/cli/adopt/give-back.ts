@@ -1,4 +1,4 @@
-import { adoptionHold } from '../../api/adoption.ts';
+import { adoptionHold } from '../../api/instance/adoption.ts';
 import { listDisks, type Group } from './choose-groups.ts';
 import { isOurs, stageOf } from './marks.ts';
 import { findAdopted, setStage, waitUntilRunning } from './new-side.ts';

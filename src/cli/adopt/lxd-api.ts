@@ -4,8 +4,8 @@ import { request, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
+import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import { briefLine } from '../../base/plain-line.ts';
-import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
 
 export type LxdAddress =
   | { readonly socket: string }

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { judgeProgress, judgeRunning } from '../../api/instance-progress.ts';
+import { judgeProgress, judgeRunning } from '../../api/instance/instance-progress.ts';
 import type { Resource } from '../../api/resource.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { UsageError } from '../usage-error.ts';

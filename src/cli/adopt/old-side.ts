@@ -1,4 +1,4 @@
-import { cloudInitIdAnnotation } from '../../api/adoption.ts';
+import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Described, LxdInstance, Values } from '../lxd/lxd-objects.ts';

@@ -1,4 +1,3 @@
-import { adoptionHold } from '../../api/adoption.ts';
 import { namespaces } from '../../api/builtin.ts';
 import {
   clusterGroups,
@@ -9,6 +8,7 @@ import {
   storagePools,
   storageVolumes,
 } from '../../api/generated/resources.ts';
+import { adoptionHold } from '../../api/instance/adoption.ts';
 import { defaultClusterGroup } from '../../api/names.ts';
 import type { LxdDevices, LxdInstance } from '../lxd/lxd-objects.ts';
 import { translateAcl } from '../lxd/translate-acl.ts';

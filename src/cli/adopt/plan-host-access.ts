@@ -1,7 +1,7 @@
-import { expandPresent } from '../../api/expand-instance.ts';
 import type { ClusterSpec } from '../../api/generated/cluster.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { profiles } from '../../api/generated/resources.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { PlannedInstance } from './plan.ts';
 
 export type HostGrant = NonNullable<ClusterSpec['hostAccess']>[number];

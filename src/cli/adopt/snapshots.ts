@@ -1,7 +1,7 @@
 import { snapshots } from '../../api/generated/resources.ts';
 import type { SnapshotOf, SnapshotSpec } from '../../api/generated/snapshot.ts';
-import { nameSnapshot } from '../../api/snapshot-names.ts';
-import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
+import { nameSnapshot } from '../../api/storage/snapshot-names.ts';
+import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { fitSnapshots, type FittedSnapshot } from '../import/fit-snapshots.ts';

@@ -1,4 +1,4 @@
-import type { AuditEntry } from '../../api/audit.ts';
+import type { AuditEntry } from '../../api/access/audit.ts';
 import { plainLine } from '../../base/plain-line.ts';
 
 // Rows are printed as they come, so nobody knows the widest. A longer cell pushes the rest of its row on.

@@ -1,4 +1,4 @@
-import type { AuditEntry, AuditPage } from '../../api/audit.ts';
+import type { AuditEntry, AuditPage } from '../../api/access/audit.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { describeError } from '../../base/describe-error.ts';
 

@@ -1,8 +1,8 @@
+import type { Permission, Rule } from '../../api/access/permissions.ts';
+import { rolesOfCluster, rolesOfNamespace } from '../../api/access/role-words.ts';
 import type { RoleBinding } from '../../api/builtin.ts';
 import type { PolicyRule } from '../../api/builtin.ts';
 import { musterGroup } from '../../api/meta.ts';
-import type { Permission, Rule } from '../../api/permissions.ts';
-import { rolesOfCluster, rolesOfNamespace } from '../../api/role-words.ts';
 import { UsageError } from '../usage-error.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';

@@ -1,5 +1,5 @@
+import type { Subject } from '../../api/access/permissions.ts';
 import type { RbacSubject } from '../../api/builtin.ts';
-import type { Subject } from '../../api/permissions.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** `NAME` or `user:NAME`, `group:NAME`, `serviceaccount:NAMESPACE/NAME`. */

@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { awaitsBackupReason, backupLabel } from '../../api/backup.ts';
+import { awaitsBackupReason, backupLabel } from '../../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images, members } from '../../api/generated/resources.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { sayBytes } from '../../api/quantity.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
 import type { OpenedBackup } from '../../backup/open-backup.ts';
 import { getSubject, subjectResources } from '../../backup/subject-access.ts';

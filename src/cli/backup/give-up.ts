@@ -1,11 +1,11 @@
 import { isTrue } from '../../api/conditions.ts';
 import { instances, members, storagePools, storageVolumes } from '../../api/generated/resources.ts';
-import { isSharedDriver } from '../../api/is-shared-driver.ts';
-import { isUnheard } from '../../api/is-unheard.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
 import { subjectResources } from '../../backup/subject-access.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { getMember } from '../member-access.ts';
+import { getMember } from '../members/member-access.ts';
 import { UsageError } from '../usage-error.ts';
 
 const ofStatus = { subresource: 'status' } as const;

@@ -1,6 +1,6 @@
+import { sayBytes } from '../../api/formats/quantity.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
-import { sayBytes } from '../../api/quantity.ts';
 import type { BackupLabel } from '../../backup/backup-index.ts';
 import { listBackups } from '../../backup/catalog.ts';
 import { openShelf, readBucketAccess } from '../../backup/open-shelf.ts';

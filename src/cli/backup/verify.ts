@@ -1,4 +1,4 @@
-import { sayBytes } from '../../api/quantity.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
 import { nameSubject } from '../../backup/backup-index.ts';
 import { openBackup, type BackupChoice } from '../../backup/open-backup.ts';
 import { whileMoving } from '../../backup/while-moving.ts';

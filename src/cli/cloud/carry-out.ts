@@ -1,4 +1,4 @@
-import { describeWipe } from '../../api/host-resources.ts';
+import { describeWipe } from '../../api/cluster/host-resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { confirm } from '../ask.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';

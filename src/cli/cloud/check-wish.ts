@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
-import type { HostProgram } from '../../api/host-resources.ts';
-import { sayBytes } from '../../api/quantity.ts';
-import { parseRange } from '../../base/address-ranges.ts';
-import { containsSubnet, hostOfCidr } from '../../base/subnets.ts';
+import type { HostProgram } from '../../api/cluster/host-resources.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
+import { parseRange } from '../../base/net/address-ranges.ts';
+import { containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
 import { cloudNames, type CephWish, type CloudWish, type DiskWish, type OvnWish } from './wish.ts';
-import { usesManagedCeph } from '../../api/ceph.ts';
+import { usesManagedCeph } from '../../api/storage/ceph.ts';
 
 /** The oldest that Muster is tested with, and the package that has it. */
 const needs: Readonly<Record<HostProgram, readonly [oldest: string, packages: string]>> = {

@@ -1,5 +1,5 @@
-import type { HostDisk } from '../../api/host-resources.ts';
-import { parseBytes } from '../../api/quantity.ts';
+import type { HostDisk } from '../../api/cluster/host-resources.ts';
+import { parseBytes } from '../../api/formats/quantity.ts';
 import { UsageError } from '../usage-error.ts';
 
 export type DiskFilter = (disk: HostDisk) => boolean;

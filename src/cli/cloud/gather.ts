@@ -1,8 +1,8 @@
 import { networkInterfaces } from 'node:os';
 import path from 'node:path';
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { findUserProblem } from '../../base/find-user-problem.ts';
-import { containsSubnet } from '../../base/subnets.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { interfaceAddressOf } from '../discovery/interface-address.ts';
 import { openSession } from '../discovery/open-session.ts';

@@ -1,7 +1,7 @@
-import { usesManagedCeph } from '../../api/ceph.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { cephClusters, cephDisks, storagePools } from '../../api/generated/resources.ts';
 import { forceRemovalAnnotation } from '../../api/names.ts';
+import { usesManagedCeph } from '../../api/storage/ceph.ts';
 import { confirm } from '../ask.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
-import type { HostDisk } from '../../api/host-resources.ts';
+import type { HostDisk } from '../../api/cluster/host-resources.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { plainLine } from '../../base/plain-line.ts';
-import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import type { Asker } from '../init/asker.ts';
 import {
   findDiskProblem,
@@ -23,7 +23,7 @@ import {
   type LocalWish,
   type OvnWish,
 } from './wish.ts';
-import { lacksParent } from '../../api/parent-network.ts';
+import { lacksParent } from '../../api/network/parent-network.ts';
 
 interface Talk {
   readonly asker: Asker;

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
-import { cephName } from '../../api/ceph.ts';
+import type { HostDisk } from '../../api/cluster/host-resources.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
 import type { NetworkSpec } from '../../api/generated/network.ts';
 import {
   cephClusters,
@@ -9,11 +10,10 @@ import {
   profiles,
   storagePools,
 } from '../../api/generated/resources.ts';
-import type { HostDisk } from '../../api/host-resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { sayBytes } from '../../api/quantity.ts';
 import type { Resource } from '../../api/resource.ts';
-import { overlaps } from '../../base/subnets.ts';
+import { cephName } from '../../api/storage/ceph.ts';
+import { overlaps } from '../../base/net/subnets.ts';
 import { findDisk, findNamed, type Survey } from './survey.ts';
 import {
   cloudNames,

@@ -1,10 +1,10 @@
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { Fields } from '../init/fields.ts';
 import { UsageError } from '../usage-error.ts';
 import { parseYaml } from '../yaml.ts';
 import { parseDiskFilter, type DiskFilter } from './disk-filter.ts';
 import { localDrivers, type CephWish, type DiskWish, type LocalDriver, type OvnWish } from './wish.ts';
-import { parseRange } from '../../base/address-ranges.ts';
+import { parseRange } from '../../base/net/address-ranges.ts';
 import { describeError } from '../../base/describe-error.ts';
 
 /** MicroCloud's, which is the same file on all hosts. */

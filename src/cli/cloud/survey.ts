@@ -1,5 +1,6 @@
-import { cephName } from '../../api/ceph.ts';
+import type { HostDisk, HostResources } from '../../api/cluster/host-resources.ts';
 import { isTrue } from '../../api/conditions.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -15,9 +16,8 @@ import {
   storagePools,
 } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
-import type { HostDisk, HostResources } from '../../api/host-resources.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { sayBytes } from '../../api/quantity.ts';
+import { cephName } from '../../api/storage/ceph.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';

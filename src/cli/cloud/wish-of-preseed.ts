@@ -1,9 +1,9 @@
-import { lacksParent } from '../../api/parent-network.ts';
+import { lacksParent } from '../../api/network/parent-network.ts';
 import { UsageError } from '../usage-error.ts';
 import type { CloudPreseed, PreseedFilter, PreseedSystem } from './preseed.ts';
 import { findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
 import { cloudNames, localDrivers, type CloudWish, type DiskWish, type OvnWish } from './wish.ts';
-import type { HostDisk } from '../../api/host-resources.ts';
+import type { HostDisk } from '../../api/cluster/host-resources.ts';
 
 /** What of the preseed is not there yet: run again, it asks for nothing twice and wipes nothing again. */
 export function wishOfPreseed(preseed: CloudPreseed, survey: Survey): CloudWish {

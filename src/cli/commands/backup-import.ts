@@ -8,12 +8,12 @@ import {
   storageVolumes,
 } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
-import { judgeProgress, type Progress } from '../../api/instance-progress.ts';
+import { judgeProgress, type Progress } from '../../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Resource } from '../../api/resource.ts';
-import { nameSnapshot } from '../../api/snapshot-names.ts';
-import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
+import { nameSnapshot } from '../../api/storage/snapshot-names.ts';
+import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { allOrNothing } from '../import/all-or-nothing.ts';
@@ -39,8 +39,8 @@ import {
   requireFreeName,
   withImage,
   withoutRootSize,
-} from './instance-import.ts';
-import { importVolume } from './volume-copies.ts';
+} from './instance/instance-import.ts';
+import { importVolume } from './storage/volume-copies.ts';
 
 interface DryRunFlags {
   readonly dryRun?: boolean;

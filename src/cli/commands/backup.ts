@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { backupHeader, backupPath, type BackupSummary } from '../../api/backup.ts';
+import { backupHeader, backupPath, type BackupSummary } from '../../api/cluster/backup.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
 import { refusalFrom } from '../../runtime/to-api-error.ts';
 import { withCluster } from '../cluster-connection.ts';

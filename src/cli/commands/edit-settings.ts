@@ -18,7 +18,7 @@ import { getInstance } from '../instances/instance-access.ts';
 import { formatYaml, parseYaml } from '../yaml.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import { getLink } from '../links/link-access.ts';
-import { getMember } from '../member-access.ts';
+import { getMember } from '../members/member-access.ts';
 import { openEditor } from '../../base/open-editor.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { getReplicator } from '../replication/replicators.ts';

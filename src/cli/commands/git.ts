@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { isApiError } from '../../api/api-error.ts';
+import { shortenCommit, syncRequestAnnotation } from '../../api/cluster/git.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
-import { shortenCommit, syncRequestAnnotation } from '../../api/git.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';

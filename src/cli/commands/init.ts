@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
-import { decodeJoinToken } from '../../api/join-token.ts';
+import { decodeJoinToken } from '../../api/formats/join-token.ts';
 import { systemClock } from '../../base/clock.ts';
 import { findUserProblem } from '../../base/find-user-problem.ts';
 import { lookUpQuestions } from '../../membership/client/approach-cluster.ts';

@@ -1,4 +1,4 @@
-import { decodeJoinToken } from '../../api/join-token.ts';
+import { decodeJoinToken } from '../../api/formats/join-token.ts';
 import { findUserProblem } from '../../base/find-user-problem.ts';
 import { readSecret } from '../../base/read-secret.ts';
 import { discoverToken } from '../discovery/discover-token.ts';

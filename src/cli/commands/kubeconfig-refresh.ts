@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
-import { clientAddressOf, memberAddressOf } from '../../api/client-address.ts';
-import { virtualAddressOf } from '../../api/virtual-address-of.ts';
-import type { AuthorityAnswer } from '../../api/authority.ts';
+import { clientAddressOf, memberAddressOf } from '../../api/cluster/client-address.ts';
+import { virtualAddressOf } from '../../api/cluster/virtual-address-of.ts';
+import type { AuthorityAnswer } from '../../api/cluster/authority.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { configMaps } from '../../api/builtin.ts';
 import { clusters, members } from '../../api/generated/resources.ts';

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
 import { namespaces, type Namespace } from '../../api/builtin.ts';
 import { instances, storageVolumes } from '../../api/generated/resources.ts';
-import { readReplicaState } from '../../api/replica.ts';
+import { readReplicaState } from '../../api/link/replica.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';

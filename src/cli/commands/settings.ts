@@ -5,12 +5,12 @@ import { readSecret } from '../../base/read-secret.ts';
 import { findPasswordProblem, trustPasswordPlace } from '../../membership/client/trust-password.ts';
 import { formatYaml } from '../yaml.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
-import { clusterChangeFor, isClusterSetting, readClusterSetting } from '../cluster-setting-edit.ts';
-import { readKeyValues } from '../key-values.ts';
-import { changeMember, getMember } from '../member-access.ts';
+import { clusterChangeFor, isClusterSetting, readClusterSetting } from '../members/cluster-setting-edit.ts';
+import { readKeyValues } from '../words/key-values.ts';
+import { changeMember, getMember } from '../members/member-access.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { changeForAll, readSetting, readSettings } from '../setting-edit.ts';
-import { storeTrustPassword } from '../store-trust-password.ts';
+import { changeForAll, readSetting, readSettings } from '../members/setting-edit.ts';
+import { storeTrustPassword } from '../members/store-trust-password.ts';
 import { UsageError } from '../usage-error.ts';
 
 type Values = ReadonlyMap<string, string | undefined>;

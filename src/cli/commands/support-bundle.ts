@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { hostname, machine, release } from 'node:os';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { readVersion } from '../../base/release-root.ts';

@@ -1,4 +1,4 @@
-import { explainConfig, instanceConfigPrefixes } from '../../api/config-keys.ts';
+import { explainConfig, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { isRecord } from '../../base/is-record.ts';
 import { setByPath } from '../lxd/key-tables.ts';
@@ -9,7 +9,7 @@ import {
   volumeForm,
   type NamedDevice,
 } from '../instances/docker-words.ts';
-import { splitWords } from '../split-words.ts';
+import { splitWords } from '../words/split-words.ts';
 import type { Note, Variables } from './interpolate.ts';
 
 export interface Surroundings {

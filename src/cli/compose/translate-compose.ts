@@ -3,7 +3,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { imageRemotes, images, instances, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { nameRemoteImage } from '../../api/remote-word.ts';
+import { nameRemoteImage } from '../../api/image/remote-word.ts';
 import { isRecord } from '../../base/is-record.ts';
 import { toName } from '../instances/docker-words.ts';
 import { UsageError } from '../usage-error.ts';

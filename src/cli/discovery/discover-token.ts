@@ -1,4 +1,4 @@
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { UsageError } from '../usage-error.ts';
 import { askForToken, findInitiator } from './find-initiator.ts';
 import { interfaceAddressOf } from './interface-address.ts';

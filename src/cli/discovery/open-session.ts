@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { encodeJoinToken, JoinTokenError } from '../../api/formats/join-token.ts';
 import { members } from '../../api/generated/resources.ts';
-import { encodeJoinToken, JoinTokenError } from '../../api/join-token.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { fetchSigningAuthority } from '../../membership/client/fetch-authorities.ts';

@@ -1,4 +1,4 @@
-import { exchangeCondition, memberExchangeCondition } from '../../api/authority.ts';
+import { exchangeCondition, memberExchangeCondition } from '../../api/cluster/authority.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
@@ -8,7 +8,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
-import { isUnheard } from '../../api/is-unheard.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
 import type { Condition, KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { bad, good, warning, type Finding } from './finding.ts';

@@ -1,9 +1,9 @@
-import { isOverdue } from '../../api/backup.ts';
+import { isOverdue } from '../../api/cluster/backup.ts';
+import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { needsRebootCondition } from '../../api/upgrade.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 
 /** To have no schedule is a choice, and is only said. */

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { parse } from 'node:path';
-import { isIso, isoHeadBytes, isoMetadataBytes, wrapIso } from '../../api/iso-image.ts';
+import { isIso, isoHeadBytes, isoMetadataBytes, wrapIso } from '../../api/image/iso-image.ts';
 import { UsageError } from '../usage-error.ts';
 import type { ArchiveReader } from './archive.ts';
-import { diskEntry, type ExportIndex } from '../../api/export-index.ts';
+import { diskEntry, type ExportIndex } from '../../api/formats/export-index.ts';
 
 /** An ISO image as the export of a volume that holds it, so that it gets to a member in the same way. */
 export async function openIso(path: string): Promise<ArchiveReader> {

@@ -1,6 +1,6 @@
 import { secrets } from '../../api/builtin.ts';
+import { encodeJoinToken } from '../../api/formats/join-token.ts';
 import { members } from '../../api/generated/resources.ts';
-import { encodeJoinToken } from '../../api/join-token.ts';
 import { systemClock } from '../../base/clock.ts';
 import { fetchSigningAuthority } from '../../membership/client/fetch-authorities.ts';
 import { issueJoinToken } from '../../membership/client/issue-join-token.ts';

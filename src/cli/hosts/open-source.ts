@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { parseBytes } from '../../api/quantity.ts';
+import { parseBytes } from '../../api/formats/quantity.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { longestMs, type GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { images } from '../../api/generated/resources.ts';
-import { importerOf } from '../../api/image-source.ts';
+import { importerOf } from '../../api/image/image-source.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';

@@ -1,4 +1,4 @@
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { LxdSnapshot } from '../lxd/lxd-objects.ts';
 import { mapNames } from '../lxd/map-name.ts';
 

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { detectDisk } from '../../api/disk-format.ts';
+import { detectDisk } from '../../api/image/disk-format.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Backup } from './backup.ts';
 import { lxdIndexEntry, openLxdBackup } from './lxd/open-lxd-backup.ts';

@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs';
-import type { DiskFormat } from '../../api/disk-format.ts';
+import type { DiskFormat } from '../../api/image/disk-format.ts';
 import { diskFile, packMetadata, spooledDisk, type Backup, type Disk, type Reading } from './backup.ts';
 import { openContent, readRest, type Source } from './open-content.ts';
 import { spoolAll } from './scratch-file.ts';

@@ -1,5 +1,5 @@
 import { unescape } from 'node:querystring';
-import { toKernelArchitecture } from '../../api/architecture.ts';
+import { toKernelArchitecture } from '../../api/image/architecture.ts';
 import type { LxdInstance, Values } from '../lxd/lxd-objects.ts';
 
 type Fields = ReadonlyMap<string, string>;

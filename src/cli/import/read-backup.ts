@@ -1,7 +1,7 @@
 import { isWorthShowing, openProgressLine } from '../progress-line.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import type { Tree } from '../commands/instance-import.ts';
-import { diskEntry, snapshotEntry } from '../../api/export-index.ts';
+import type { Tree } from '../commands/instance/instance-import.ts';
+import { diskEntry, snapshotEntry } from '../../api/formats/export-index.ts';
 import { measureDisk, readDisk, type Backup, type Disk } from './backup.ts';
 import type { Spool } from './scratch-file.ts';
 import { showText } from './tar/entry.ts';

@@ -1,4 +1,4 @@
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { findPasswordProblem } from '../../membership/client/trust-password.ts';
 import { findMaasKeyProblem, findMaasUrlProblem } from '../hosts/maas/maas-server.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,7 +1,7 @@
-import { decodeJoinToken, JoinTokenError } from '../../api/join-token.ts';
+import { decodeJoinToken, JoinTokenError } from '../../api/formats/join-token.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { FetchTokenOptions } from '../../membership/client/fetch-token.ts';
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { UsageError } from '../usage-error.ts';
 import { checkAddress, withPort, type HostDefaults } from './addresses.ts';
 import type { Asker } from './asker.ts';

@@ -1,6 +1,6 @@
-import { expandInstance } from '../../api/expand-instance.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { clusterGroups, members, profiles, storagePools } from '../../api/generated/resources.ts';
+import { expandInstance } from '../../api/instance/expand-instance.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { readTarget } from './launch-spec.ts';
 import { listIfAllowed, requireExisting } from './require-existing.ts';

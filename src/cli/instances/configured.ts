@@ -1,8 +1,8 @@
 import type { Profile, ProfileSpec } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { nameKnown } from '../name-known.ts';
 import { UsageError } from '../usage-error.ts';
+import { nameKnown } from '../words/name-known.ts';
 import { tellHindrance } from './find-hindrance.ts';
 import { getInstance } from './instance-access.ts';
 import { warnOfGit } from './warn-of-git.ts';

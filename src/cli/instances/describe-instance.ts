@@ -1,10 +1,10 @@
 import { findCondition } from '../../api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
-import { describeHealed } from '../../api/describe-healed.ts';
-import type { DiskSpace } from '../../api/disk-space.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
 import type { Instance, InstanceResources } from '../../api/generated/instance.ts';
-import { findDeferred, judgeProgress } from '../../api/instance-progress.ts';
-import { sayBytes } from '../../api/quantity.ts';
+import { describeHealed } from '../../api/healing/describe-healed.ts';
+import { findDeferred, judgeProgress } from '../../api/instance/instance-progress.ts';
+import type { DiskSpace } from '../../api/storage/disk-space.ts';
 
 /** The same as `lxc info` in its order, and what is missing when something is. The resources are those with the profiles'. */
 export function describeInstance(

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { judgeChange } from '../../api/instance-progress.ts';
+import { judgeChange } from '../../api/instance/instance-progress.ts';
 
 const lookEveryMs = 150;
 /** A change is stored whatever comes of it: nobody has to wait for a member that is slow, or off. */

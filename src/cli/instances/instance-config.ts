@@ -1,8 +1,12 @@
-import { fieldOfConfigKey, findConfigProblems, instanceConfigPrefixes } from '../../api/config-keys.ts';
 import type { ProfileSpec } from '../../api/generated/profile.ts';
+import {
+  fieldOfConfigKey,
+  findConfigProblems,
+  instanceConfigPrefixes,
+} from '../../api/instance/config-keys.ts';
 import { instanceKeys, profileKeys, readKey, setByPath } from '../lxd/key-tables.ts';
-import { nameKnown } from '../name-known.ts';
 import { UsageError } from '../usage-error.ts';
+import { nameKnown } from '../words/name-known.ts';
 
 type Setting = readonly [key: string, value: string | undefined];
 

@@ -1,6 +1,6 @@
 import type { InstanceDevice, InstancePlacement, InstanceSpec } from '../../api/generated/instance.ts';
 import { translateDevice } from '../lxd/translate-device.ts';
-import { readKeyValues } from '../key-values.ts';
+import { readKeyValues } from '../words/key-values.ts';
 import { UsageError } from '../usage-error.ts';
 import { publishForm, readMount, readPublish, volumeForm, type NamedDevice } from './docker-words.ts';
 import { configChangeFor } from './instance-config.ts';

@@ -1,6 +1,6 @@
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { containsSubnet } from '../../base/subnets.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import { UsageError } from '../usage-error.ts';
 import { configChangeFor, readConfigKey } from './instance-config.ts';
 

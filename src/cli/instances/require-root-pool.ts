@@ -1,5 +1,5 @@
 import { storagePools } from '../../api/generated/resources.ts';
-import { sayNoRootPool } from '../../api/say-no-root-pool.ts';
+import { sayNoRootPool } from '../../api/storage/say-no-root-pool.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
 import { listIfAllowed } from './require-existing.ts';

@@ -1,9 +1,9 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { buildRunPatch } from '../../api/run-patch.ts';
+import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
-import { judgeFrozen, judgeRunning, judgeStopBegun } from '../../api/instance-progress.ts';
+import { judgeFrozen, judgeRunning, judgeStopBegun } from '../../api/instance/instance-progress.ts';
 import { waitForInstance } from './wait-for-instance.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;

@@ -4,7 +4,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { isWorthShowing, openProgressLine } from '../progress-line.ts';
-import type { Progress, Waiting } from '../../api/instance-progress.ts';
+import type { Progress, Waiting } from '../../api/instance/instance-progress.ts';
 
 const lookEveryMs = 300;
 const patienceMs = 120_000;

@@ -1,4 +1,4 @@
-import { gitRepositoryLabel } from '../../api/git.ts';
+import { gitRepositoryLabel } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 
 const outcomes = {

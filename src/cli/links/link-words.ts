@@ -1,13 +1,13 @@
 import { findCondition } from '../../api/conditions.ts';
-import { failoverCondition } from '../../api/failover.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
-import { isAnswering, linkTypeOf, linkUserName } from '../../api/link.ts';
+import { failoverCondition } from '../../api/link/failover.ts';
+import { isAnswering, linkTypeOf, linkUserName } from '../../api/link/link.ts';
 import { formatTable } from '../../base/format-table.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { readKeyValues } from '../key-values.ts';
 import { formatObject, formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
+import { readKeyValues } from '../words/key-values.ts';
 import { getLink } from './link-access.ts';
 
 const columns: readonly Column<ClusterLink>[] = [

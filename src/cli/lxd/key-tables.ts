@@ -1,4 +1,4 @@
-import { splitWords } from '../split-words.ts';
+import { splitWords } from '../words/split-words.ts';
 import { ipv4SubnetForm, readIPv4Subnet } from './read-ipv4-subnet.ts';
 
 /** How LXD's flat keys become fields. */

@@ -3,7 +3,7 @@ import { formatOption, outputOption, does, doesInCluster, listOption, namespaceO
 
 /** `muster auth …`: logins of people and programs, and what they may do: short words for objects of RBAC. */
 export function addAuthCommands(program: Command): void {
-  const load = () => import('../commands/auth.ts');
+  const load = () => import('../commands/auth/auth.ts');
   const auth = program.command('auth').description('who may log in, and do what');
   auth
     .command('add <name>')
@@ -36,7 +36,7 @@ manager    also changes, deletes it   also grants, reads the audit     also name
 admin                                                                  everything`;
 
 function addGrantCommands(auth: Command): void {
-  const load = () => import('../commands/auth-grants.ts');
+  const load = () => import('../commands/auth/auth-grants.ts');
   const placed = (command: Command): Command =>
     command
       .option('-n, --namespace <namespace>', 'of this namespace')
@@ -55,7 +55,7 @@ function addGrantCommands(auth: Command): void {
 }
 
 function addGroupCommands(auth: Command): void {
-  const load = () => import('../commands/auth-groups.ts');
+  const load = () => import('../commands/auth/auth-groups.ts');
   const group = auth
     .command('group')
     .description('groups of users; one is there as soon as something names it');
@@ -82,7 +82,7 @@ function addGroupCommands(auth: Command): void {
 }
 
 function addQuestions(auth: Command): void {
-  const load = () => import('../commands/auth-questions.ts');
+  const load = () => import('../commands/auth/auth-questions.ts');
   const output = (...forms: readonly string[]): Option =>
     new Option('-o, --output <form>', 'form of the answer')
       .choices(['table', ...forms, 'json', 'yaml'])

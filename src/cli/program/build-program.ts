@@ -99,7 +99,9 @@ function addExplainCommands(program: Command): void {
     .command('placement <instance>')
     .description('name each member with the reason for or against it')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../commands/explain-placement.ts')).explainPlacement));
+    .action(
+      doesInCluster(async () => (await import('../commands/instance/explain-placement.ts')).explainPlacement),
+    );
 }
 
 function addDoctorCommand(program: Command): void {

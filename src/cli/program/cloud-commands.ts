@@ -2,8 +2,8 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { does, doesInCluster } from './flags.ts';
 import { dataDirOption } from './joining-commands.ts';
 
-const growing = () => import('../commands/cloud-init.ts');
-const disks = () => import('../commands/cloud-disks.ts');
+const growing = () => import('../commands/cloud/cloud-init.ts');
+const disks = () => import('../commands/cloud/cloud-disks.ts');
 const preseedHelp = 'the answers, in the YAML of MicroCloud, the same for all hosts; "-" is standard input';
 const elsewhere =
   '\nWith --kubeconfig or KUBECONFIG it works on the members that this cluster has, and leaves this host alone.\n' +
@@ -31,12 +31,12 @@ export function addCloudCommands(program: Command): void {
     .description('move its instances and its part of Ceph to the others, and remove it')
     .option('-f, --force', 'of one that is lost: give up the instances and volumes that only it has')
     .option('-y, --yes', 'do not ask')
-    .action(does(async () => (await import('../commands/cloud-remove.ts')).removeFromCloud));
+    .action(does(async () => (await import('../commands/cloud/cloud-remove.ts')).removeFromCloud));
   cloud
     .command('status')
     .description('show the parts of each member, and what is wrong')
     .addHelpText('after', '\nExit code: 0 all is well, 1 something is bad, 3 there are warnings only.')
-    .action(doesInCluster(async () => (await import('../commands/cloud-status.ts')).printCloud));
+    .action(doesInCluster(async () => (await import('../commands/cloud/cloud-status.ts')).printCloud));
   addDiskCommands(cloud.command('disk').description('the disks of the members, and those of Ceph'));
 }
 

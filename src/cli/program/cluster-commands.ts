@@ -16,12 +16,12 @@ export function addClusterCommands(program: Command): void {
     .description('list the members, their roles and states')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/cluster-list.ts')).listMembers));
+    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-list.ts')).listMembers));
   cluster
     .command('show [member]')
     .description('show everything about a member, or of the cluster as a whole')
     .addOption(outputOption('yaml'))
-    .action(doesInCluster(async () => (await import('../commands/cluster-list.ts')).showMember));
+    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-list.ts')).showMember));
   addJoinCommands(cluster);
   addMaintenanceCommands(cluster);
   addLeaveCommands(cluster);
@@ -38,17 +38,17 @@ function addJoinCommands(cluster: Command): void {
     .command('add <member>')
     .description('print a token with which a host can join under this name, once')
     .option('-q, --quiet', 'print the token and nothing else')
-    .action(doesInCluster(async () => (await import('../commands/cluster-tokens.ts')).addMember));
+    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-tokens.ts')).addMember));
   cluster
     .command('list-tokens')
     .description('list the join tokens that have not been used')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/cluster-tokens.ts')).listTokens));
+    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-tokens.ts')).listTokens));
   cluster
     .command('revoke-token <member>')
     .description('make the join token for this name void')
-    .action(doesInCluster(async () => (await import('../commands/cluster-tokens.ts')).revokeToken));
+    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-tokens.ts')).revokeToken));
 }
 
 function addLeaveCommands(cluster: Command): void {
@@ -56,7 +56,7 @@ function addLeaveCommands(cluster: Command): void {
     .command('fenced <member>')
     .description('say that the host of an offline member is off, so that its instances are healed')
     .option('-y, --yes', 'do not ask')
-    .action(does(async () => (await import('../commands/cluster-fenced.ts')).declareFenced));
+    .action(does(async () => (await import('../commands/cluster/cluster-fenced.ts')).declareFenced));
   cluster
     .command('remove <member>')
     .alias('rm')
@@ -64,7 +64,7 @@ function addLeaveCommands(cluster: Command): void {
     .option('--force', 'even if it is lost together with what only it has')
     .option('--compromised', 'somebody else has its disk: --force, and new keys for the cluster at once')
     .option('-y, --yes', 'do not ask')
-    .action(does(async () => (await import('../commands/cluster-remove.ts')).removeMember));
+    .action(does(async () => (await import('../commands/cluster/cluster-remove.ts')).removeMember));
 }
 
 function addRenameCommand(cluster: Command): void {
@@ -72,11 +72,11 @@ function addRenameCommand(cluster: Command): void {
     .command('rename <member> <new-name>')
     .alias('mv')
     .description('give a member another name; its instances run on')
-    .action(does(async () => (await import('../commands/cluster-rename.ts')).renameMember));
+    .action(does(async () => (await import('../commands/cluster/cluster-rename.ts')).renameMember));
 }
 
 function addCertificateCommand(cluster: Command): void {
-  const load = () => import('../commands/cluster-certificate.ts');
+  const load = () => import('../commands/cluster/cluster-certificate.ts');
   cluster
     .command('update-certificate <certificate> <key>')
     .alias('update-cert')
@@ -96,12 +96,12 @@ function addCertificateCommand(cluster: Command): void {
     .option('--cancel', 'go back to the former one, while it still counts')
     .option('--again', 'although it was exchanged within the last day')
     .option('-y, --yes', 'with --now: do not ask when that ends the login of this kubeconfig, too')
-    .action(does(async () => (await import('../commands/rotate-authority.ts')).rotateAuthority));
+    .action(does(async () => (await import('../commands/cluster/rotate-authority.ts')).rotateAuthority));
 }
 
 /** `muster cluster virtual-address …`: one more address for the API, that moves with a healthy member. */
 function addVirtualAddressCommands(cluster: Command): void {
-  const load = () => import('../commands/cluster-virtual-address.ts');
+  const load = () => import('../commands/cluster/cluster-virtual-address.ts');
   const virtual = cluster
     .command('virtual-address')
     .description('one address for the API, which moves to a member that is ready');

@@ -3,7 +3,7 @@ import { formatOption, outputOption, doesInCluster } from './flags.ts';
 
 /** `muster cluster group …`. */
 export function addClusterGroupCommands(cluster: Command): void {
-  const load = () => import('../commands/cluster-groups.ts');
+  const load = () => import('../commands/cluster/cluster-groups.ts');
   const group = cluster.command('group').description('named sets of members, as targets for placement');
   group
     .command('list')

@@ -12,7 +12,7 @@ In place of an instance, a setting of the cluster, as with "muster cluster set".
 
 /** `muster config …`: what `lxc config` does for instances, and for the cluster where none is named. */
 export function addConfigCommands(program: Command): void {
-  const load = () => import('../commands/instance-config.ts');
+  const load = () => import('../commands/instance/instance-config.ts');
   const config = program
     .command('config')
     .description('settings of instances, by the keys that LXD has for them');

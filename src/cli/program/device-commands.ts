@@ -11,7 +11,7 @@ What belongs to the member, the cluster has to allow: its spec.hostAccess.`;
 
 /** `muster config device …` and `muster profile device …`: what instances get and lose while they run. */
 export function addDeviceCommands(parent: Command, kind: ConfiguredKind): void {
-  const load = () => import('../commands/instance-devices.ts');
+  const load = () => import('../commands/instance/instance-devices.ts');
   const device = parent
     .command('device')
     .description(`devices of ${kind}s; they come and go without a restart`);

@@ -6,7 +6,7 @@ A file of an instance is written INSTANCE/PATH: web/etc/hosts. A container need 
 
 /** `muster file …`: what `lxc file` does. */
 export function addFileCommands(program: Command): void {
-  const load = () => import('../commands/file.ts');
+  const load = () => import('../commands/instance/file.ts');
   const file = program.command('file').description('the files of instances').addHelpText('after', help);
   file
     .command('push <files...>')

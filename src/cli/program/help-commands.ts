@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { findSubcommand } from '../completion/candidates.ts';
-import { nameKnown } from '../name-known.ts';
+import { nameKnown } from '../words/name-known.ts';
 import { findNearestWay } from './lxc-words.ts';
 
 /**

@@ -13,7 +13,7 @@ export function addHostCommands(program: Command): void {
     .description('show the hosts that were made for this cluster')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/hosts.ts')).listHosts));
+    .action(doesInCluster(async () => (await import('../commands/host/hosts.ts')).listHosts));
   addPlaceOptions(host.command('delete <name...>'))
     .description('take their members out of the cluster, and delete or release the machines')
     .option(
@@ -22,16 +22,16 @@ export function addHostCommands(program: Command): void {
     )
     .option('--force', 'also where instances or volumes are lost, or the whole cluster')
     .option('-y, --yes', 'do not ask')
-    .action(does(async () => (await import('../commands/host-delete.ts')).deleteHosts));
+    .action(does(async () => (await import('../commands/host/host-delete.ts')).deleteHosts));
   host
     .command('connect-maas <url>')
     .description('tell the cluster of a MAAS server; the API key is asked for, or read from standard input')
-    .action(does(async () => (await import('../commands/hosts.ts')).connectMaas));
+    .action(does(async () => (await import('../commands/host/hosts.ts')).connectMaas));
   host
     .command('hand-over', { hidden: true })
     .description("give this host's kubeconfig once to who knows the key on standard input")
     .addOption(dataDirOption())
-    .action(does(async () => (await import('../commands/hosts.ts')).handOver));
+    .action(does(async () => (await import('../commands/host/hosts.ts')).handOver));
 }
 
 function addCreateCommand(host: Command): void {
@@ -68,7 +68,7 @@ function addCreateCommand(host: Command): void {
     .addOption(listOption('--tag <tag>', 'maas: only machines with this tag'))
     .option('--zone <zone>', 'maas: only machines in this zone')
     .option('--pool <pool>', 'maas: only machines of this resource pool')
-    .action(does(async () => (await import('../commands/host-create.ts')).createHosts));
+    .action(does(async () => (await import('../commands/host/host-create.ts')).createHosts));
 }
 
 function addPlaceOptions(command: Command): Command {

@@ -12,7 +12,7 @@ import {
 const help = `
 An image is called by its name or the beginning of its fingerprint; images:debian/13 is one of the remote "images".`;
 
-const load = () => import('../commands/images.ts');
+const load = () => import('../commands/image/images.ts');
 
 /** `lxc image`, and of `lxc remote` what is about images. */
 export function addImageCommands(program: Command): void {
@@ -41,7 +41,10 @@ export function addImageCommands(program: Command): void {
     .option('--vm', 'it is for virtual machines; a plain qcow2 or raw disk will do')
     .addOption(namespaceOption())
     .action(
-      doesInCluster(async () => (await import('../commands/image-import.ts')).importOneImage, longestMs),
+      doesInCluster(
+        async () => (await import('../commands/image/image-import.ts')).importOneImage,
+        longestMs,
+      ),
     );
   image
     .command('copy <image> [name]')
@@ -55,7 +58,7 @@ export function addImageCommands(program: Command): void {
     .description('fetch the newest version that its remote has')
     .addOption(namespaceOption())
     .action(
-      doesInCluster(async () => (await import('../commands/image-refresh.ts')).refreshImage, longestMs),
+      doesInCluster(async () => (await import('../commands/image/image-refresh.ts')).refreshImage, longestMs),
     );
   image
     .command('build <system> [file]')
@@ -63,7 +66,7 @@ export function addImageCommands(program: Command): void {
     .addOption(listOption('--package <name>', 'one more package to install'))
     .option('--vm', 'for virtual machines: a qcow2 disk with kernel, signed boot loader and cloud-init')
     .option('--mirror <url>', 'where the packages come from')
-    .action(does(async () => (await import('../commands/image-build.ts')).buildImage));
+    .action(does(async () => (await import('../commands/image/image-build.ts')).buildImage));
   image
     .command('delete <images...>')
     .alias('rm')
@@ -90,7 +93,7 @@ function addAliasCommands(image: Command): void {
 }
 
 function addRemoteCommands(program: Command): void {
-  const loadRemotes = () => import('../commands/remotes.ts');
+  const loadRemotes = () => import('../commands/image/remotes.ts');
   const remote = program.command('remote').description('servers that images are fetched from');
   remote
     .command('list')

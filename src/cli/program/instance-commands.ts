@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { columnsHelp } from '../instance-columns.ts';
+import { columnsHelp } from '../instances/instance-columns.ts';
 import {
   formatOption,
   namespaceOption,
@@ -33,7 +33,7 @@ export function addInstanceCommands(program: Command): void {
     .description('say how an instance is, and what it waits for')
     .addOption(outputOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../commands/instance-info.ts')).printInstance));
+    .action(doesInCluster(async () => (await import('../commands/instance/instance-info.ts')).printInstance));
   program
     .command('top [instance]')
     .description('list what running instances use, the busiest first; of one instance, its last hour')
@@ -41,7 +41,7 @@ export function addInstanceCommands(program: Command): void {
     .option('-A, --all-namespaces', 'those of all namespaces')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/top.ts')).printUsage));
+    .action(doesInCluster(async () => (await import('../commands/instance/top.ts')).printUsage));
   addStateCommands(program);
   addDeleteCommand(program);
 }
@@ -58,7 +58,7 @@ function addListCommand(program: Command): void {
     .option('-c, --columns <letters>', `which columns: ${columnsHelp}`)
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/list.ts')).listInstances));
+    .action(doesInCluster(async () => (await import('../commands/instance/list.ts')).listInstances));
 }
 
 function addLaunchCommand(program: Command): void {
@@ -94,14 +94,14 @@ function addLaunchCommand(program: Command): void {
     })
     .action(
       doesInCluster(
-        async () => (await import('../commands/instance-launch.ts')).launchWithWords,
+        async () => (await import('../commands/instance/instance-launch.ts')).launchWithWords,
         longestMs, // the image may have to come first
       ),
     );
 }
 
 function addStateCommands(program: Command): void {
-  const load = () => import('../commands/instance-state.ts');
+  const load = () => import('../commands/instance/instance-state.ts');
   program
     .command('start [instances...]')
     .description('start instances, and wait until they run')
@@ -155,7 +155,7 @@ function addDeleteCommand(program: Command): void {
     .addOption(noWaitOption())
     .action(
       doesInCluster(
-        async () => (await import('../commands/instance-state.ts')).deleteInstances,
+        async () => (await import('../commands/instance/instance-state.ts')).deleteInstances,
         instanceCommandMs,
       ),
     );

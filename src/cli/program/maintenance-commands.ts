@@ -3,7 +3,7 @@ import { doesInCluster, longestMs, noWaitOption } from './flags.ts';
 
 /** `muster cluster evacuate`, `restore`, `upgrade` and `balance`. */
 export function addMaintenanceCommands(cluster: Command): void {
-  const load = () => import('../commands/cluster-maintenance.ts');
+  const load = () => import('../commands/cluster/cluster-maintenance.ts');
   addSharedFlags(cluster.command('evacuate <member>'))
     .description('take a member out of service: its instances move away or stop')
     .option(
@@ -26,7 +26,10 @@ export function addMaintenanceCommands(cluster: Command): void {
     .option('-y, --yes', 'do not ask')
     .addOption(noWaitOption())
     .action(
-      doesInCluster(async () => (await import('../commands/cluster-upgrade.ts')).upgradeCluster, longestMs),
+      doesInCluster(
+        async () => (await import('../commands/cluster/cluster-upgrade.ts')).upgradeCluster,
+        longestMs,
+      ),
     );
   cluster
     .command('balance')

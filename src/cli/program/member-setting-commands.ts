@@ -38,7 +38,7 @@ export function addMemberSettingCommands(cluster: Command): void {
 }
 
 function addRoleCommands(cluster: Command): void {
-  const load = () => import('../commands/member-roles.ts');
+  const load = () => import('../commands/cluster/member-roles.ts');
   const role = cluster.command('role').description('the roles that people give');
   role
     .command('add <member> <roles>')

@@ -3,7 +3,7 @@ import { doesInCluster, longestMs, namespaceOption, noWaitOption } from './flags
 
 /** `lxc copy`, `move`, `rename` and `rebuild`. */
 export function addMoveCommands(program: Command): void {
-  const load = () => import('../commands/instance-copy.ts');
+  const load = () => import('../commands/instance/instance-copy.ts');
   program
     .command('copy <source> <name>')
     .alias('cp')
@@ -31,7 +31,10 @@ export function addMoveCommands(program: Command): void {
     .addOption(noWaitOption())
     .addOption(namespaceOption())
     .action(
-      doesInCluster(async () => (await import('../commands/instance-move.ts')).moveInstance, longestMs),
+      doesInCluster(
+        async () => (await import('../commands/instance/instance-move.ts')).moveInstance,
+        longestMs,
+      ),
     );
   program
     .command('rename <instance> <name>')

@@ -10,8 +10,8 @@ const examples = `
 
 /** `lxc network …`. */
 export function addNetworkCommands(program: Command): void {
-  const load = () => import('../commands/networks.ts');
-  const loadState = () => import('../commands/network-state.ts');
+  const load = () => import('../commands/network/networks.ts');
+  const loadState = () => import('../commands/network/network-state.ts');
   const network = program
     .command('network')
     .description('networks for instances, and what may pass on them')

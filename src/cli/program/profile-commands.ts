@@ -9,7 +9,7 @@ import {
   outputOption,
 } from './flags.ts';
 
-const load = () => import('../commands/profiles.ts');
+const load = () => import('../commands/profile/profiles.ts');
 
 /** `lxc profile …`. */
 export function addProfileCommands(program: Command): void {
@@ -31,7 +31,7 @@ export function addProfileCommands(program: Command): void {
     doesInCluster(async () => (await load()).copyProfile),
   );
   add('rename <profile> <name>', 'give one another name, also in the instances that use it').action(
-    doesInCluster(async () => (await import('../commands/profile-rename.ts')).renameProfile),
+    doesInCluster(async () => (await import('../commands/profile/profile-rename.ts')).renameProfile),
   );
   add('delete <profile>', 'delete one that no instance uses')
     .alias('rm')

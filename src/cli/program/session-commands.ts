@@ -3,7 +3,7 @@ import { does, doesInCluster, listOption, longestMs, namespaceOption } from './f
 
 /** Programs inside instances, on whichever member they are. */
 export function addSessionCommands(program: Command): void {
-  const load = () => import('../commands/exec.ts');
+  const load = () => import('../commands/instance/exec.ts');
   addExecFlags(program.command('exec <instance> <command...>'))
     .description('run a command in an instance, with your input and terminal')
     .addHelpText('after', '\nWrite -- before a command that has flags of its own: muster exec web -- ls -l')
@@ -17,7 +17,7 @@ export function addSessionCommands(program: Command): void {
     .option('-f, --follow', 'and what it shows from now on')
     .option('--lines <count>', 'at most so many of the last lines')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../commands/log.ts')).printLog, longestMs));
+    .action(doesInCluster(async () => (await import('../commands/instance/log.ts')).printLog, longestMs));
   program
     .command('console <instance>')
     .description('attach to the console of an instance; Ctrl-A q leaves it')

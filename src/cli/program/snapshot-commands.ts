@@ -4,7 +4,7 @@ import { doesInCluster, listOption, longestMs, namespaceOption, noSizeOption } f
 
 /** `lxc snapshot`, `restore` and what builds on them. A snapshot is called INSTANCE/NAME, as there. */
 export function addSnapshotCommands(program: Command): void {
-  const load = () => import('../commands/instance-snapshots.ts');
+  const load = () => import('../commands/instance/instance-snapshots.ts');
   program
     .command('snapshot <instance> [name]')
     .description('keep the disk of an instance as it is now, also while it runs')
@@ -31,7 +31,10 @@ export function addSnapshotCommands(program: Command): void {
     .option('--instance-only', 'without its snapshots')
     .addOption(namespaceOption())
     .action(
-      doesInCluster(async () => (await import('../commands/instance-export.ts')).exportInstance, longestMs),
+      doesInCluster(
+        async () => (await import('../commands/instance/instance-export.ts')).exportInstance,
+        longestMs,
+      ),
     );
   program
     .command('import <file> [name]')

@@ -19,7 +19,7 @@ const examples = `
 
 /** `lxc storage …`. `muster volume` is short for `muster storage volume`. */
 export function addStorageCommands(program: Command): void {
-  const load = () => import('../commands/storage-pools.ts');
+  const load = () => import('../commands/storage/storage-pools.ts');
   const storage = program
     .command('storage')
     .description('pools for the disks of instances, and volumes of their own')
@@ -62,7 +62,7 @@ export function addStorageCommands(program: Command): void {
 }
 
 function addVolumeCommands(parent: Command): void {
-  const load = () => import('../commands/storage-volumes.ts');
+  const load = () => import('../commands/storage/storage-volumes.ts');
   const volume = parent.command('volume').description('disks that outlive the instances which use them');
   volume
     .command('list [pool]')
@@ -122,7 +122,7 @@ function addVolumeCommands(parent: Command): void {
 }
 
 function addVolumeSnapshotCommands(volume: Command): void {
-  const load = () => import('../commands/storage-volumes.ts');
+  const load = () => import('../commands/storage/storage-volumes.ts');
   volume
     .command('snapshot <pool> <volume> [name]')
     .description('keep a volume as it is now, also while it is used')
@@ -139,7 +139,7 @@ function addVolumeSnapshotCommands(volume: Command): void {
 }
 
 function addVolumeCopyCommands(volume: Command): void {
-  const load = () => import('../commands/volume-copies.ts');
+  const load = () => import('../commands/storage/volume-copies.ts');
   volume
     .command('copy <source> <target>')
     .alias('cp')

@@ -6,7 +6,7 @@ export function addStrayCommands(program: Command): void {
   const stray = program
     .command('stray')
     .description('instances that hosts have and the cluster does not know there, as after a recovery');
-  const load = () => import('../commands/strays.ts');
+  const load = () => import('../commands/cluster/strays.ts');
   stray
     .command('list')
     .alias('ls')

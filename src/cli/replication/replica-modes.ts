@@ -1,9 +1,8 @@
 import { isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { wantsRunning } from '../../api/defaults.ts';
-import { heirAnnotation } from '../../api/failover.ts';
 import { instances, replicators, storageVolumes } from '../../api/generated/resources.ts';
-import type { KubernetesObject } from '../../api/meta.ts';
+import { heirAnnotation } from '../../api/link/failover.ts';
 import {
   judgePromotion,
   readReplicaState,
@@ -12,7 +11,8 @@ import {
   replicatedAtAnnotation,
   type OtherNamespace,
   type ReplicaMode,
-} from '../../api/replica.ts';
+} from '../../api/link/replica.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';

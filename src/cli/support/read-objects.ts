@@ -6,9 +6,9 @@ import {
   secrets,
   type CustomResourceDefinition,
 } from '../../api/builtin.ts';
+import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
-import { decodeSecretText } from '../../api/secret-text.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';

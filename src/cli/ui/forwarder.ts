@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { isPagePath, webPaths, type SessionState } from '../../api/access/web-session.ts';
 import { apiError, isApiError } from '../../api/api-error.ts';
-import { isPagePath, webPaths, type SessionState } from '../../api/web-session.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { isCrossSite } from '../../base/is-cross-site.ts';
+import { isCrossSite } from '../../base/net/is-cross-site.ts';
 import { readText } from '../../runtime/request.ts';
 import { LocalLogin } from './local-login.ts';
 import type { MemberWays } from './member-ways.ts';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { isSameSecret } from '../../base/is-same-secret.ts';
-import { readCookie } from '../../base/read-cookie.ts';
+import { readCookie } from '../../base/net/read-cookie.ts';
 
 const lifeSeconds = 7 * 86_400;
 

@@ -1,4 +1,4 @@
-import { clientAddressOf } from '../../api/client-address.ts';
+import { clientAddressOf } from '../../api/cluster/client-address.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';

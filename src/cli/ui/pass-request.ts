@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import { joinConnections } from '../../base/join-connections.ts';
+import { joinConnections } from '../../base/net/join-connections.ts';
 import { unreachable } from '../../runtime/to-api-error.ts';
 import type { MemberWays, Way } from './member-ways.ts';
 

@@ -1,6 +1,6 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
+import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 
 export interface TlsMaterial {
   readonly certPem: string;

@@ -1,7 +1,7 @@
 import { secrets } from '../../api/builtin.ts';
+import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { decodeSecretText } from '../../api/secret-text.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 
 /** Runs a program on the leader's host with this standard input. Rejects when it cannot be run or takes too long. */

@@ -1,14 +1,14 @@
 import { healingSettings } from '../../api/defaults.ts';
-import { evacuationMode } from '../../api/evacuation.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isUnheard } from '../../api/is-unheard.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { findOutage } from '../../api/healing/outage.ts';
+import { isCopiedIn, isSuperseded } from '../../api/healing/standby.ts';
 import { clusterName } from '../../api/names.ts';
-import { findOutage } from '../../api/outage.ts';
+import { evacuationMode } from '../../api/placement/evacuation.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
-import { isCopiedIn, isSuperseded } from '../../api/standby.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { judgeHealable, wantsHealing, type HealableFacts } from '../../reconcilers/healing/healable.ts';
 import { isBeingHealed } from '../../reconcilers/healing/lease.ts';

@@ -1,7 +1,7 @@
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
-import { findOutage } from '../../api/outage.ts';
+import { findOutage } from '../../api/healing/outage.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isConfirmed } from '../../reconcilers/healing/fence-device.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';

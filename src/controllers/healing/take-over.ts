@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
 import { findCondition, setCondition, type Saying } from '../../api/conditions.ts';
-import { failoverCondition, heirAnnotation } from '../../api/failover.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
+import { failoverCondition, heirAnnotation } from '../../api/link/failover.ts';
+import { replicaModeLabel } from '../../api/link/replica.ts';
 import { controllerComponent } from '../../api/names.ts';
-import { replicaModeLabel } from '../../api/replica.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import {

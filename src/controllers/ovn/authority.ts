@@ -1,8 +1,13 @@
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import { secrets } from '../../api/builtin.ts';
+import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { ovnAuthoritySecret, type OvnCredentials, type OvnSigner, type SigningKey } from '../../api/ovn.ts';
-import { decodeSecretText } from '../../api/secret-text.ts';
+import {
+  ovnAuthoritySecret,
+  type OvnCredentials,
+  type OvnSigner,
+  type SigningKey,
+} from '../../api/network/ovn.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 

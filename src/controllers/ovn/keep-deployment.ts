@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import type { Cluster, ClusterStatusOvn } from '../../api/generated/cluster.ts';
 import { clusters, members as memberResource } from '../../api/generated/resources.ts';
 import { controllerComponent } from '../../api/names.ts';
-import { isOvn } from '../../api/ovn.ts';
+import { isOvn } from '../../api/network/ovn.ts';
 import { isConnected, planSeats, type Seat } from '../../reconcilers/ovn/database-seats.ts';
 import { hashOf } from '../../reconcilers/ovn/rows.ts';
 import { commit } from '../../runtime/commit.ts';

@@ -13,7 +13,7 @@ import {
   parseClientSecret,
   type OvnCredentials,
   type OvnDatabase,
-} from '../../api/ovn.ts';
+} from '../../api/network/ovn.ts';
 import { reportCondition } from '../../api/report-condition.ts';
 import { copyJson } from '../../base/copy-json.ts';
 import { createDeadline } from '../../base/deadline.ts';

@@ -1,4 +1,4 @@
-import { ovnDatabases } from '../../api/ovn.ts';
+import { ovnDatabases } from '../../api/network/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { keyMark, planTransaction, type FoundRow } from '../../reconcilers/ovn/plan-transaction.ts';
 import { tables, type Row } from '../../reconcilers/ovn/rows.ts';

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
-import { isOvn, type OvnSigner } from '../../api/ovn.ts';
+import { isOvn, type OvnSigner } from '../../api/network/ovn.ts';
 import { unavailability } from '../../reconcilers/member/availability.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';

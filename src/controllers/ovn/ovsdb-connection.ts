@@ -1,6 +1,6 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { OvnCredentials } from '../../api/ovn.ts';
+import type { OvnCredentials } from '../../api/network/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
 
 interface Message {

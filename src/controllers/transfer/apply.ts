@@ -6,7 +6,7 @@ import {
   replicaOfAnnotation,
   replicatedAtAnnotation,
   standbySinceAnnotation,
-} from '../../api/replica.ts';
+} from '../../api/link/replica.ts';
 import { carryInstance, carryMarks, carryVolume } from '../../reconcilers/transfer/carry-over.ts';
 import { isAtRest, isInstance, sayDisk, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
 import { namePassSnapshot } from './fetch-disks.ts';

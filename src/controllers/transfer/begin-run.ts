@@ -2,7 +2,7 @@ import { isApiError } from '../../api/api-error.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { instances, replicators, storageVolumes, transfers } from '../../api/generated/resources.ts';
 import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
-import { isMereReplica, judgeModes, replicaOfAnnotation, replicatorLabel } from '../../api/replica.ts';
+import { isMereReplica, judgeModes, replicaOfAnnotation, replicatorLabel } from '../../api/link/replica.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { isMade, mapUsers, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
 import { TransferRefused } from './passage.ts';

@@ -1,8 +1,8 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { transferLabel } from '../../api/replica.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { transferLabel } from '../../api/link/replica.ts';
 import { carryMarks } from '../../reconcilers/transfer/carry-over.ts';
 import {
   digestOf,

@@ -1,8 +1,8 @@
 import { wantsRunning } from '../../api/defaults.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { snapshots } from '../../api/generated/resources.ts';
-import { findLiveReport } from '../../api/live-transfer.ts';
-import { transferLabel } from '../../api/replica.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { findLiveReport } from '../../api/link/live-transfer.ts';
+import { transferLabel } from '../../api/link/replica.ts';
 import {
   isAtRest,
   isInstance,

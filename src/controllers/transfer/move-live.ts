@@ -1,6 +1,6 @@
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
-import { findLiveReport, type LiveReport, type LiveWish } from '../../api/live-transfer.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { findLiveReport, type LiveReport, type LiveWish } from '../../api/link/live-transfer.ts';
 import { carryInstance, type Destination } from '../../reconcilers/transfer/carry-over.ts';
 import { isInstance, judgeOriginal, sayDisk } from '../../reconcilers/transfer/judge-plan.ts';
 import { judgeLive, withHwaddrs } from '../../reconcilers/transfer/live.ts';

@@ -3,7 +3,7 @@ import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { Transfer, TransferSpec, TransferStatus } from '../../api/generated/transfer.ts';
 import type { Condition } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { nameSource } from '../../api/snapshot-source.ts';
+import { nameSource } from '../../api/storage/snapshot-source.ts';
 import type { Disk } from '../../reconcilers/transfer/judge-plan.ts';
 import type { Side } from './side.ts';
 

@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { isMereReplica, judgeModes } from '../../api/replica.ts';
-import { nameSource } from '../../api/snapshot-source.ts';
+import { isMereReplica, judgeModes } from '../../api/link/replica.ts';
+import { nameSource } from '../../api/storage/snapshot-source.ts';
 import {
   isAtRest,
   isInstance,

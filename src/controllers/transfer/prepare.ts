@@ -1,9 +1,9 @@
 import { instanceProfiles, wantsRunning } from '../../api/defaults.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { profiles, snapshots } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isMereReplica, replicaOfAnnotation, standbySinceAnnotation } from '../../api/replica.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { isMereReplica, replicaOfAnnotation, standbySinceAnnotation } from '../../api/link/replica.ts';
 import { carryInstance, carryMarks, carryVolume, findRoot } from '../../reconcilers/transfer/carry-over.ts';
 import {
   isAtRest,

@@ -1,13 +1,13 @@
 import { isApiError } from '../../api/api-error.ts';
 import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findDueMs, parseSchedule } from '../../api/formats/schedule.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
 import { replicators as resource } from '../../api/generated/resources.ts';
+import { readReplicaState, replicatorLabel } from '../../api/link/replica.ts';
 import { controllerComponent } from '../../api/names.ts';
-import { readReplicaState, replicatorLabel } from '../../api/replica.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
 import { keyBeside, parseKey } from '../../api/resource.ts';
-import { findDueMs, parseSchedule } from '../../api/schedule.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';

@@ -5,10 +5,10 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
+import { readReplicaState, type ReplicaState } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { readReplicaState, type ReplicaState } from '../../api/replica.ts';
 import type { Resource } from '../../api/resource.ts';
-import { snapshotSources } from '../../api/snapshot-source.ts';
+import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { isInstance, mapUsers, type Disk, type Origin } from '../../reconcilers/transfer/judge-plan.ts';
 import {
   judgeInstanceWeight,

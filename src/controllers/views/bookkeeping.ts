@@ -3,7 +3,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { profiles as profileResource } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { claimOfInstance, claimOfVolume } from '../../api/reservations.ts';
+import { claimOfInstance, claimOfVolume } from '../../api/placement/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
 import { traitsOf } from '../../reconcilers/placement/cohorts.ts';
 import { Ledger } from '../../reconcilers/placement/ledger.ts';

@@ -1,10 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isOnOrBoundFor } from '../../api/move.ts';
-import { nameInPool } from '../../api/name-in-pool.ts';
-import { claimOfVolume, type Claim } from '../../api/reservations.ts';
+import { isOnOrBoundFor } from '../../api/placement/move.ts';
+import { claimOfVolume, type Claim } from '../../api/placement/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
+import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { References } from './references.ts';
 import { findSharedPool } from './shared-storage.ts';

@@ -1,8 +1,8 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { findOwningSet } from '../../api/instance-set.ts';
+import { findOwningSet } from '../../api/instance/instance-set.ts';
 import { keyBeside } from '../../api/resource.ts';
-import { standbyLabel } from '../../api/snapshot-names.ts';
+import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { findActiveMove } from '../../reconcilers/maintenance/leave.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createObjectIndex } from './object-index.ts';

@@ -1,8 +1,8 @@
 import { rebalancingSettings } from '../../api/defaults.ts';
-import { demandOf, readBytes } from '../../api/demand.ts';
-import { evacuationMode } from '../../api/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusterName } from '../../api/names.ts';
+import { demandOf, readBytes } from '../../api/placement/demand.ts';
+import { evacuationMode } from '../../api/placement/evacuation.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { RebalanceDeps } from '../../reconcilers/maintenance/rebalance.ts';

@@ -1,10 +1,10 @@
-import { demandOf } from '../../api/demand.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes as volumeResource } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { findHostAccess } from '../../api/host-access.ts';
+import { findHostAccess } from '../../api/instance/host-access.ts';
 import { clusterName, restrictionName } from '../../api/names.ts';
-import type { CompileExpression } from '../../api/placement-program.ts';
+import { demandOf } from '../../api/placement/demand.ts';
+import type { CompileExpression } from '../../api/placement/placement-program.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
 import { networksOf, poolsOf, volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
 import { unfitness, type Need, type PartsOf } from '../../reconcilers/placement/fitness.ts';

@@ -1,5 +1,4 @@
 import { instanceProfiles } from '../../api/defaults.ts';
-import { expandPresent, type ExpandedInstance } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
   clusterGroups,
@@ -10,6 +9,7 @@ import {
   storagePools,
   storageVolumes,
 } from '../../api/generated/resources.ts';
+import { expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { formatKey, keyOf, type Resource } from '../../api/resource.ts';

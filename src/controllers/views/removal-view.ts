@@ -1,5 +1,5 @@
-import { cephName, listCephPartsOn } from '../../api/ceph.ts';
-import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/only-on-member.ts';
+import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/cluster/only-on-member.ts';
+import { cephName, listCephPartsOn } from '../../api/storage/ceph.ts';
 import type { RemovalFacts } from '../../reconcilers/member/removal.ts';
 import { silentMs, type DatabaseView } from './database-view.ts';
 import type { World } from './world.ts';

@@ -1,8 +1,8 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isSharedDriver } from '../../api/is-shared-driver.ts';
 import { keyBeside } from '../../api/resource.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
 import type { ControllerInformers } from '../informers.ts';
 

@@ -1,6 +1,6 @@
 import { clusterSettings, type ClusterSettings } from '../../api/defaults.ts';
 import { clusterName } from '../../api/names.ts';
-import type { CompileExpression } from '../../api/placement-program.ts';
+import type { CompileExpression } from '../../api/placement/placement-program.ts';
 import { isOnline } from '../../reconcilers/member/availability.ts';
 import type { Claims } from '../../reconcilers/network/claims.ts';
 import type { FindPlace } from '../../reconcilers/placement/place.ts';

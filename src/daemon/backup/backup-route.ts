@@ -2,7 +2,7 @@ import { pipeline } from 'node:stream/promises';
 import { Readable } from 'node:stream';
 import type { ServerResponse } from 'node:http';
 import { apiError } from '../../api/api-error.ts';
-import { backupHeader, backupPath } from '../../api/backup.ts';
+import { backupHeader, backupPath } from '../../api/cluster/backup.ts';
 import { commonHeaders } from '../../apiserver/http/answer.ts';
 import { sendHead, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';

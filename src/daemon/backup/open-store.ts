@@ -1,4 +1,4 @@
-import { findLevelProblem } from '../../api/feature-level.ts';
+import { findLevelProblem } from '../../api/cluster/feature-level.ts';
 import { readBackup, type ReadBackup } from '../../consensus/backup/read-backup.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
 

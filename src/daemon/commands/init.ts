@@ -3,7 +3,7 @@ import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { requireAddress } from '../../membership/client/address.ts';
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
 import type { DataDir } from '../../membership/files/data-dir.ts';
 import { writeMember } from '../../membership/files/write-member.ts';
 import { createAuthority, signMemberCertificate } from '../../membership/pki/certificates.ts';

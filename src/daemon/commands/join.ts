@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
-import { decodeJoinToken, type JoinToken } from '../../api/join-token.ts';
+import { decodeJoinToken, type JoinToken } from '../../api/formats/join-token.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { readVersion } from '../../base/release-root.ts';

@@ -1,5 +1,5 @@
 import { isApiError } from '../../api/api-error.ts';
-import { encodeJoinToken } from '../../api/join-token.ts';
+import { encodeJoinToken } from '../../api/formats/join-token.ts';
 import { systemClock } from '../../base/clock.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { fetchSigningAuthority } from '../../membership/client/fetch-authorities.ts';

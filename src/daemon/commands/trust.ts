@@ -4,7 +4,7 @@ import { OperatorError } from '../../base/operator-error.ts';
 import { readSecret } from '../../base/read-secret.ts';
 import { fetchToken } from '../../membership/client/fetch-token.ts';
 import { fetchFingerprint } from '../../membership/client/inspect-member.ts';
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
 
 export interface TrustFlags {
   readonly name?: string;

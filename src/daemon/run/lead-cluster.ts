@@ -1,4 +1,4 @@
-import type { GitFetcher } from '../../api/git.ts';
+import type { GitFetcher } from '../../api/cluster/git.ts';
 import { compilePlacementExpression } from '../../apiserver/cel/placement-expression.ts';
 import { createControllers } from '../../controllers/create-controllers.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';

@@ -1,4 +1,4 @@
-import type { FeatureLevels } from '../../api/feature-level.ts';
+import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import type { DriverFamily } from '../../hostagent/host.ts';
 import type { OwnMember } from '../../membership/files/member-identity.ts';
 import type { ReleasePaths } from './paths.ts';

@@ -1,4 +1,4 @@
-import { transferUser } from '../../api/replica.ts';
+import { transferUser } from '../../api/link/replica.ts';
 import type { Clusters } from '../../controllers/transfer/side.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../runtime/create-cluster-api.ts';

@@ -10,7 +10,7 @@ import {
   profiles,
 } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
-import type { GitFetcher } from '../../api/git.ts';
+import type { GitFetcher } from '../../api/cluster/git.ts';
 import { agentComponent } from '../../api/names.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import type { DiskView } from '../../consensus/consensus.ts';

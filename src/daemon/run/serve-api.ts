@@ -18,10 +18,10 @@ import { createRaftNodesRoute } from '../../membership/standing/raft-nodes-route
 import { createStandingRoutes } from '../../membership/standing/standing-route.ts';
 import { createTrustRoute } from '../../membership/trust/trust-route.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { formatCluster } from '../../subresources/format-cluster.ts';
-import { formatPools } from '../../subresources/format-pools.ts';
-import { formatReplicators } from '../../subresources/format-replicators.ts';
-import { formatUsage } from '../../subresources/format-usage.ts';
+import { formatCluster } from '../../subresources/metrics/format-cluster.ts';
+import { formatPools } from '../../subresources/metrics/format-pools.ts';
+import { formatReplicators } from '../../subresources/metrics/format-replicators.ts';
+import { formatUsage } from '../../subresources/metrics/format-usage.ts';
 import { createBackupRoute } from '../backup/backup-route.ts';
 import { createWebhookRoute } from '../git/webhook-route.ts';
 import { describeAudit } from './audit-options.ts';

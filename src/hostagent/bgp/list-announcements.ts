@@ -1,8 +1,8 @@
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { spansMembers } from '../../api/network.ts';
+import { spansMembers } from '../../api/network/network.ts';
 import { isServed } from '../../api/policy/forwards.ts';
-import { canonicalSubnet, containsSubnet } from '../../base/subnets.ts';
+import { canonicalSubnet, containsSubnet } from '../../base/net/subnets.ts';
 import { buildNetworkSpec } from '../network/build-network-spec.ts';
 import type { NetworkHost } from '../network/driver.ts';
 

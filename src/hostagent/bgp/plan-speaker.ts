@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { bgpPasswordsSecret } from '../../api/bgp.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { canonicalIp } from '../../base/canonical-ip.ts';
+import { bgpPasswordsSecret } from '../../api/network/bgp.ts';
+import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { listAnnouncements, type Announcement, type BgpWorld } from './list-announcements.ts';
 
 export interface Session {

@@ -1,13 +1,13 @@
 import { secrets } from '../../api/builtin.ts';
-import { cephKeysSecret, cephName } from '../../api/ceph.ts';
+import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Member, MemberStatusCeph } from '../../api/generated/member.ts';
 import { members as resource } from '../../api/generated/resources.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { decodeSecretText } from '../../api/secret-text.ts';
+import { cephKeysSecret, cephName } from '../../api/storage/ceph.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { containsSubnet } from '../../base/subnets.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { cephName } from '../../api/ceph.ts';
+import { cephName } from '../../api/storage/ceph.ts';
 import type { CephCluster, CephClusterStatusReport } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { cephClusters as resource } from '../../api/generated/resources.ts';

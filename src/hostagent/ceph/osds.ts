@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readlink, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { encodeCephKey } from '../../api/ceph.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import { encodeCephKey } from '../../api/storage/ceph.ts';
 import { uidOf } from '../agent-tools.ts';
 import { isBusy, listDevices, readOsdLabel, wipeDisk } from '../disk/block-devices.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';

@@ -1,7 +1,7 @@
-import { defaultCopies, findLackOfPlaces, isMajority } from '../../api/ceph.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
-import { isGivenUp } from '../../api/is-given-up.ts';
+import { isGivenUp } from '../../api/healing/is-given-up.ts';
+import { defaultCopies, findLackOfPlaces, isMajority } from '../../api/storage/ceph.ts';
 import { fileSystemName, summarize, type CephState, type OsdMap } from './read-report.ts';
 
 /** The words of one command of `ceph`. */

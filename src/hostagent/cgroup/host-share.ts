@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { basename, join } from 'node:path';
-import { allocatableMemoryBytes } from '../../api/allocatable.ts';
+import { allocatableMemoryBytes } from '../../api/placement/allocatable.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isThere } from '../is-there.ts';
 

@@ -1,6 +1,6 @@
-import { findGrantedPath, type HostAccess } from '../../api/host-access.ts';
+import { findGrantedPath, type HostAccess } from '../../api/instance/host-access.ts';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
-import { parseBytes } from '../../api/quantity.ts';
+import { parseBytes } from '../../api/formats/quantity.ts';
 import type { DeviceDriver, DirectorySpec, ResolvedDisk } from './driver.ts';
 
 /** A disk that is no volume of a pool. Undefined where the member's folder is not granted. */

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { InstanceDevice, InstanceDeviceUsb } from '../../api/generated/instance.ts';
-import { grantsGpu, grantsUsb, type HostAccess } from '../../api/host-access.ts';
-import { matchesHardware } from '../../api/matches-hardware.ts';
+import { grantsGpu, grantsUsb, type HostAccess } from '../../api/instance/host-access.ts';
+import { matchesHardware } from '../../api/instance/matches-hardware.ts';
 import type { DeviceTrouble, ResolvedNode } from './driver.ts';
 import { listGpus, listUsbDevices, type Hardware } from './hardware.ts';
 import { resolveNode } from './node.ts';

@@ -1,12 +1,12 @@
 import { networkSettings } from '../../api/defaults.ts';
-import { deviceId, nicHwaddr } from '../../api/device-names.ts';
+import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
 import type { Instance, InstanceDeviceNic } from '../../api/generated/instance.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { admitsNamespace, sayNotAdmitted, spansMembers } from '../../api/network.ts';
-import { judgeNicWishes } from '../../api/nic-grants.ts';
-import { isParentType, parentOn } from '../../api/parent-network.ts';
-import { parseRate } from '../../api/quantity.ts';
+import { admitsNamespace, sayNotAdmitted, spansMembers } from '../../api/network/network.ts';
+import { judgeNicWishes } from '../../api/network/nic-grants.ts';
+import { isParentType, parentOn } from '../../api/network/parent-network.ts';
+import { parseRate } from '../../api/formats/quantity.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import { describeCard, wireToParent } from '../network/parent/describe-card.ts';

@@ -1,7 +1,7 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
-import { parseProxyAddress, type ProxyAddress } from '../../api/proxy-address.ts';
+import { parseProxyAddress, type ProxyAddress } from '../../api/instance/proxy-address.ts';
 import { networkInterfaceName } from '../network/names.ts';
-import { containsSubnet } from '../../base/subnets.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Card } from './driver.ts';
 
 /** `cards` are those of the proxy's instance: the kernel would send the packets anywhere. */

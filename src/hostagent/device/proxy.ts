@@ -1,5 +1,5 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
-import { parseProxyAddress } from '../../api/proxy-address.ts';
+import { parseProxyAddress } from '../../api/instance/proxy-address.ts';
 import type { Card, DeviceDriver, DeviceTrouble, ProxySpec, ResolvedProxy } from './driver.ts';
 import type { NicDriver } from './nic-driver.ts';
 import { buildNatRules } from './proxy-nat.ts';

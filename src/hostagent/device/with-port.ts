@@ -1,9 +1,9 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { spansMembers } from '../../api/network.ts';
-import { canonicalIp } from '../../base/canonical-ip.ts';
-import { containsSubnet } from '../../base/subnets.ts';
+import { spansMembers } from '../../api/network/network.ts';
+import { canonicalIp } from '../../base/net/canonical-ip.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import type { DeviceTrouble } from './driver.ts';
 

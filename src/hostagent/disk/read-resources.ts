@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { HostDisk, HostInterface, HostResources } from '../../api/host-resources.ts';
+import type { HostDisk, HostInterface, HostResources } from '../../api/cluster/host-resources.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';

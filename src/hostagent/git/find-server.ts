@@ -1,9 +1,9 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { GitError, type GitRequest } from '../../api/git.ts';
+import { GitError, type GitRequest } from '../../api/cluster/git.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { resolveName } from '../../base/resolve-name.ts';
+import { resolveName } from '../../base/net/resolve-name.ts';
 import { isPublicAddress } from '../image/remote/is-public-address.ts';
 import { isBelow } from '../image/remote/open-url.ts';
 

@@ -1,5 +1,11 @@
 import { mkdir, rm } from 'node:fs/promises';
-import { GitError, shortenCommit, type GitCommit, type GitFetcher, type GitRequest } from '../../api/git.ts';
+import {
+  GitError,
+  shortenCommit,
+  type GitCommit,
+  type GitFetcher,
+  type GitRequest,
+} from '../../api/cluster/git.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findServer } from './find-server.ts';

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { chown, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { GitError, type GitErrorReason, type GitRequest } from '../../api/git.ts';
+import { GitError, type GitErrorReason, type GitRequest } from '../../api/cluster/git.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError, type HostError } from '../exec/host-error.ts';

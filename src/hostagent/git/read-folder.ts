@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import { GitError, shortenCommit, type GitContent, type GitRequest } from '../../api/git.ts';
+import { GitError, shortenCommit, type GitContent, type GitRequest } from '../../api/cluster/git.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { limits, type GitJail, type JailedStep } from './git-jail.ts';
 

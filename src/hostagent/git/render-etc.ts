@@ -1,4 +1,4 @@
-import { GitError, type GitRequest } from '../../api/git.ts';
+import { GitError, type GitRequest } from '../../api/cluster/git.ts';
 import type { GitServer } from './find-server.ts';
 
 /** Where the jail has the authorities of the host. */

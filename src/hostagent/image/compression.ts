@@ -1,4 +1,4 @@
-import { detectDisk, diskHeaderBytes } from '../../api/disk-format.ts';
+import { detectDisk, diskHeaderBytes } from '../../api/image/disk-format.ts';
 import type { VolumeImage } from '../storage/driver.ts';
 
 const magics: readonly (readonly [VolumeImage['compression'], string])[] = [

@@ -1,4 +1,4 @@
-import { toKernelArchitecture } from '../../api/architecture.ts';
+import { toKernelArchitecture } from '../../api/image/architecture.ts';
 import { isRecord } from '../../base/is-record.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';

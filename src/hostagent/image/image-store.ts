@@ -13,7 +13,7 @@ import type { VolumeImage } from '../storage/driver.ts';
 import { checkSplit } from './check-split.ts';
 import { detectCompression, magicBytes } from './compression.ts';
 import { readImageMetadata, type ImageMetadata } from './image-metadata.ts';
-import { checkDisk } from '../storage/unpack-disk.ts';
+import { checkDisk } from '../storage/content/unpack-disk.ts';
 
 /** What is known of an image that is whole and checked. */
 export interface StoredImage extends ImageMetadata {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
-import { nameSource } from '../../api/image-source.ts';
+import { nameSource } from '../../api/image/image-source.ts';
 import { keyOf, type ObjectName } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createDeadline } from '../../base/deadline.ts';

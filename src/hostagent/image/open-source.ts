@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { toDebianArchitecture } from '../../api/architecture.ts';
+import { toDebianArchitecture } from '../../api/image/architecture.ts';
 import type { ImageRemote } from '../../api/generated/image-remote.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { keyOf } from '../../api/resource.ts';

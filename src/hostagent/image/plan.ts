@@ -1,6 +1,6 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf, isRefreshWanted } from '../../api/image-source.ts';
+import { importerOf, isRefreshWanted } from '../../api/image/image-source.ts';
 
 /** What this member does next about one image. */
 export type ImagePlan = 'fetch' | 'import' | 'keep' | 'nothing' | 'remove';

@@ -6,7 +6,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import { describeMetadata } from './describe-metadata.ts';

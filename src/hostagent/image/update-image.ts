@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import type { Saying } from '../../api/conditions.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
-import { nameSource } from '../../api/image-source.ts';
+import { nameSource } from '../../api/image/image-source.ts';
 import { keyOf } from '../../api/resource.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { commitDraft, say } from '../agent-tools.ts';

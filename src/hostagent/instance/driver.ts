@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { InstanceApplication } from '../../api/generated/instance.ts';
-import type { LiveLimits } from '../../api/live-move.ts';
+import type { LiveLimits } from '../../api/placement/live-move.ts';
 import type { Attachment, Attachments, DeviceSpec } from '../device/driver.ts';
 import type { Session, TerminalSize } from '../exec/session.ts';
 import type { Tell } from '../jobs.ts';

@@ -17,15 +17,15 @@ import type { Arrivals } from '../move/arrivals.ts';
 import type { OpenLinkedSource, OpenRemoteSource } from '../transfer/remote-source.ts';
 import type { Guard } from '../lease/guard.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
-import type { BootOrder } from './boot-order.ts';
+import type { BootOrder } from './start/boot-order.ts';
 import type { InstanceDriver } from './driver.ts';
-import type { FindHeirObstacle } from './heirs.ts';
-import type { InstanceDisks } from './instance-disks.ts';
+import type { FindHeirObstacle } from './start/heirs.ts';
+import type { InstanceDisks } from './disk/instance-disks.ts';
 import type { InstanceRecords } from './instance-records.ts';
-import type { OwnReports } from './own-reports.ts';
-import type { ReadyProbes } from './ready-probes.ts';
-import type { RestartPolicy } from './restart-policy.ts';
-import type { StrayList } from './stray-list.ts';
+import type { OwnReports } from './status/own-reports.ts';
+import type { ReadyProbes } from './status/ready-probes.ts';
+import type { RestartPolicy } from './start/restart-policy.ts';
+import type { StrayList } from './strays/stray-list.ts';
 
 export interface InstanceInformers {
   /** Those that are placed on this member. */

@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { InstanceObservation } from './driver.ts';
 import type { DiskRecord } from './instance-records.ts';
 import type { InstancePlan } from './plan.ts';
-import type { Resolution } from './resolve-instance.ts';
+import type { Resolution } from './spec/resolve-instance.ts';
 
 /** One look at an instance: the object as last written in it, and what we know by now. */
 export interface Pass {

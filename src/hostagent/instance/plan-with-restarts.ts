@@ -1,14 +1,14 @@
 import { wantsFrozen, wantsRunning } from '../../api/defaults.ts';
-import { isHeld, isStopStateful } from '../../api/evacuation.ts';
-import { isStopForced } from '../../api/force-stop.ts';
+import { isHeld, isStopStateful } from '../../api/placement/evacuation.ts';
+import { isStopForced } from '../../api/instance/force-stop.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { InstanceObservation, InstanceSpec } from './driver.ts';
 import { planInstance, type InstancePlan, type InstanceWish } from './plan.ts';
-import type { InstanceParts, Resolution } from './resolve-instance.ts';
-import type { Restart, RestartPolicy } from './restart-policy.ts';
-import { withoutTiedMemory } from './memory-ties.ts';
+import type { InstanceParts, Resolution } from './spec/resolve-instance.ts';
+import type { Restart, RestartPolicy } from './start/restart-policy.ts';
+import { withoutTiedMemory } from './backend/memory-ties.ts';
 
 interface PlanDeps {
   readonly clock: Clock;

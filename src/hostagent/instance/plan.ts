@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec } from '../device/driver.ts';
 import type { InstanceObservation, InstanceSpec, InstanceStep } from './driver.ts';
-import { findChanges } from './spec-changes.ts';
+import { findChanges } from './spec/spec-changes.ts';
 
 export interface InstanceWish {
   readonly spec: InstanceSpec;

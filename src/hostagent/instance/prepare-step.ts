@@ -8,8 +8,8 @@ import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import type { Pass } from './pass.ts';
 import type { PlannedStep } from './plan.ts';
 import { hasEndedByItself } from './plan-with-restarts.ts';
-import type { InstanceParts } from './resolve-instance.ts';
-import { findStartObstacle } from './start-obstacle.ts';
+import type { InstanceParts } from './spec/resolve-instance.ts';
+import { findStartObstacle } from './start/start-obstacle.ts';
 
 /** Makes ready what a step needs. Undefined when it has to wait, as the plan of the pass then says. */
 export async function prepareStep(

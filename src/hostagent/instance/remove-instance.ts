@@ -1,18 +1,18 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
-import { isHandedOver } from '../../api/move.ts';
 import { instanceFinalizer } from '../../api/names.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, say, uidOf } from '../agent-tools.ts';
 import { isDiskFull } from '../exec/host-error.ts';
+import type { RemovalScope } from './disk/instance-disks.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
-import type { RemovalScope } from './instance-disks.ts';
 import { rememberObject, type InstanceRecord, type InstanceRecords } from './instance-records.ts';
 import { instanceHostName, volumeName } from './names.ts';
-import { ownsContainer } from './owns-container.ts';
 import { planRemoval } from './plan.ts';
+import { ownsContainer } from './strays/owns-container.ts';
 
 type RemoveDeps = Pick<InstanceAgentDeps, 'clock' | 'disks' | 'driver' | 'records'>;
 

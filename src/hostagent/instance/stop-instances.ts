@@ -1,7 +1,7 @@
 import { bootSettings } from '../../api/defaults.ts';
-import { expandInstance } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
+import { expandInstance } from '../../api/instance/expand-instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { instances, members } from '../../api/generated/resources.ts';
+import { findRunLease, isHealedSince } from '../../api/healing/run-lease.ts';
 import { formatKey } from '../../api/resource.ts';
-import { findRunLease, isHealedSince } from '../../api/run-lease.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
-import { watchdogMs } from '../../api/run-lease.ts';
+import { watchdogMs } from '../../api/healing/run-lease.ts';
 import type { Clock } from '../../base/clock.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import type { CommandRunner } from '../exec/command.ts';

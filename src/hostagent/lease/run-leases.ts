@@ -1,8 +1,8 @@
 import { isApiError } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
+import { findRunLease, isUnclaimed, runLeaseMs, type RunLease } from '../../api/healing/run-lease.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { findRunLease, isUnclaimed, runLeaseMs, type RunLease } from '../../api/run-lease.ts';
 import { commitDraft, type AgentTools } from '../agent-tools.ts';
 import { instanceHostName } from '../instance/names.ts';
 import type { Guard, GuardReport } from './guard.ts';

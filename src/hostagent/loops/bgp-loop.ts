@@ -1,13 +1,13 @@
-import { bgpPasswordsSecret } from '../../api/bgp.ts';
 import { secrets } from '../../api/builtin.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { systemNamespace } from '../../api/names.ts';
+import { bgpPasswordsSecret } from '../../api/network/bgp.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { burstKeys, mergeKeys } from '../../runtime/key-stream.ts';
 import { BgpAgent } from '../bgp/bgp-agent.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
-import { listNetworkHosts } from '../instance/network-ports.ts';
+import { listNetworkHosts } from '../instance/spec/network-ports.ts';
 import { queueOf } from './loop.ts';
 
 const quietMs = 100;

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isCephReady, usesManagedCeph } from '../../api/ceph.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
+import { isCephReady, usesManagedCeph } from '../../api/storage/ceph.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { createCephAgent } from '../ceph/ceph-agent.ts';

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
-import { cephName, isCephReady } from '../../api/ceph.ts';
+import { cephName, isCephReady } from '../../api/storage/ceph.ts';
 import { configFileOf } from '../ceph/format-config.ts';
 import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import { followRelations, type AgentInformers } from '../informers.ts';
-import { createInstanceDisks } from '../instance/instance-disks.ts';
+import { createInstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
-import { endDiskUsers } from '../instance/end-disk-users.ts';
+import { endDiskUsers } from '../instance/disk/end-disk-users.ts';
 import { ownerOfVolume, parseInstanceHostName } from '../instance/names.ts';
 import { createLeaseLoop } from '../lease/lease-agent.ts';
 import { readHostFacts } from '../member/host-facts.ts';

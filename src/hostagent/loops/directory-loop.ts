@@ -1,5 +1,5 @@
 import { isCreatedOn } from '../../api/is-created-on.ts';
-import { isJoinedBridge } from '../../api/network.ts';
+import { isJoinedBridge } from '../../api/network/network.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
 import { burstKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';

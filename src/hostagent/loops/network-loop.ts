@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { AgentInformers } from '../informers.ts';
-import { hasPortsOn, listNetworkHosts } from '../instance/network-ports.ts';
-import type { StrayList } from '../instance/stray-list.ts';
+import { hasPortsOn, listNetworkHosts } from '../instance/spec/network-ports.ts';
+import type { StrayList } from '../instance/strays/stray-list.ts';
 import { createNetworkAgent, type NetworkRecord } from '../network/network-agent.ts';
 import { createPolicyKeeper } from '../network/policy-keeper.ts';
 import { createRecordStore } from '../record-store.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { isOvn } from '../../api/ovn.ts';
+import { isOvn } from '../../api/network/ovn.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';

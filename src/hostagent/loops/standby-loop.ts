@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import type { AgentInformers } from '../informers.ts';
-import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
 import { createStandbyAgent } from '../standby/standby-agent.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { AgentInformers } from '../informers.ts';
-import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
 import { createVolumeAgent } from '../volume/volume-agent.ts';

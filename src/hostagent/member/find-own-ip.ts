@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns/promises';
 import type { Member } from '../../api/generated/member.ts';
-import { canonicalIp } from '../../base/canonical-ip.ts';
+import { canonicalIp } from '../../base/net/canonical-ip.ts';
+import { withoutPort } from '../../base/net/without-port.ts';
 import { orAborted } from '../../base/or-aborted.ts';
-import { withoutPort } from '../../base/without-port.ts';
 
 /** Where the other members reach it, for programs that take no names. */
 export async function findOwnIp({ spec, status }: Member, signal: AbortSignal): Promise<string> {

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { FeatureLevels } from '../../api/feature-level.ts';
+import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import { members as resource } from '../../api/generated/resources.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
-import type { StrayList } from '../instance/stray-list.ts';
+import type { StrayList } from '../instance/strays/stray-list.ts';
 import { describeDatabaseDisk, diskCondition, type DatabaseDisk } from './database-disk.ts';
 import { listStrays, sayStrays, straysCondition } from './describe-strays.ts';
 import type { HostFacts } from './host-facts.ts';

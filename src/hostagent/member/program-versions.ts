@@ -1,4 +1,4 @@
-import type { HostProgram } from '../../api/host-resources.ts';
+import type { HostProgram } from '../../api/cluster/host-resources.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findProgram } from '../exec/find-program.ts';
 

@@ -1,13 +1,14 @@
 import { wantsRunning } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
-import { readLiveLimits } from '../../api/live-move.ts';
-import { findKeptPool, listComingVolumes, type Move } from '../../api/move.ts';
+import { isSetBackSince } from '../../api/healing/run-lease.ts';
+import { readLiveLimits } from '../../api/placement/live-move.ts';
+import { findKeptPool, listComingVolumes, type Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
-import { isSetBackSince } from '../../api/run-lease.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
+import { rootSizeOf } from '../instance/disk/root-size.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import {
   rememberObject,
@@ -15,11 +16,10 @@ import {
   type FoundRecord,
   type InstanceRecord,
 } from '../instance/instance-records.ts';
-import { listInstanceIds } from '../instance/list-instance-ids.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
-import { resolveInstance, type InstanceParts } from '../instance/resolve-instance.ts';
-import { rootSizeOf } from '../instance/root-size.ts';
-import { worldOf } from '../instance/world-of.ts';
+import { resolveInstance, type InstanceParts } from '../instance/spec/resolve-instance.ts';
+import { worldOf } from '../instance/spec/world-of.ts';
+import { listInstanceIds } from '../instance/strays/list-instance-ids.ts';
 import type { Tell } from '../jobs.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
 import type { CopyPass } from './arrivals.ts';

@@ -1,11 +1,11 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { isHandedOver, listComingVolumes } from '../../api/move.ts';
+import { isHandedOver, listComingVolumes } from '../../api/placement/move.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
-import { resolveInstance } from '../instance/resolve-instance.ts';
-import { worldOf } from '../instance/world-of.ts';
+import { resolveInstance } from '../instance/spec/resolve-instance.ts';
+import { worldOf } from '../instance/spec/world-of.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 

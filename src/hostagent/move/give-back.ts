@@ -2,9 +2,9 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
+import { killFor } from '../instance/disk/restore-disk.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
-import { killFor } from '../instance/restore-disk.ts';
 
 const underWay: WorkResult = { recheckMs: 500 };
 

@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { isHealedSince, isSetBackSince } from '../../api/run-lease.ts';
+import { isHealedSince, isSetBackSince } from '../../api/healing/run-lease.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { LiveReport, LiveWish } from '../../api/live-transfer.ts';
+import type { LiveReport, LiveWish } from '../../api/link/live-transfer.ts';
 
 /** A machine that is offered to another cluster, and has not been ended for it. */
 export interface Offer {

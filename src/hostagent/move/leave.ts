@@ -1,10 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { isHandedOver } from '../../api/move.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../agent-tools.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
-import { lookAfterUnknown } from '../instance/look-after-strays.ts';
+import { lookAfterUnknown } from '../instance/strays/look-after-strays.ts';
 
 /**
  * The source's part after the hand-over. Its copy is kept until the end of the move, which brings the key back. A deletion

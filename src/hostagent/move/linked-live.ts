@@ -1,21 +1,25 @@
-import { deviceId } from '../../api/device-names.ts';
-import { isHeld } from '../../api/evacuation.ts';
-import { expandPresent } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { readLiveLimits } from '../../api/live-move.ts';
-import { findLiveReport, type LiveReport, type LiveWish } from '../../api/live-transfer.ts';
+import { deviceId } from '../../api/instance/device-names.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { findLiveReport, type LiveReport, type LiveWish } from '../../api/link/live-transfer.ts';
+import { isHeld } from '../../api/placement/evacuation.ts';
+import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import { commitReport } from '../instance/commit-report.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
-import { resolveInstance, type InstanceParts, type InstanceWorld } from '../instance/resolve-instance.ts';
-import { unplugWithdrawnCards } from '../instance/withdrawn-cards.ts';
-import { worldOf } from '../instance/world-of.ts';
+import {
+  resolveInstance,
+  type InstanceParts,
+  type InstanceWorld,
+} from '../instance/spec/resolve-instance.ts';
+import { unplugWithdrawnCards } from '../instance/spec/withdrawn-cards.ts';
+import { worldOf } from '../instance/spec/world-of.ts';
+import { commitReport } from '../instance/status/commit-report.ts';
 import type { Tell } from '../jobs.ts';
 import { judgeOffer, type Offer } from './judge-offer.ts';
 import { dropEarlierMachine, receiveLive } from './receive-live.ts';

@@ -1,11 +1,11 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { HostError } from '../exec/host-error.ts';
+import { rootSizeOf } from '../instance/disk/root-size.ts';
 import type { LiveSource } from '../instance/driver.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import { buildSpec } from '../instance/plan-with-restarts.ts';
-import type { InstanceParts } from '../instance/resolve-instance.ts';
-import { rootSizeOf } from '../instance/root-size.ts';
-import { askNamespace } from '../instance/start-obstacle.ts';
+import type { InstanceParts } from '../instance/spec/resolve-instance.ts';
+import { askNamespace } from '../instance/start/start-obstacle.ts';
 
 const volumeRecheckMs = 100;
 

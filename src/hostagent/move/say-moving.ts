@@ -1,6 +1,6 @@
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { cannotMoveReason, isHandedOver } from '../../api/move.ts';
+import { cannotMoveReason, isHandedOver } from '../../api/placement/move.ts';
 
 /** `Ready` means that the spec is carried out: who has named another member waits until the instance is there. */
 export function sayMoving({ status }: Instance, ready: Saying): Saying {

@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { isHeldStill } from '../../api/move.ts';
-import { isHealedSince } from '../../api/run-lease.ts';
+import { isHealedSince } from '../../api/healing/run-lease.ts';
+import { isHeldStill } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
 import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';

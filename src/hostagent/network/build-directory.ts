@@ -2,7 +2,7 @@ import { networkSettings } from '../../api/defaults.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { addressesOfPort } from '../../api/network.ts';
+import { addressesOfPort } from '../../api/network/network.ts';
 import type { Directory } from './driver.ts';
 
 /** What a member has to know of the instances on the others. `peers` are networks whose names it tells too. */

@@ -1,7 +1,7 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network, NetworkStatusNode } from '../../api/generated/network.ts';
-import { hasTunnels, isJoinedBridge } from '../../api/network.ts';
-import { parentOn } from '../../api/parent-network.ts';
+import { hasTunnels, isJoinedBridge } from '../../api/network/network.ts';
+import { parentOn } from '../../api/network/parent-network.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec, TunnelSpec } from './driver.ts';
 import { networkHwaddr, networkInterfaceName } from './names.ts';
 

@@ -1,5 +1,5 @@
 import type { Network } from '../../api/generated/network.ts';
-import type { NetworkState } from '../../api/network-state.ts';
+import type { NetworkState } from '../../api/network/network-state.ts';
 import type { CardOwner, PlanPolicies } from './policies.ts';
 
 /** What one kind of network implements. Deciding what to do is `plan.ts`; drivers look and act. */

@@ -1,6 +1,6 @@
 import type { Network } from '../../api/generated/network.ts';
-import { hasTunnels, isJoinedBridge } from '../../api/network.ts';
-import { containsSubnet } from '../../base/subnets.ts';
+import { hasTunnels, isJoinedBridge } from '../../api/network/network.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import { HostError } from '../exec/host-error.ts';
 import { findNode } from './build-network-spec.ts';
 

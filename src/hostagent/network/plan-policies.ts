@@ -1,7 +1,7 @@
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { spansMembers } from '../../api/network.ts';
+import { spansMembers } from '../../api/network/network.ts';
 import { cardOfPort } from '../../api/policy/card-of-port.ts';
 import { compilePolicy, isGuarded, type PolicySources } from '../../api/policy/compile-policy.ts';
 import type { PolicyCard } from '../../api/policy/compiled-policy.ts';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { physicalName } from '../../api/ovn.ts';
+import { physicalName } from '../../api/network/ovn.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { TlsFiles } from './credentials.ts';
 import { control, findDaemon, keepDaemon, stopDaemon, type OvnTools } from './daemons.ts';

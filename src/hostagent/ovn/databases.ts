@@ -2,7 +2,7 @@ import { mkdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterStatusOvnDatabase } from '../../api/generated/cluster.ts';
 import type { MemberStatusOvnDatabase } from '../../api/generated/member.ts';
-import { formatRemote, ovnDatabases, type OvnDatabase } from '../../api/ovn.ts';
+import { formatRemote, ovnDatabases, type OvnDatabase } from '../../api/network/ovn.ts';
 import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import { isThere } from '../is-there.ts';

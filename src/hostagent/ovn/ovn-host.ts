@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { geneveBytes } from '../../api/defaults.ts';
 import type { MemberStatusOvn } from '../../api/generated/member.ts';
-import { canonicalIp } from '../../base/canonical-ip.ts';
+import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { Turns } from '../../base/turns.ts';
 import { HostError } from '../exec/host-error.ts';

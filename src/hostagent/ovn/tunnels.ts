@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { genevePort } from '../../api/ovn.ts';
+import { genevePort } from '../../api/network/ovn.ts';
 import { HostError } from '../exec/host-error.ts';
 import { families, ofFamily, ruleFor } from '../network/nft-words.ts';
 import { loadRules } from '../network/nft-table.ts';

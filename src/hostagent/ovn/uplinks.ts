@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { physicalName } from '../../api/ovn.ts';
+import { physicalName } from '../../api/network/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';

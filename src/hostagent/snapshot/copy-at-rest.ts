@@ -3,9 +3,9 @@ import { keyBeside } from '../../api/resource.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
+import { findStillLimitMs } from '../instance/backend/still-limit.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
-import type { InstanceDisks } from '../instance/instance-disks.ts';
-import { findStillLimitMs } from '../instance/still-limit.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 

@@ -1,8 +1,8 @@
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
-import { nameSource } from '../../api/snapshot-source.ts';
+import { nameSource } from '../../api/storage/snapshot-source.ts';
 import type { AgentTools } from '../agent-tools.ts';
-import type { DiskOrigin } from '../instance/instance-disks.ts';
+import type { DiskOrigin } from '../instance/disk/instance-disks.ts';
 import type { DiskRecord } from '../instance/instance-records.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { locateSnapshot } from './locate-snapshot.ts';

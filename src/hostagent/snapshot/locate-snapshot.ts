@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { findSource } from '../../api/snapshot-source.ts';
+import { findSource } from '../../api/storage/snapshot-source.ts';
 import { uidOf } from '../agent-tools.ts';
 import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
 import type { SnapshotRef } from '../storage/driver.ts';

@@ -1,4 +1,4 @@
-import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { nameSlot, type StandbyDisk } from './name-slot.ts';
 
 /** Gives a standby copy the name of its original. True once it has it; the caller looks again until then. */

@@ -1,7 +1,7 @@
 import type { Saying } from '../../api/conditions.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { AgentTools } from '../agent-tools.ts';
-import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { instanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import { isVolumeStillOwn } from '../volume/take-up-volume.ts';

@@ -1,9 +1,9 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { listCopiedDisks } from '../../api/healing/standby.ts';
 import { keyOf, parseKey } from '../../api/resource.ts';
-import { snapshotSources } from '../../api/snapshot-source.ts';
-import { listCopiedDisks } from '../../api/standby.ts';
+import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, type Reconcile } from '../agent-tools.ts';

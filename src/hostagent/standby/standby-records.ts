@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import type { CopiedDisk } from '../../api/standby.ts';
+import type { CopiedDisk } from '../../api/healing/standby.ts';
 import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
 import type { StandbyDisk } from './name-slot.ts';
 

@@ -1,8 +1,8 @@
-import { usesManagedCeph } from '../../api/ceph.ts';
+import { usesManagedCeph } from '../../api/storage/ceph.ts';
 import { storagePools as resource } from '../../api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
-import { isSharedDriver } from '../../api/is-shared-driver.ts';
-import { parseBytes } from '../../api/quantity.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
+import { parseBytes } from '../../api/formats/quantity.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';

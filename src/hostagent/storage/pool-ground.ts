@@ -1,4 +1,4 @@
-import { sayBytes } from '../../api/quantity.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { isThere } from '../is-there.ts';
 import type { PoolRef } from './driver.ts';

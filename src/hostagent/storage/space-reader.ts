@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { DiskSpace } from '../../api/disk-space.ts';
+import type { DiskSpace } from '../../api/storage/disk-space.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { orAborted } from '../../base/or-aborted.ts';

@@ -4,7 +4,7 @@ import { withRevert } from '../exec/revert.ts';
 import type { Tell } from '../jobs.ts';
 import { receiveForeign } from '../transfer/foreign-snapshot.ts';
 import { counted } from '../transfer/receive-tree.ts';
-import { copyMs } from './copy-files.ts';
+import { copyMs } from './content/copy-files.ts';
 import { diskProgram } from './disk-program.ts';
 import type {
   PoolObservation,
@@ -15,9 +15,9 @@ import type {
   StorageStep,
   VolumeSpec,
 } from './driver.ts';
-import { fill } from './fill-tree.ts';
+import { fill } from './content/fill-tree.ts';
 import { readFolderHealth } from './health/folder-health.ts';
-import { packTree } from './pack-tree.ts';
+import { packTree } from './content/pack-tree.ts';
 import { volumesOf } from './pool-files.ts';
 import { createPool, deletePool, letPass } from './pool-place.ts';
 import {
@@ -34,10 +34,10 @@ import {
   requireRoomToRename,
   volumeOfPart,
   withDraft,
-} from './tree-entries.ts';
-import { giveTo, readIds, readOwned, sharedIds, workerOf } from './tree-owners.ts';
-import type { TreeDriverDeps, TreeDriver } from './trees.ts';
-import { growDisk } from './grow-disk.ts';
+} from './content/tree-entries.ts';
+import { giveTo, readIds, readOwned, sharedIds, workerOf } from './content/tree-owners.ts';
+import type { TreeDriverDeps, TreeDriver } from './content/trees.ts';
+import { growDisk } from './content/grow-disk.ts';
 
 /** A pool in a folder: a volume is a folder in it with the root file system, which belongs to the container's own ids. */
 export function createTreeDriver(

@@ -1,6 +1,6 @@
 import type { SessionRunner } from '../exec/session.ts';
-import { flushFiles } from '../storage/copy-files.ts';
-import type { OwnedTree } from '../storage/as-root-of.ts';
+import { flushFiles } from '../storage/content/copy-files.ts';
+import type { OwnedTree } from '../storage/content/as-root-of.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
 import { receiveFiles, receiveState } from './sync-files.ts';
 import type { ForeignOrigin } from './volume-transfer.ts';

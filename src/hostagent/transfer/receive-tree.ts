@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { sayBytes } from '../../api/quantity.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
 import { feedCommand } from '../exec/stream-command.ts';
 import type { IdMap } from '../id-map.ts';
 import type { Tell } from '../jobs.ts';
+import { lookInto, nameSnapshot, parseSnapshot, removeEntry } from '../storage/content/tree-entries.ts';
+import { giveTo, sharedIds, workerOf } from '../storage/content/tree-owners.ts';
 import type { PoolRef } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
-import { lookInto, nameSnapshot, parseSnapshot, removeEntry } from '../storage/tree-entries.ts';
-import { giveTo, sharedIds, workerOf } from '../storage/tree-owners.ts';
 import { indexFile, receiveFiles, receiveState } from './sync-files.ts';
 import { nameArriving, tagStream, volumeOfTransfer } from './transfer-entries.ts';
 import type { TreeStreams, TreeTransferDeps } from './tree-streams.ts';

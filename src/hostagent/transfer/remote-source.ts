@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { isApiError } from '../../api/api-error.ts';
-import type { LiveLimits } from '../../api/live-move.ts';
+import type { LiveLimits } from '../../api/placement/live-move.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { resourcePath } from '../../api/resource.ts';

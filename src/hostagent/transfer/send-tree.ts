@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { HostError } from '../exec/host-error.ts';
 import { readCommand, type StreamedCommand } from '../exec/stream-command.ts';
+import { findEntry, lookInto, nameSnapshot, parseSnapshot } from '../storage/content/tree-entries.ts';
+import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
 import type { PoolRef, Sending } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
-import { findEntry, lookInto, nameSnapshot, parseSnapshot } from '../storage/tree-entries.ts';
-import { readOwned, type OwnerTools } from '../storage/tree-owners.ts';
 import { describeSendingBlocks, findDiskScript } from './sync-blocks.ts';
 import { describeIndexing, describePackingState, describeSending } from './sync-files.ts';
 import { nameSent } from './transfer-entries.ts';

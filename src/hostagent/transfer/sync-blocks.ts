@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import type { StreamedCommand } from '../exec/stream-command.ts';
-import type { OwnedTree } from '../storage/as-root-of.ts';
-import { machineDiskFile } from '../storage/unpack-disk.ts';
+import type { OwnedTree } from '../storage/content/as-root-of.ts';
+import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 
 /** Ours: see `native/muster-blocks.c`. */
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-blocks');

@@ -1,7 +1,7 @@
 import type { SessionRunner } from '../exec/session.ts';
 import { feedCommand, type StreamedCommand } from '../exec/stream-command.ts';
-import { asRootOf, type OwnedTree } from '../storage/as-root-of.ts';
-import { machineDiskFile } from '../storage/unpack-disk.ts';
+import { asRootOf, type OwnedTree } from '../storage/content/as-root-of.ts';
+import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import { describeReceivingBlocks } from './sync-blocks.ts';
 import type { TransferCall, VolumeOffer, VolumeSource } from './volume-transfer.ts';
 

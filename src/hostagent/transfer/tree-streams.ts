@@ -1,5 +1,5 @@
 import type { StreamedCommand } from '../exec/stream-command.ts';
-import type { TreeDriverDeps } from '../storage/trees.ts';
+import type { TreeDriverDeps } from '../storage/content/trees.ts';
 
 /** A backend's own way to send a tree, or the difference between two. */
 export interface TreeStreams {

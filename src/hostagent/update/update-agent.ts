@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Member, MemberStatusUpdate } from '../../api/generated/member.ts';
 import { members as resource } from '../../api/generated/resources.ts';
-import { findUpgradeObstacle, needsRebootCondition } from '../../api/upgrade.ts';
+import { findUpgradeObstacle, needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';

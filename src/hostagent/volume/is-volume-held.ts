@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isHeldStill } from '../../api/move.ts';
+import { isHeldStill } from '../../api/placement/move.ts';
 import { keyBeside } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 

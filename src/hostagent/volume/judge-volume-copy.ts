@@ -1,6 +1,6 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { carries, type Move } from '../../api/move.ts';
+import { carries, type Move } from '../../api/placement/move.ts';
 import type { VolumeRecord } from './volume-record.ts';
 
 /**

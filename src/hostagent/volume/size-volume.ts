@@ -1,6 +1,6 @@
+import { parseBytes } from '../../api/formats/quantity.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { parseBytes } from '../../api/quantity.ts';
-import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { roomForDisk } from '../storage/room-for-disk.ts';
 
 const mebibyte = 1024 ** 2;

@@ -1,11 +1,11 @@
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import { members, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isWrittenOff } from '../../api/outage.ts';
+import { isWrittenOff } from '../../api/healing/outage.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
-import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { RecordStore } from '../record-store.ts';
 import { claimVolume } from '../storage/shared/claim-volume.ts';
 import { volumeIdOf } from './volume-id.ts';

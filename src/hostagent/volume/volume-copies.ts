@@ -1,13 +1,13 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { carries } from '../../api/move.ts';
-import { parseBytes } from '../../api/quantity.ts';
+import { carries } from '../../api/placement/move.ts';
+import { parseBytes } from '../../api/formats/quantity.ts';
 import { keyOf, parseKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { InstanceDisks } from '../instance/instance-disks.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { instanceHostName } from '../instance/names.ts';
 import type { Tell } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';

@@ -1,6 +1,6 @@
-import { expandInstance } from '../../api/expand-instance.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { expandInstance } from '../../api/instance/expand-instance.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 

@@ -1,6 +1,6 @@
 import type { NetworkZone } from '../../api/generated/network-zone.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { zoneKeysSecret } from '../../api/zone-records.ts';
+import { zoneKeysSecret } from '../../api/network/zone-records.ts';
 import { HostError } from '../exec/host-error.ts';
 
 /** Of Debian's package. */

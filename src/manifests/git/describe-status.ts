@@ -1,6 +1,6 @@
+import { shortenCommit } from '../../api/cluster/git.ts';
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
-import { shortenCommit } from '../../api/git.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { describeRef } from '../object-ref.ts';
 import { describeProblem, type FileProblem } from '../plan-directory.ts';

@@ -1,5 +1,5 @@
 import { configMaps } from '../../api/builtin.ts';
-import { shortenCommit, type GitCommit } from '../../api/git.ts';
+import { shortenCommit, type GitCommit } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';

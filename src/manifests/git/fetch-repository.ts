@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { secrets } from '../../api/builtin.ts';
+import { GitError, syncRequestAnnotation, type GitFetcher } from '../../api/cluster/git.ts';
+import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { clusters } from '../../api/generated/resources.ts';
-import { GitError, syncRequestAnnotation, type GitFetcher } from '../../api/git.ts';
 import { clusterName } from '../../api/names.ts';
-import { decodeSecretText } from '../../api/secret-text.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 import { isManifest } from '../read-directory.ts';

@@ -1,6 +1,6 @@
+import { syncRequestAnnotation, type GitFetcher } from '../../api/cluster/git.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
-import { syncRequestAnnotation, type GitFetcher } from '../../api/git.ts';
 import { parseKey } from '../../api/resource.ts';
 import { backoffMs } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';

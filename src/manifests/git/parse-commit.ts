@@ -1,5 +1,5 @@
 import { setImmediate as letOthersWork } from 'node:timers/promises';
-import type { GitContent } from '../../api/git.ts';
+import type { GitContent } from '../../api/cluster/git.ts';
 import { makeRoom, parseManifest, type ManifestObject, type Room } from '../parse-manifest.ts';
 import type { FileProblem, ParsedFile } from '../plan-directory.ts';
 

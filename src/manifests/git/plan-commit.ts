@@ -1,9 +1,9 @@
 import type { Secret } from '../../api/builtin.ts';
+import { gitRepositoryLabel } from '../../api/cluster/git.ts';
+import { encodeSecretText } from '../../api/formats/secret-text.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
-import { gitRepositoryLabel } from '../../api/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
-import { encodeSecretText } from '../../api/secret-text.ts';
 import { isRecord } from '../../base/is-record.ts';
 import { buildDesired } from '../apply-manifest.ts';
 import type { Inventory } from '../inventory.ts';

@@ -1,5 +1,5 @@
+import type { GitContent, GitError } from '../../api/cluster/git.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
-import type { GitContent, GitError } from '../../api/git.ts';
 import type { Kinds } from '../kinds.ts';
 import type { FileProblem } from '../plan-directory.ts';
 import type { Pruning } from '../prune-objects.ts';

@@ -1,9 +1,9 @@
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { configMaps, secrets } from '../../api/builtin.ts';
+import type { GitContent } from '../../api/cluster/git.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
-import type { GitContent } from '../../api/git.ts';
 import { managedByLabel, managedByMuster, systemNamespace } from '../../api/names.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { inventoryName } from '../inventory.ts';

@@ -1,7 +1,7 @@
 import { serviceAccounts } from '../../api/builtin.ts';
+import { syncRequestAnnotation } from '../../api/cluster/git.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
-import { syncRequestAnnotation } from '../../api/git.ts';
 import { readyCondition, recheckStalledMs, reportCondition } from '../../api/report-condition.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';

@@ -1,4 +1,4 @@
-import { gitRepositoryLabel } from '../../api/git.ts';
+import { gitRepositoryLabel } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
 import { isSameWish } from '../../runtime/commit.ts';

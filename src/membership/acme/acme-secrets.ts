@@ -1,7 +1,7 @@
 import { createHash, createPublicKey } from 'node:crypto';
 import { secrets, type Secret } from '../../api/builtin.ts';
+import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { decodeSecretText, encodeSecretText } from '../../api/secret-text.ts';
 import type { HeldCertificate } from '../../reconcilers/cluster/acme-plan.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { listHosts } from '../authority/shown-identity.ts';

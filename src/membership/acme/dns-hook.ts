@@ -1,6 +1,6 @@
 import { realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { acmeHooksFolder } from '../../api/acme.ts';
+import { acmeHooksFolder } from '../../api/cluster/acme.ts';
 
 export interface TxtRecord {
   /** With the closing dot. */

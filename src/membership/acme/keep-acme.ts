@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { acmeSettings, type AcmeSettings } from '../../api/acme.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
+import { acmeSettings, type AcmeSettings } from '../../api/cluster/acme.ts';
 import { findCondition, setCondition, type Saying } from '../../api/conditions.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import { clusters } from '../../api/generated/resources.ts';

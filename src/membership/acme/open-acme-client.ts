@@ -1,6 +1,6 @@
 import { Agent } from 'node:https';
 import type { Client } from 'acme-client';
-import type { AcmeSettings } from '../../api/acme.ts';
+import type { AcmeSettings } from '../../api/cluster/acme.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isRecord } from '../../base/is-record.ts';
 

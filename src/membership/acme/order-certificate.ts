@@ -1,5 +1,5 @@
 import type { Authorization, Client, Order } from 'acme-client';
-import type { AcmeSettings } from '../../api/acme.ts';
+import type { AcmeSettings } from '../../api/cluster/acme.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';

@@ -1,5 +1,5 @@
-import { acmeSettings, type AcmeSettings } from '../../api/acme.ts';
 import { secrets, type Secret } from '../../api/builtin.ts';
+import { acmeSettings, type AcmeSettings } from '../../api/cluster/acme.ts';
 import { findCondition, setCondition, type Saying } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusters, members } from '../../api/generated/resources.ts';

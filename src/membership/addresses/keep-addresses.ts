@@ -1,5 +1,5 @@
 import { networkInterfaces } from 'node:os';
-import { virtualAddressOf } from '../../api/virtual-address-of.ts';
+import { virtualAddressOf } from '../../api/cluster/virtual-address-of.ts';
 import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';

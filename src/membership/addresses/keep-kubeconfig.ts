@@ -1,5 +1,5 @@
-import { clientAddressOf, memberAddressOf } from '../../api/client-address.ts';
-import { virtualAddressOf } from '../../api/virtual-address-of.ts';
+import { clientAddressOf, memberAddressOf } from '../../api/cluster/client-address.ts';
+import { virtualAddressOf } from '../../api/cluster/virtual-address-of.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusterName } from '../../api/names.ts';

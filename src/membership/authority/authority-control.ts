@@ -1,5 +1,5 @@
-import type { ExchangeView } from '../../api/authority.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import type { ExchangeView } from '../../api/cluster/authority.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { AuthorityControl } from '../../reconcilers/cluster/authority-exchange.ts';

@@ -5,7 +5,7 @@ import {
   type AuthorityAnswer,
   type ExchangeAnswer,
   type ExchangeRequest,
-} from '../../api/authority.ts';
+} from '../../api/cluster/authority.ts';
 import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import { readBody } from '../../apiserver/http/request-body.ts';

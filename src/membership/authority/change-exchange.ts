@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { apiError } from '../../api/api-error.ts';
-import type { ExchangeStep } from '../../api/authority.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import type { ExchangeStep } from '../../api/cluster/authority.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createAuthority, type KeyedCertificate } from '../pki/certificates.ts';
 import { createPrivateKeyPem } from '../pki/keys.ts';

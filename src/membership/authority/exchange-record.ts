@@ -1,4 +1,4 @@
-import type { ExchangeStep, ExchangeView } from '../../api/authority.ts';
+import type { ExchangeStep, ExchangeView } from '../../api/cluster/authority.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
 import { fingerprintOf } from '../pki/keys.ts';
 

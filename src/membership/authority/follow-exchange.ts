@@ -1,5 +1,5 @@
 import { setCondition } from '../../api/conditions.ts';
-import { memberExchangeCondition } from '../../api/authority.ts';
+import { memberExchangeCondition } from '../../api/cluster/authority.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { inStep } from '../../base/in-step.ts';

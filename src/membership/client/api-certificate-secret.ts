@@ -1,6 +1,6 @@
 import type { Secret } from '../../api/builtin.ts';
+import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { decodeSecretText, encodeSecretText } from '../../api/secret-text.ts';
 
 /** Where the certificate is kept that people have brought for the API: a Secret as other tools make them too. */
 export const apiCertificatePlace = { namespace: systemNamespace, name: 'api-certificate' } as const;

@@ -1,6 +1,6 @@
-import { ownFeatureLevels, type FeatureLevels } from '../../api/feature-level.ts';
-import type { JoinToken } from '../../api/join-token.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { ownFeatureLevels, type FeatureLevels } from '../../api/cluster/feature-level.ts';
+import type { JoinToken } from '../../api/formats/join-token.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';

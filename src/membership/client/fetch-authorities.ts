@@ -1,4 +1,4 @@
-import { authorityPath, type AuthorityAnswer } from '../../api/authority.ts';
+import { authorityPath, type AuthorityAnswer } from '../../api/cluster/authority.ts';
 import { isApiError } from '../../api/api-error.ts';
 import type { Clock } from '../../base/clock.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';

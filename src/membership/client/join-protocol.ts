@@ -1,4 +1,4 @@
-import type { FeatureLevels } from '../../api/feature-level.ts';
+import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 
 export const joinPath = '/muster/v1/join';
 /** Where a host hears what it may decide before it joins. That does not use its token up. */

@@ -1,4 +1,4 @@
-import { parseLinkServerName } from '../../api/link.ts';
+import { parseLinkServerName } from '../../api/link/link.ts';
 import { isRecord } from '../../base/is-record.ts';
 import { parseAddress } from './address.ts';
 

@@ -1,6 +1,6 @@
 import { TLSSocket } from 'node:tls';
 import { Agent, buildConnector, request } from 'undici';
-import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
+import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import { memberServerName } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isMemberOf } from '../pki/is-member-of.ts';

@@ -1,5 +1,5 @@
 import { apiError, isApiError } from '../../api/api-error.ts';
-import { findLevelProblem, ownFeatureLevels } from '../../api/feature-level.ts';
+import { findLevelProblem, ownFeatureLevels } from '../../api/cluster/feature-level.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { musterApiVersion } from '../../api/meta.ts';
@@ -8,7 +8,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Membership, Peer } from '../../consensus/membership/membership.ts';
 import { createNodeId } from '../../consensus/membership/peer-entry.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
 import type { HeldAuthority } from '../authority/held-authority.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
 import { findUnknownName, type NameResolver } from '../addresses/resolve-names.ts';

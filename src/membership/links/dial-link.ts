@@ -1,12 +1,12 @@
 import type { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type SecureContext, type TLSSocket } from 'node:tls';
-import type { LinkPeer, PublicSite } from '../../api/link-secrets.ts';
+import type { LinkPeer, PublicSite } from '../../api/link/link-secrets.ts';
 import { memberServerName } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { readPeerCertificate } from '../../base/read-peer-certificate.ts';
+import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import { requireAddress } from '../client/address.ts';
 import { isMemberOf } from '../pki/is-member-of.ts';
 import { pinOfKey } from '../pki/keys.ts';

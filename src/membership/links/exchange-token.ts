@@ -1,16 +1,16 @@
 import { createPublicKey } from 'node:crypto';
 import { secrets } from '../../api/builtin.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
-import { buildLinkTokenSecret, readLinkTokenSecret } from '../../api/link-secrets.ts';
+import { buildLinkTokenSecret, readLinkTokenSecret } from '../../api/link/link-secrets.ts';
 import {
   isAnswering,
   linkServerName,
   linkTokenPlace,
   linkTypeOf,
   parseLinkServerName,
-} from '../../api/link.ts';
+} from '../../api/link/link.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import { buildLinkContext } from '../../apiserver/authn/links.ts';
 import type { Pending } from '../../reconcilers/clusterlink/link-status.ts';
 import { decodeLinkToken, encodeLinkToken, type LinkToken } from '../client/link-token.ts';

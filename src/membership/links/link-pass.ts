@@ -7,8 +7,8 @@ import {
   linkRecordPlace,
   readLinkRecord,
   type LinkRecord,
-} from '../../api/link-secrets.ts';
-import { isAnswering, linkTypeOf } from '../../api/link.ts';
+} from '../../api/link/link-secrets.ts';
+import { isAnswering, linkTypeOf } from '../../api/link/link.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { signOwnCertificate } from '../pki/certificates.ts';

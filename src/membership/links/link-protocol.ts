@@ -1,9 +1,9 @@
-import { clientAddressOf } from '../../api/client-address.ts';
-import { addDuration } from '../../api/duration.ts';
-import type { Estate } from '../../api/failover.ts';
+import { clientAddressOf } from '../../api/cluster/client-address.ts';
+import { addDuration } from '../../api/formats/duration.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { Member } from '../../api/generated/member.ts';
-import type { LinkType } from '../../api/link.ts';
+import type { Estate } from '../../api/link/failover.ts';
+import type { LinkType } from '../../api/link/link.ts';
 import { mostLinkAddresses } from '../client/link-token.ts';
 
 /** GET asks a member how it is, POST uses a token. Either counts only on a connection for a link. */

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { apiError } from '../../api/api-error.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
-import { linkTypeOf } from '../../api/link.ts';
+import { linkTypeOf } from '../../api/link/link.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { KnownLink, Links } from '../../apiserver/authn/links.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';

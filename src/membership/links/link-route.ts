@@ -1,11 +1,11 @@
 import { apiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
-import { startsPath } from '../../api/failover.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { members } from '../../api/generated/resources.ts';
-import { buildLinkRecordSecret, linkRecordPlace, readLinkRecord } from '../../api/link-secrets.ts';
-import { linkTypeOf } from '../../api/link.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { startsPath } from '../../api/link/failover.ts';
+import { buildLinkRecordSecret, linkRecordPlace, readLinkRecord } from '../../api/link/link-secrets.ts';
+import { linkTypeOf } from '../../api/link/link.ts';
 import { readProvenKey, serverNameOf, type Links } from '../../apiserver/authn/links.ts';
 import { unauthorized } from '../../apiserver/authn/user.ts';
 import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';

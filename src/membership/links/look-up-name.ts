@@ -1,7 +1,7 @@
 import type { LookupAddress } from 'node:dns';
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
-import { resolveName } from '../../base/resolve-name.ts';
+import { resolveName } from '../../base/net/resolve-name.ts';
 
 // No more are tried within the time that a connection has.
 const mostOfFamily = 4;

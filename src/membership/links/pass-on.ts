@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { apiError } from '../../api/api-error.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
-import { joinConnections } from '../../base/join-connections.ts';
+import { joinConnections } from '../../base/net/join-connections.ts';
 import { asUpgrade } from '../../apiserver/http/upgrade.ts';
 import type { SubresourceRequest } from '../../apiserver/subresources/streamed-subresource.ts';
 import { describeError } from '../../base/describe-error.ts';

@@ -1,6 +1,6 @@
-import { readEstate } from '../../api/failover.ts';
-import type { LinkPeer } from '../../api/link-secrets.ts';
-import { findNameProblem } from '../../api/member-name.ts';
+import { findNameProblem } from '../../api/cluster/member-name.ts';
+import { readEstate } from '../../api/link/failover.ts';
+import type { LinkPeer } from '../../api/link/link-secrets.ts';
 import { buildLinkContext } from '../../apiserver/authn/links.ts';
 import { followAddresses, type Probed } from '../../reconcilers/clusterlink/follow-addresses.ts';
 import type { Asked } from '../../reconcilers/clusterlink/link-status.ts';

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { authorityPath } from '../../api/authority.ts';
-import type { PublicSite } from '../../api/link-secrets.ts';
+import { authorityPath } from '../../api/cluster/authority.ts';
+import type { PublicSite } from '../../api/link/link-secrets.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Asked, Pending } from '../../reconcilers/clusterlink/link-status.ts';
 import { fetchAuthority, fetchFingerprint } from '../client/inspect-member.ts';

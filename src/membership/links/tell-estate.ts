@@ -1,5 +1,6 @@
 import { namespaces } from '../../api/builtin.ts';
 import { findCondition } from '../../api/conditions.ts';
+import { clusterLinks, members } from '../../api/generated/resources.ts';
 import {
   failoverCondition,
   fencingReason,
@@ -7,10 +8,9 @@ import {
   isStandbyOf,
   noEstate,
   type Estate,
-} from '../../api/failover.ts';
-import { clusterLinks, members } from '../../api/generated/resources.ts';
+} from '../../api/link/failover.ts';
+import { replicaModeLabel } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { replicaModeLabel } from '../../api/replica.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 
 type Reader = Pick<ClusterReader, 'get' | 'list'>;

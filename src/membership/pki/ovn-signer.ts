@@ -1,4 +1,4 @@
-import type { OvnSigner } from '../../api/ovn.ts';
+import type { OvnSigner } from '../../api/network/ovn.ts';
 import { createAuthority, signPeerCertificate } from './certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from './keys.ts';
 

@@ -1,4 +1,4 @@
-import { type FeatureLevels, findLevelProblem } from '../../api/feature-level.ts';
+import { type FeatureLevels, findLevelProblem } from '../../api/cluster/feature-level.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';

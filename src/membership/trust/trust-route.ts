@@ -1,6 +1,6 @@
 import { apiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
-import { encodeJoinToken, JoinTokenError } from '../../api/join-token.ts';
+import { encodeJoinToken, JoinTokenError } from '../../api/formats/join-token.ts';
 import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';

@@ -1,8 +1,8 @@
-import { findLackOfPlaces } from '../../api/ceph.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isGivenUp } from '../../api/is-given-up.ts';
+import { isGivenUp } from '../../api/healing/is-given-up.ts';
 import { inUseFinalizer } from '../../api/names.ts';
+import { findLackOfPlaces } from '../../api/storage/ceph.ts';
 import type { Draft } from '../draft.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
 import { isOnline } from '../member/availability.ts';

@@ -1,5 +1,5 @@
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
-import { isGivenUp } from '../../api/is-given-up.ts';
+import { isGivenUp } from '../../api/healing/is-given-up.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import type { InUseDeps } from '../in-use.ts';

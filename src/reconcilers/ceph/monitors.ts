@@ -1,7 +1,7 @@
-import { isMajority } from '../../api/ceph.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { CephCluster, CephClusterStatusMonitor } from '../../api/generated/ceph-cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { isMajority } from '../../api/storage/ceph.ts';
 import { compareText } from '../../base/compare-text.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';

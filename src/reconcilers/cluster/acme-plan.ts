@@ -1,7 +1,7 @@
-import type { AcmeSettings } from '../../api/acme.ts';
+import type { AcmeSettings } from '../../api/cluster/acme.ts';
 import type { Saying } from '../../api/conditions.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 
 export type AcmeStatus = NonNullable<NonNullable<Cluster['status']>['acme']>;
 

@@ -1,4 +1,9 @@
-import { exchangeCondition, hasReached, type ExchangeStep, type ExchangeView } from '../../api/authority.ts';
+import {
+  exchangeCondition,
+  hasReached,
+  type ExchangeStep,
+  type ExchangeView,
+} from '../../api/cluster/authority.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';

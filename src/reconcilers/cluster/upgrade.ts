@@ -1,13 +1,13 @@
-import { isTrue } from '../../api/conditions.ts';
-import type { Cluster, ClusterStatusUpgrade, ClusterUpgrade } from '../../api/generated/cluster.ts';
-import type { Member } from '../../api/generated/member.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import {
   findUpgradeObstacle,
   findUpgradeRefusal,
   orderUpgrade,
   type UpgradeWorld,
-} from '../../api/upgrade.ts';
+} from '../../api/cluster/upgrade.ts';
+import { isTrue } from '../../api/conditions.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { Cluster, ClusterStatusUpgrade, ClusterUpgrade } from '../../api/generated/cluster.ts';
+import type { Member } from '../../api/generated/member.ts';
 
 export interface UpgradePlan {
   readonly status: ClusterStatusUpgrade | undefined;

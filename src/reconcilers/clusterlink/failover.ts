@@ -1,12 +1,12 @@
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
-import { failoverCondition, fencingReason, isStandbyOf, noEstate } from '../../api/failover.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { failoverCondition, fencingReason, isStandbyOf, noEstate } from '../../api/link/failover.ts';
+import { isMereReplica, readReplicaState, replicatedAtAnnotation } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { isMereReplica, readReplicaState, replicatedAtAnnotation } from '../../api/replica.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { isConfirmed } from '../healing/fence-device.ts';
 

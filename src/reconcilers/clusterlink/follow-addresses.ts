@@ -1,4 +1,4 @@
-import type { Estate } from '../../api/failover.ts';
+import type { Estate } from '../../api/link/failover.ts';
 import type { RemoteMember } from './link-status.ts';
 
 export interface Probed extends RemoteMember {

@@ -1,7 +1,7 @@
 import { setCondition, type Saying } from '../../api/conditions.ts';
-import { mostLinkedMembers, type Estate } from '../../api/failover.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
-import { linkTypeOf } from '../../api/link.ts';
+import { mostLinkedMembers, type Estate } from '../../api/link/failover.ts';
+import { linkTypeOf } from '../../api/link/link.ts';
 
 type Status = NonNullable<ClusterLink['status']>;
 export type RemoteMember = NonNullable<Status['members']>[number];

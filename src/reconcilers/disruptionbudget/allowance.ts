@@ -1,6 +1,6 @@
-import { countBudget } from '../../api/disruption.ts';
 import type { DisruptionBudget } from '../../api/generated/disruption-budget.ts';
 import { defaultNamespace } from '../../api/names.ts';
+import { countBudget } from '../../api/placement/disruption.ts';
 import type { Draft } from '../draft.ts';
 import type { MaintenanceDeps } from '../maintenance/plan.ts';
 import type { Step } from '../step.ts';

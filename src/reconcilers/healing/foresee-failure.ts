@@ -1,8 +1,8 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import { findRunLease, healableCondition } from '../../api/healing/run-lease.ts';
 import { keyOf } from '../../api/resource.ts';
-import { findRunLease, healableCondition } from '../../api/run-lease.ts';
 import { isDeleting } from '../finalizers.ts';
 import { quorumOf } from '../member/role-view.ts';
 import type { FindPlace } from '../placement/place.ts';

@@ -1,8 +1,8 @@
 import type { Saying } from '../../api/conditions.ts';
-import type { EvacuationMode } from '../../api/evacuation.ts';
 import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
-import { isHandedOver } from '../../api/move.ts';
-import { findFreshUntilMs } from '../../api/standby.ts';
+import { findFreshUntilMs } from '../../api/healing/standby.ts';
+import type { EvacuationMode } from '../../api/placement/evacuation.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
 
 export interface HealableFacts {
   readonly isHealingOn: boolean;

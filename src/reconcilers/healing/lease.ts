@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { findRunLease, runLeaseMs, watchdogMs, type RunLease } from '../../api/run-lease.ts';
+import { findRunLease, runLeaseMs, watchdogMs, type RunLease } from '../../api/healing/run-lease.ts';
 import type { MemberStatusHealing } from '../../api/generated/member.ts';
 
 // For the guard to notice and kill, and for two clocks whose speeds differ by up to a tenth.

@@ -1,7 +1,7 @@
 import type { HealingSettings } from '../../api/defaults.ts';
 import type { Member, MemberStatusHealing } from '../../api/generated/member.ts';
-import { isUnheard } from '../../api/is-unheard.ts';
-import { isDeclaredOff } from '../../api/outage.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isDeclaredOff } from '../../api/healing/outage.ts';
 import { takeoverWaitMs } from './lease.ts';
 
 export type Healing = MemberStatusHealing;

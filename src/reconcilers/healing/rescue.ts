@@ -1,10 +1,10 @@
 import type { Saying } from '../../api/conditions.ts';
-import { describeHealed } from '../../api/describe-healed.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceStatusHealed } from '../../api/generated/instance.ts';
-import { isHandedOver } from '../../api/move.ts';
+import { describeHealed } from '../../api/healing/describe-healed.ts';
+import { locateCopy } from '../../api/healing/standby.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
 import { reportCondition } from '../../api/report-condition.ts';
-import { locateCopy } from '../../api/standby.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { exchangeDisks } from '../instance/pool-change.ts';
 import type { FindPlace, Place, PlaceWish } from '../placement/place.ts';

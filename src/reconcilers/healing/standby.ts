@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isInGroups } from '../../api/access/restriction.ts';
 import { isTrue, type Saying } from '../../api/conditions.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceStandby } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isUnheard } from '../../api/is-unheard.ts';
-import { formatKey, keyOf } from '../../api/resource.ts';
-import { isInGroups } from '../../api/restriction.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
 import {
   findFreshUntilMs,
   findPromoted,
@@ -13,8 +13,8 @@ import {
   locateCopy,
   readLineage,
   type Standby,
-} from '../../api/standby.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+} from '../../api/healing/standby.ts';
+import { formatKey, keyOf } from '../../api/resource.ts';
 import { unavailability } from '../member/availability.ts';
 import type { FindPlace } from '../placement/place.ts';
 

@@ -1,5 +1,5 @@
 import type { Image } from '../../api/generated/image.ts';
-import { isRefreshWanted } from '../../api/image-source.ts';
+import { isRefreshWanted } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Outcome, type Step } from '../step.ts';
 import { rankMembers } from './rank-members.ts';

@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import { imageType } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf, nameSource } from '../../api/image-source.ts';
+import { importerOf, nameSource } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
 import type { Step } from '../step.ts';
 

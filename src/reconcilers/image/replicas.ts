@@ -1,5 +1,5 @@
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf } from '../../api/image-source.ts';
+import { importerOf } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Step } from '../step.ts';

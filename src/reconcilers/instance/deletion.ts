@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isHandedOver } from '../../api/move.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
 import { isOnline } from '../member/availability.ts';
 import type { Outcome, Step } from '../step.ts';

@@ -1,4 +1,4 @@
-import { canonicalIp } from '../../base/canonical-ip.ts';
+import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
 
 export type Devices = ReadonlyMap<string, InstanceDevice>;

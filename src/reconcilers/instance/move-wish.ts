@@ -1,7 +1,7 @@
 import { memberSettings } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isHandedOver } from '../../api/move.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
 
 type GetMember = (name: string) => Member | undefined;

@@ -1,25 +1,25 @@
-import { findConfigProblems, instanceConfigPrefixes } from '../../api/config-keys.ts';
+import { findConfigProblems, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { imageType, instanceProfiles, instanceType } from '../../api/defaults.ts';
-import { expandInstance, type ExpandedInstance } from '../../api/expand-instance.ts';
+import { expandInstance, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { findDenied, sayDenied, type HostAccess } from '../../api/host-access.ts';
+import { findDenied, sayDenied, type HostAccess } from '../../api/instance/host-access.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { admitsNamespace, sayNotAdmitted } from '../../api/network.ts';
+import { admitsNamespace, sayNotAdmitted } from '../../api/network/network.ts';
 import { isClosedTo } from '../../api/pending-deletion.ts';
-import { parseSchedule, ScheduleError } from '../../api/schedule.ts';
+import { parseSchedule, ScheduleError } from '../../api/formats/schedule.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
-import { sayNoRootPool } from '../../api/say-no-root-pool.ts';
+import { sayNoRootPool } from '../../api/storage/say-no-root-pool.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
 import { findRootDisk, networksOf, poolsOf, reservationsOf, sayPathTwice, volumesOf } from './devices.ts';
 import { findTakenAddress, type Claimants } from './taken-address.ts';
-import { sayUnserved } from '../../api/machines.ts';
+import { sayUnserved } from '../../api/instance/machines.ts';
 
 export interface ResolvedDeps {
   readonly images: Lookup<Image>;

@@ -1,7 +1,7 @@
 import type { Saying } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isUnheard } from '../../api/is-unheard.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { reportCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 

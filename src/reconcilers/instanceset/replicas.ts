@@ -8,8 +8,8 @@ import {
   instanceSetLabel,
   nameReplica,
   templateHashLabel,
-} from '../../api/instance-set.ts';
-import { isReady } from '../../api/is-ready.ts';
+} from '../../api/instance/instance-set.ts';
+import { isReady } from '../../api/instance/is-ready.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';

@@ -1,5 +1,5 @@
-import type { EvacuationMode } from '../../api/evacuation.ts';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
+import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import type { Devices } from '../instance/devices.ts';
 
 /** Why an instance is not moved without being asked; undefined when it may be. */

@@ -1,8 +1,14 @@
 import { isTrue } from '../../api/conditions.ts';
-import { isCordoned, isHeld, isParked, readStay, type EvacuationMode } from '../../api/evacuation.ts';
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { describeMove, isHandedOver, type Move } from '../../api/move.ts';
+import {
+  isCordoned,
+  isHeld,
+  isParked,
+  readStay,
+  type EvacuationMode,
+} from '../../api/placement/evacuation.ts';
+import { describeMove, isHandedOver, type Move } from '../../api/placement/move.ts';
 import { isOnline } from '../member/availability.ts';
 import type { Place } from '../placement/place.ts';
 import { findTie } from './find-tie.ts';

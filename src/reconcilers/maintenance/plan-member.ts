@@ -1,7 +1,7 @@
-import { isParked } from '../../api/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import type { Move } from '../../api/move.ts';
+import { isParked } from '../../api/placement/evacuation.ts';
+import type { Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { isDeleting } from '../finalizers.ts';

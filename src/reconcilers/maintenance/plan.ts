@@ -1,9 +1,9 @@
-import { countBudget, isChargedTo } from '../../api/disruption.ts';
-import type { EvacuationMode } from '../../api/evacuation.ts';
 import type { DisruptionBudget } from '../../api/generated/disruption-budget.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Member, MemberStatusEvacuationInstance } from '../../api/generated/member.ts';
 import { defaultNamespace } from '../../api/names.ts';
+import { countBudget, isChargedTo } from '../../api/placement/disruption.ts';
+import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Devices } from '../instance/devices.ts';
 import type { FindPlace } from '../placement/place.ts';

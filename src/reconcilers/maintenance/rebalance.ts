@@ -1,8 +1,8 @@
 import type { rebalancingSettings } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isCordoned } from '../../api/evacuation.ts';
-import { isReady } from '../../api/is-ready.ts';
+import { isCordoned } from '../../api/placement/evacuation.ts';
+import { isReady } from '../../api/instance/is-ready.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { volumesOf } from '../instance/devices.ts';

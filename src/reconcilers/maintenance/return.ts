@@ -1,8 +1,8 @@
 import { findCondition } from '../../api/conditions.ts';
-import { evacuatedReason, isCordoned, isHeld } from '../../api/evacuation.ts';
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isHandedOver } from '../../api/move.ts';
+import { evacuatedReason, isCordoned, isHeld } from '../../api/placement/evacuation.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
 import { isWished } from '../instance/move-wish.ts';
 import { isOnline, unavailability } from '../member/availability.ts';
 import { isStopMode } from './find-tie.ts';

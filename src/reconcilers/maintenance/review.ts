@@ -1,4 +1,4 @@
-import { judgeQuorum } from '../../api/evacuation.ts';
+import { judgeQuorum } from '../../api/placement/evacuation.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { MaintenanceReview, MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
 import type { Member } from '../../api/generated/member.ts';

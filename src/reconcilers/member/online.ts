@@ -1,7 +1,7 @@
+import { findLevelProblem } from '../../api/cluster/feature-level.ts';
 import { findCondition, isTrue, type Saying } from '../../api/conditions.ts';
-import { findLevelProblem } from '../../api/feature-level.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Member, MemberStatus } from '../../api/generated/member.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import type { Outcome, Step } from '../step.ts';

@@ -1,4 +1,4 @@
-import { isGivenUp } from '../../api/is-given-up.ts';
+import { isGivenUp } from '../../api/healing/is-given-up.ts';
 import { compromisedAnnotation, memberFinalizer } from '../../api/names.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';

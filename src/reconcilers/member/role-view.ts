@@ -1,5 +1,5 @@
 import type { ClusterSettings } from '../../api/defaults.ts';
-import { controlPlaneMin } from '../../api/evacuation.ts';
+import { controlPlaneMin } from '../../api/placement/evacuation.ts';
 import { compareText } from '../../base/compare-text.ts';
 
 export type DatabaseRole = 'spare' | 'stand-by' | 'voter';

@@ -1,7 +1,7 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { spansMembers } from '../../api/network.ts';
-import { containsSubnet } from '../../base/subnets.ts';
+import { spansMembers } from '../../api/network/network.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, type Outcome, type Step } from '../step.ts';
 import { chooseIpv4Subnet, chooseIpv6Subnet } from './choose-subnet.ts';

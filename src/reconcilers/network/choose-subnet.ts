@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import ipaddr from 'ipaddr.js';
-import { formatIpv4, type Ipv4Range } from '../../base/ipv4-ranges.ts';
+import { formatIpv4, type Ipv4Range } from '../../base/net/ipv4-ranges.ts';
 
 /**
  * The gateway of a free subnet of `10.0.0.0/8`, in CIDR form. The search starts at a place that the seed alone decides,

@@ -1,6 +1,6 @@
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { overlaps } from '../../base/subnets.ts';
+import { overlaps } from '../../base/net/subnets.ts';
 
 /** What only one may have within a scope: an address or a subnet within a network, an id among all tunnels. */
 export interface Claim {

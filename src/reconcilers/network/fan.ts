@@ -1,5 +1,5 @@
 import { isIPv4 } from 'node:net';
-import { parseIpv4, usableRange, type Ipv4Range } from '../../base/ipv4-ranges.ts';
+import { parseIpv4, usableRange, type Ipv4Range } from '../../base/net/ipv4-ranges.ts';
 
 export const fanSubnet = '240.0.0.1/8';
 

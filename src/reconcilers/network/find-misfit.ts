@@ -1,6 +1,6 @@
 import type { Network } from '../../api/generated/network.ts';
-import { formatIpv4, isInRanges, parseRange, usableRange } from '../../base/ipv4-ranges.ts';
-import { hostOfCidr } from '../../base/subnets.ts';
+import { formatIpv4, isInRanges, parseRange, usableRange } from '../../base/net/ipv4-ranges.ts';
+import { hostOfCidr } from '../../base/net/subnets.ts';
 
 /** What of its spec cannot work in this IPv4 subnet. The schema cannot tell: the subnet may be chosen later. */
 export function findMisfit({ spec }: Network, subnet: string): string | undefined {

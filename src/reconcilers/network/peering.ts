@@ -1,5 +1,5 @@
 import type { Network } from '../../api/generated/network.ts';
-import { findPeerProblem } from '../../api/network.ts';
+import { findPeerProblem } from '../../api/network/network.ts';
 import type { Draft } from '../draft.ts';
 import type { Step } from '../step.ts';
 

@@ -1,11 +1,17 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { addressesOfPort } from '../../api/network.ts';
+import { addressesOfPort } from '../../api/network/network.ts';
 import { keyOf } from '../../api/resource.ts';
-import { deriveIpv6, isDerivedIpv6 } from '../../base/eui64.ts';
-import { countRanges, isInRanges, lendableRanges, usableRange, walkRanges } from '../../base/ipv4-ranges.ts';
-import { containsSubnet, hostOfCidr, overlaps } from '../../base/subnets.ts';
+import { deriveIpv6, isDerivedIpv6 } from '../../base/net/eui64.ts';
+import {
+  countRanges,
+  isInRanges,
+  lendableRanges,
+  usableRange,
+  walkRanges,
+} from '../../base/net/ipv4-ranges.ts';
+import { containsSubnet, hostOfCidr, overlaps } from '../../base/net/subnets.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, type Outcome, type Step } from '../step.ts';
 import { claimsOfPort, routeScope, type Claims } from './claims.ts';

@@ -1,12 +1,12 @@
-import { deviceId, nicHwaddr } from '../../api/device-names.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
+import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
 import { musterApiVersion } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { admitsNamespace, spansMembers } from '../../api/network.ts';
-import { judgeNicWishes } from '../../api/nic-grants.ts';
-import { canonicalIp } from '../../base/canonical-ip.ts';
+import { admitsNamespace, spansMembers } from '../../api/network/network.ts';
+import { judgeNicWishes } from '../../api/network/nic-grants.ts';
+import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import type { Devices } from '../instance/devices.ts';
 
 /** To its heir, when it is renamed. Not while it runs with them: they could be a stranger's next. */

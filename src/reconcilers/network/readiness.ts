@@ -1,5 +1,5 @@
 import type { Network } from '../../api/generated/network.ts';
-import { lacksParent } from '../../api/parent-network.ts';
+import { lacksParent } from '../../api/network/parent-network.ts';
 import { createdOnMembers, type ReadyDeps } from '../created-on-members.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';

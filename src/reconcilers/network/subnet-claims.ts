@@ -1,6 +1,6 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { overlaps } from '../../base/subnets.ts';
+import { overlaps } from '../../base/net/subnets.ts';
 
 /** A subnet that a network has, or asks for. */
 export interface SubnetClaim {

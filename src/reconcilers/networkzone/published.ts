@@ -1,7 +1,7 @@
 import type { NetworkZone } from '../../api/generated/network-zone.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { spansMembers } from '../../api/network.ts';
-import type { ZoneContent } from '../../api/zone-records.ts';
+import { spansMembers } from '../../api/network/network.ts';
+import type { ZoneContent } from '../../api/network/zone-records.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, type Step } from '../step.ts';
 

@@ -6,7 +6,7 @@ import {
   type Match,
   type Service,
 } from '../../api/policy/compiled-policy.ts';
-import { hostOfCidr } from '../../base/subnets.ts';
+import { hostOfCidr } from '../../base/net/subnets.ts';
 import { gatewaysOf, nameserversOf, proberOf, type LogicalNetwork } from './logical-network.ts';
 import { families, familyOf, hashOf, matchAny, pairs, present, row, type Row } from './rows.ts';
 

@@ -1,4 +1,4 @@
-import { logicalName, logicalPortName } from '../../api/ovn.ts';
+import { logicalName, logicalPortName } from '../../api/network/ovn.ts';
 import type { CompiledForward, ForwardedPorts } from '../../api/policy/forwards.ts';
 import { parseKey } from '../../api/resource.ts';
 import { gatewaysOf, proberOf, type LogicalNetwork } from './logical-network.ts';

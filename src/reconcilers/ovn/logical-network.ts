@@ -1,7 +1,7 @@
 import type { Network } from '../../api/generated/network.ts';
 import type { CompiledPolicy } from '../../api/policy/compiled-policy.ts';
 import type { CompiledForward } from '../../api/policy/forwards.ts';
-import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { present } from './rows.ts';
 import type { Way } from './uplinks.ts';
 

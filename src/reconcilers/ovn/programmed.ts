@@ -1,6 +1,6 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { isOvn } from '../../api/ovn.ts';
+import { isOvn } from '../../api/network/ovn.ts';
 import { createdOnMembers, type ReadyDeps } from '../created-on-members.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Step } from '../step.ts';

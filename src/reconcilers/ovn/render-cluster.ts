@@ -1,10 +1,10 @@
 import type { Member } from '../../api/generated/member.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { addressesOfPort, arePeers } from '../../api/network.ts';
-import { isOvn, logicalName } from '../../api/ovn.ts';
+import { addressesOfPort, arePeers } from '../../api/network/network.ts';
+import { isOvn, logicalName } from '../../api/network/ovn.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { canonicalSubnet, containsSubnet } from '../../base/subnets.ts';
+import { canonicalSubnet, containsSubnet } from '../../base/net/subnets.ts';
 import { renderAddressSets } from './acls.ts';
 import { gatewaysOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
 import { renderNetwork } from './render-network.ts';

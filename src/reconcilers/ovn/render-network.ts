@@ -1,4 +1,4 @@
-import { logicalName } from '../../api/ovn.ts';
+import { logicalName } from '../../api/network/ovn.ts';
 import { renderAcls } from './acls.ts';
 import { renderBalancers } from './balancers.ts';
 import type { LogicalNetwork } from './logical-network.ts';

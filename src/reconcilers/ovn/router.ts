@@ -1,7 +1,7 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { logicalName, physicalName } from '../../api/ovn.ts';
-import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { logicalName, physicalName } from '../../api/network/ovn.ts';
+import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import {
   gatewaysOf,
   nameserversOf,

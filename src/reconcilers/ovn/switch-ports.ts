@@ -1,8 +1,8 @@
 import { networkSettings } from '../../api/defaults.ts';
-import { logicalPortName } from '../../api/ovn.ts';
-import { deriveIpv6, linkLocalAddress } from '../../base/eui64.ts';
-import { canonicalSubnet, hostOfCidr } from '../../base/subnets.ts';
-import { reverseNameOf } from '../../base/reverse-name.ts';
+import { logicalPortName } from '../../api/network/ovn.ts';
+import { deriveIpv6, linkLocalAddress } from '../../base/net/eui64.ts';
+import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
+import { reverseNameOf } from '../../base/net/reverse-name.ts';
 import { nameserversOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
 import { familyOf, pairs, present, row, type Row } from './rows.ts';
 import { routerHwaddr } from './uplinks.ts';

@@ -1,12 +1,12 @@
 import { memberSettings, networkSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Network, NetworkStatusOvn } from '../../api/generated/network.ts';
-import { isJoinedBridge } from '../../api/network.ts';
-import { isOvn } from '../../api/ovn.ts';
+import { isJoinedBridge } from '../../api/network/network.ts';
+import { isOvn } from '../../api/network/ovn.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { deriveIpv6 } from '../../base/eui64.ts';
-import { isInRanges, lendableRanges, walkRangesDown } from '../../base/ipv4-ranges.ts';
-import { hostOfCidr } from '../../base/subnets.ts';
+import { deriveIpv6 } from '../../base/net/eui64.ts';
+import { isInRanges, lendableRanges, walkRangesDown } from '../../base/net/ipv4-ranges.ts';
+import { hostOfCidr } from '../../base/net/subnets.ts';
 import { hashOf, present } from './rows.ts';
 
 /** How a network reaches the world. */

@@ -1,10 +1,10 @@
-import { canRun } from '../../api/architecture.ts';
+import { canRun } from '../../api/image/architecture.ts';
 import { memberSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { grantsGpu, grantsUsb, type HostAccess } from '../../api/host-access.ts';
-import { matchesHardware, type HardwareMarks } from '../../api/matches-hardware.ts';
+import { grantsGpu, grantsUsb, type HostAccess } from '../../api/instance/host-access.ts';
+import { matchesHardware, type HardwareMarks } from '../../api/instance/matches-hardware.ts';
 import { unavailability } from '../member/availability.ts';
-import { isInGroups } from '../../api/restriction.ts';
+import { isInGroups } from '../../api/access/restriction.ts';
 
 /** What an instance needs of a member, whoever else is there. Plain data: instances with equal needs share the answer. */
 export interface Need {

@@ -1,10 +1,10 @@
 import { crc32 } from 'node:zlib';
-import { allocatableOf } from '../../api/allocatable.ts';
-import { toDebianArchitecture } from '../../api/architecture.ts';
+import { allocatableOf } from '../../api/placement/allocatable.ts';
+import { toDebianArchitecture } from '../../api/image/architecture.ts';
 import { memberSettings } from '../../api/defaults.ts';
-import { toMebibytes } from '../../api/demand.ts';
+import { toMebibytes } from '../../api/placement/demand.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { listClaimed, Reservations, type Claim, type Reserved } from '../../api/reservations.ts';
+import { listClaimed, Reservations, type Claim, type Reserved } from '../../api/placement/reservations.ts';
 import { formatKey } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { Cohorts, type Traits } from './cohorts.ts';

@@ -1,10 +1,10 @@
 import { crc32 } from 'node:zlib';
-import type { Demand } from '../../api/demand.ts';
+import type { Demand } from '../../api/placement/demand.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
-import type { PlacementReason } from '../../api/placement-program.ts';
-import type { Claim } from '../../api/reservations.ts';
+import type { PlacementReason } from '../../api/placement/placement-program.ts';
+import type { Claim } from '../../api/placement/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isOnline } from '../member/availability.ts';
 import { findPoolChange } from '../instance/pool-change.ts';

@@ -1,9 +1,13 @@
 import { instanceType, memberSettings } from '../../api/defaults.ts';
-import type { Demand } from '../../api/demand.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import type { CompileExpression, PlacementReason, ProgramInput } from '../../api/placement-program.ts';
+import type { Demand } from '../../api/placement/demand.ts';
+import type {
+  CompileExpression,
+  PlacementReason,
+  ProgramInput,
+} from '../../api/placement/placement-program.ts';
 import type { Host } from './ledger.ts';
 import type { Filter, Rules, Score } from './sieve.ts';
 

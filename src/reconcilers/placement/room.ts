@@ -1,10 +1,10 @@
-import { bookingSettings, excessOf } from '../../api/allocatable.ts';
-import { readBytes, toMebibytes, type Demand } from '../../api/demand.ts';
+import { formatBytes } from '../../api/formats/quantity.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isOnOrBoundFor } from '../../api/move.ts';
-import { nameInPool } from '../../api/name-in-pool.ts';
-import { formatBytes } from '../../api/quantity.ts';
+import { bookingSettings, excessOf } from '../../api/placement/allocatable.ts';
+import { readBytes, toMebibytes, type Demand } from '../../api/placement/demand.ts';
+import { isOnOrBoundFor } from '../../api/placement/move.ts';
+import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import type { PartsOf } from './fitness.ts';
 import type { Filter } from './sieve.ts';
 

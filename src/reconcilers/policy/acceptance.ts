@@ -3,8 +3,8 @@ import { networkSettings } from '../../api/defaults.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { admitsNamespace, sayNotAdmitted } from '../../api/network.ts';
-import { genevePort, ovnDatabases } from '../../api/ovn.ts';
+import { admitsNamespace, sayNotAdmitted } from '../../api/network/network.ts';
+import { genevePort, ovnDatabases } from '../../api/network/ovn.ts';
 import {
   acceptedCondition,
   clusterAddressReason,
@@ -15,7 +15,7 @@ import {
 import { hasPolicies } from '../../api/policy/compile-policy.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { containsSubnet, hostOfCidr } from '../../base/subnets.ts';
+import { containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Outcome, type Step } from '../step.ts';
 

@@ -1,13 +1,13 @@
-import type { Instance } from '../../api/generated/instance.ts';
-import type { Restriction } from '../../api/generated/restriction.ts';
-import type { KubernetesObject } from '../../api/meta.ts';
 import {
   findViolations,
   isInGroups,
   sayViolation,
   type Judge,
   type Violation,
-} from '../../api/restriction.ts';
+} from '../../api/access/restriction.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Restriction } from '../../api/generated/restriction.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
 import { compareText } from '../../base/compare-text.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';

@@ -1,12 +1,12 @@
 import { isTrue } from '../../api/conditions.ts';
-import { addDuration } from '../../api/duration.ts';
+import { addDuration } from '../../api/formats/duration.ts';
+import { parseSchedule } from '../../api/formats/schedule.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { parseSchedule } from '../../api/schedule.ts';
-import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
-import { formatTimestamp } from '../../api/timestamp.ts';
+import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 
 const minuteMs = 60_000;
 // What was due while another member took over the lead is made up for; after a longer absence it would only surprise.

@@ -1,7 +1,7 @@
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
-import { findSource, snapshotSources } from '../../api/snapshot-source.ts';
+import { findSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
 import { settled, type Step } from '../step.ts';
 

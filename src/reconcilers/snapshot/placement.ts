@@ -1,5 +1,5 @@
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { findSource, nameSource } from '../../api/snapshot-source.ts';
+import { findSource, nameSource } from '../../api/storage/snapshot-source.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Outcome, type Step } from '../step.ts';
 

@@ -1,7 +1,7 @@
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { isCreatedOn } from '../../api/is-created-on.ts';
-import { isSharedDriver } from '../../api/is-shared-driver.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import type { ReadyDeps } from '../created-on-members.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';

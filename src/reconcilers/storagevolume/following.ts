@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { carries, isHandedOver } from '../../api/move.ts';
+import { carries, isHandedOver } from '../../api/placement/move.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';

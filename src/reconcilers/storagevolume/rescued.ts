@@ -1,5 +1,5 @@
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { findPromoted, isCopiedIn } from '../../api/standby.ts';
+import { findPromoted, isCopiedIn } from '../../api/healing/standby.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 import { handVolumeTo, type FollowingDeps } from './following.ts';

@@ -2,7 +2,7 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isWrittenOff } from '../../api/outage.ts';
+import { isWrittenOff } from '../../api/healing/outage.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';

@@ -1,8 +1,8 @@
-import { expandPresent } from '../../api/expand-instance.ts';
 import type { Instance, InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StorageVolume, StorageVolumeSpec } from '../../api/generated/storage-volume.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { musterGroup, type ObjectMeta } from '../../api/meta.ts';
 
 /** Where the copy is to be: what the transfer says, or what is there already. */

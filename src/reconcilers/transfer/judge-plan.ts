@@ -1,10 +1,10 @@
 import { findCondition } from '../../api/conditions.ts';
 import { instanceType } from '../../api/defaults.ts';
-import { expandPresent } from '../../api/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { volumesOf } from '../instance/devices.ts';
 
 export type Disk = Instance | StorageVolume;

@@ -1,6 +1,6 @@
-import { nicHwaddr } from '../../api/device-names.ts';
+import { nicHwaddr } from '../../api/instance/device-names.ts';
 import { instanceType } from '../../api/defaults.ts';
-import { expandPresent } from '../../api/expand-instance.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { volumesOf } from '../instance/devices.ts';
 import { findBurden } from '../instance/move.ts';

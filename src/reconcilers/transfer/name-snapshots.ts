@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { isTrue } from '../../api/conditions.ts';
-import { transferLabel } from '../../api/replica.ts';
-import { standbyLabel } from '../../api/snapshot-names.ts';
-import { nameVolumeSnapshot } from '../../api/snapshot-source.ts';
+import { transferLabel } from '../../api/link/replica.ts';
+import { standbyLabel } from '../../api/storage/snapshot-names.ts';
+import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 
 /** On a Snapshot of what a transfer has overwritten. It stays where it is. */
 export const overwrittenLabel = 'muster.dev/overwritten';

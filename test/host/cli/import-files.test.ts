@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { describeError } from '../../../src/base/describe-error.ts';
-import { describeOddFiles, writeOddFiles } from '../../support/odd-files.ts';
-import { repack } from '../../support/repack.ts';
+import { describeOddFiles, writeOddFiles } from '../../support/disks/odd-files.ts';
+import { repack } from '../../support/disks/repack.ts';
 
 describe('what an import makes of archives that tar has written', () => {
   let folder = '';

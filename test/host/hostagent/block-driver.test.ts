@@ -8,11 +8,9 @@ import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import { nameDraft, nameSuccessor } from '../../../src/hostagent/storage/mounted/disk-names.ts';
-import { describeBlockDriver } from '../../support/block-driver-contract.ts';
-import { createLoopDriver } from '../../support/host/loop-driver.ts';
-import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
-import { describeMachineDisk } from '../../support/machine-disk-contract.ts';
-import { describeStorageDriver } from '../../support/storage-driver-contract.ts';
+import { describeBlockDriver } from '../../support/contracts/block-driver-contract.ts';
+import { describeMachineDisk } from '../../support/contracts/machine-disk-contract.ts';
+import { describeStorageDriver } from '../../support/contracts/storage-driver-contract.ts';
 import {
   describeTransfer,
   received,
@@ -20,7 +18,9 @@ import {
   sent,
   transferOnce,
   type TransferEnd,
-} from '../../support/transfer-contract.ts';
+} from '../../support/contracts/transfer-contract.ts';
+import { createLoopDriver } from '../../support/host/loop-driver.ts';
+import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
 

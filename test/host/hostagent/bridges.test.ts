@@ -5,9 +5,9 @@ import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
 import { buildTunnelGuard } from '../../../src/hostagent/ovn/tunnels.ts';
 import { buildNetwork } from '../../support/build-objects.ts';
+import { describeJoinedBridge } from '../../support/contracts/joined-bridge-contract.ts';
 import { eventually } from '../../support/eventually.ts';
 import { openBridgeLab, type BridgeLab } from '../../support/host/bridge-lab.ts';
-import { describeJoinedBridge } from '../../support/joined-bridge-contract.ts';
 
 // Asks all DHCPv6 servers of the link for an address and the search list, and prints the first answer in hex.
 const solicit = `import socket

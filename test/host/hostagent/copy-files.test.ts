@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { copyFiles } from '../../../src/hostagent/storage/copy-files.ts';
+import { copyFiles } from '../../../src/hostagent/storage/content/copy-files.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { createTestHost, eventually } from '../../support/host/test-host.ts';
 

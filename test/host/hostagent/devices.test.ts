@@ -4,13 +4,13 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writ
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isTrue } from '../../../src/api/conditions.ts';
-import { deviceId } from '../../../src/api/device-names.ts';
+import { deviceId } from '../../../src/api/instance/device-names.ts';
 import type { Instance, InstanceDevice } from '../../../src/api/generated/instance.ts';
 import { clusters, instances } from '../../../src/api/generated/resources.ts';
 import { findCgroupFile, readCgroupFile } from '../../support/host/cgroup-file.ts';
 import { eventually } from '../../support/host/test-host.ts';
 import { openTenants, type Running, type Tenants } from '../../support/host/tenants.ts';
-import { mountSmallDisk } from '../../support/small-disk.ts';
+import { mountSmallDisk } from '../../support/disks/small-disk.ts';
 
 const fleeting = `/dev/shm/muster-test-${process.pid}`;
 const echoDatagrams = `

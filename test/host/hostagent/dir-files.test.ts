@@ -7,8 +7,8 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
+import { runInVolume } from '../../support/contracts/transfer-contract.ts';
 import { createTestHost } from '../../support/host/test-host.ts';
-import { runInVolume } from '../../support/transfer-contract.ts';
 
 const { signal } = new AbortController();
 const volume = 'default_web_1';

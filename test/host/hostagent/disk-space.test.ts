@@ -6,8 +6,8 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createSpaceReader } from '../../../src/hostagent/storage/space-reader.ts';
-import { mountHangingDisk } from '../../support/hanging-disk.ts';
-import { mountSmallDisk } from '../../support/small-disk.ts';
+import { mountHangingDisk } from '../../support/disks/hanging-disk.ts';
+import { mountSmallDisk } from '../../support/disks/small-disk.ts';
 
 const mebibyte = 1024 * 1024;
 

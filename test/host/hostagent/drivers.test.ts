@@ -26,11 +26,11 @@ import type { NetworkSpec } from '../../../src/hostagent/network/driver.ts';
 import { networkHwaddr } from '../../../src/hostagent/network/names.ts';
 import { planNetwork } from '../../../src/hostagent/network/plan.ts';
 import type { PoolRef } from '../../../src/hostagent/storage/driver.ts';
+import { describeInstanceDriver, testNic } from '../../support/contracts/instance-driver-contract.ts';
+import { describeNetworkDriver } from '../../support/contracts/network-driver-contract.ts';
+import { describeStorageDriver } from '../../support/contracts/storage-driver-contract.ts';
 import { readCgroupFile } from '../../support/host/cgroup-file.ts';
 import { createTestHost, eventually, type TestHost } from '../../support/host/test-host.ts';
-import { describeInstanceDriver, testNic } from '../../support/instance-driver-contract.ts';
-import { describeNetworkDriver } from '../../support/network-driver-contract.ts';
-import { describeStorageDriver } from '../../support/storage-driver-contract.ts';
 
 const signal = new AbortController().signal;
 const digest = `sha256:${'0'.repeat(64)}`;

@@ -7,8 +7,8 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { parseFileEntry } from '../../../src/hostagent/instance/backend/file-work.ts';
 import type { FileWork } from '../../../src/hostagent/instance/driver.ts';
-import { parseFileEntry } from '../../../src/hostagent/instance/file-work.ts';
 import { createTestHost, eventually, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;

@@ -5,7 +5,12 @@ import { copyFile, mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 
 import { runCommand } from '../../../scripts/lab/run-command.ts';
-import { GitError, type GitErrorReason, type GitFetcher, type GitRequest } from '../../../src/api/git.ts';
+import {
+  GitError,
+  type GitErrorReason,
+  type GitFetcher,
+  type GitRequest,
+} from '../../../src/api/cluster/git.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createGitFetcher } from '../../../src/hostagent/git/git-fetcher.ts';
@@ -14,7 +19,7 @@ import { createTestPki } from '../../support/certificates.ts';
 import { kubectlPath } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
-import { startGitServer, type GitServer, type TestRepository } from '../../support/git-server.ts';
+import { startGitServer, type GitServer, type TestRepository } from '../../support/servers/git-server.ts';
 
 const { signal } = new AbortController();
 const configMap = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: one\n';

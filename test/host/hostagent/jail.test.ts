@@ -8,8 +8,8 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
 import { inJail } from '../../../src/hostagent/exec/jail.ts';
+import { unpackImage } from '../../../src/hostagent/storage/content/unpack-image.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
-import { unpackImage } from '../../../src/hostagent/storage/unpack-image.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
 

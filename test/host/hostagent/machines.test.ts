@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { readLiveLimits } from '../../../src/api/live-move.ts';
+import { readLiveLimits } from '../../../src/api/placement/live-move.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { vmProgram } from '../../../src/hostagent/exec/jail.ts';

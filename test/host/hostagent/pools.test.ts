@@ -7,8 +7,8 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, storagePools } from '../../../src/api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../../src/api/generated/storage-pool.ts';
 import { musterApiVersion } from '../../../src/api/meta.ts';
-import { mountHangingDisk, type HangingDisk } from '../../support/hanging-disk.ts';
-import { fillDisk, mountSmallDisk } from '../../support/small-disk.ts';
+import { mountHangingDisk, type HangingDisk } from '../../support/disks/hanging-disk.ts';
+import { fillDisk, mountSmallDisk } from '../../support/disks/small-disk.ts';
 import { createTestHost, eventually, type TestAgent, type TestHost } from '../../support/host/test-host.ts';
 
 const apiVersion = musterApiVersion;

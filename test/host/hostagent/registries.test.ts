@@ -13,7 +13,7 @@ import { createSessionRunner } from '../../../src/hostagent/exec/session-runner.
 import { createImageStore, type StoredImage } from '../../../src/hostagent/image/image-store.ts';
 import { createRegistryFinder } from '../../../src/hostagent/image/oci/pull-image.ts';
 import { openRegistrySource } from '../../../src/hostagent/image/oci/registry-source.ts';
-import { login, startRegistry, type LayerEntry, type TestRegistry } from '../../support/registry.ts';
+import { login, startRegistry, type LayerEntry, type TestRegistry } from '../../support/servers/registry.ts';
 
 interface Wish {
   readonly from?: TestRegistry;

@@ -19,8 +19,6 @@ import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { StorageDriver } from '../../../src/hostagent/storage/driver.ts';
 import { readOffer } from '../../../src/hostagent/transfer/volume-transfer.ts';
-import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
-import { mountSmallDisk } from '../../support/small-disk.ts';
 import {
   describeTransfer,
   received,
@@ -29,7 +27,9 @@ import {
   sourceOf,
   transferOnce,
   type TransferEnd,
-} from '../../support/transfer-contract.ts';
+} from '../../support/contracts/transfer-contract.ts';
+import { mountSmallDisk } from '../../support/disks/small-disk.ts';
+import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
 const mib = 1024 * 1024;

@@ -3,8 +3,8 @@ import { Agent, request } from 'node:https';
 import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { systemClock } from '../../../src/base/clock.ts';
-import { createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, type TestTls, startTestApiServer } from '../../support/api-server.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, type TestTls, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { createTestPki } from '../../support/certificates.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 
 describe('apiserver: a member that is blocked', () => {
   const state: { problem?: string } = {};

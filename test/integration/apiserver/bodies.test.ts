@@ -3,8 +3,8 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { jsonAnswer } from '../../../src/apiserver/http/answer.ts';
 import { readBody } from '../../../src/apiserver/http/request-body.ts';
 import type { ExtraRoute } from '../../../src/apiserver/paths/extra-route.ts';
-import { createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 
 const path = '/muster/v1/measure';
 const measure: ExtraRoute = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { openApiConnection } from '../../../src/runtime/api-connection.ts';
-import { startTestApiServer } from '../../support/api-server.ts';
+import { startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { createTestPki } from '../../support/certificates.ts';
 
 describe('apiserver: a stranger with a long chain of certificates', function () {

@@ -4,7 +4,7 @@ import { connect } from 'node:http2';
 import { request } from 'node:https';
 import { pino } from 'pino';
 import type { Store } from '../../../src/consensus/store/store.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { eventually } from '../../support/eventually.ts';
 
 const path = '/api/v1/namespaces/default/configmaps';

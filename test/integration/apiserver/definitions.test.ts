@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { type Kubectl, createKubectl } from '../../support/clients/run-kubectl.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type Kubectl, createKubectl } from '../../support/run-kubectl.ts';
 
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const farms = '/apis/example.com/v1/namespaces/default/farms';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { heirAnnotation } from '../../../src/api/failover.ts';
-import { ownFeatureLevels } from '../../../src/api/feature-level.ts';
-import { replicaModeLabel } from '../../../src/api/replica.ts';
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
+import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
+import { heirAnnotation } from '../../../src/api/link/failover.ts';
+import { replicaModeLabel } from '../../../src/api/link/replica.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 const root = `/apis/${apiVersion}`;

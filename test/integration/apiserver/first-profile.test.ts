@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 
 const profilesOf = (namespace: string): string =>
   `/apis/muster.dev/v1alpha1/namespaces/${namespace}/profiles`;

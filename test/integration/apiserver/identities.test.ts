@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
-import { createClient, writeKubeconfig } from '../../support/run-kubectl.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { createClient, writeKubeconfig } from '../../support/clients/run-kubectl.ts';
 
 const identities = '/apis/muster.dev/v1alpha1/identities';
 const envelope = { apiVersion: 'muster.dev/v1alpha1', kind: 'Identity' };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { configMaps, type ConfigMap } from '../../../src/api/builtin.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
-import { startTestApiServer, type TestApiServer, type TestTls } from '../../support/api-server.ts';
+import { startTestApiServer, type TestApiServer, type TestTls } from '../../support/apiserver/api-server.ts';
 
 const limit = (): AbortSignal => AbortSignal.timeout(10_000);
 

@@ -8,10 +8,10 @@ import {
   PatchStrategy,
   type KubernetesObject,
 } from '@kubernetes/client-node';
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
-import { applyDefinition } from '../../support/apply-kind.ts';
-import { type Kubectl, type KubectlResult, createKubectl } from '../../support/run-kubectl.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { applyDefinition } from '../../support/apiserver/apply-kind.ts';
+import { type Kubectl, type KubectlResult, createKubectl } from '../../support/clients/run-kubectl.ts';
 
 const widgets = '/apis/example.com/v1/namespaces/default/widgets';
 const buildWidget = (name: string, spec: object, metadata: object = {}): string =>

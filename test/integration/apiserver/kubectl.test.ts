@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
-import { type Kubectl, createKubectl } from '../../support/run-kubectl.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { type Kubectl, createKubectl } from '../../support/clients/run-kubectl.ts';
 
 const manifest = `
 apiVersion: muster.dev/v1alpha1

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { RestrictionSpec } from '../../../src/api/generated/restriction.ts';
 import { controllersGroup } from '../../../src/api/names.ts';
 import { quotaResourceNames } from '../../../src/apiserver/quota/quota-resource.ts';
-import { type TestClient, type TestResponse, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { type TestClient, type TestResponse, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { eventually } from '../../support/eventually.ts';
 import { readDefinitions } from '../../support/kinds.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { nameHostRecord, renameAnnotation } from '../../../src/api/names.ts';
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 const rbac = 'rbac.authorization.k8s.io';

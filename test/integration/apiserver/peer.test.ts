@@ -5,7 +5,7 @@ import { members } from '../../../src/api/generated/resources.ts';
 import { renameAnnotation } from '../../../src/api/names.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import type { PatchOptions } from '../../../src/runtime/cluster-api.ts';
-import { createRenamingWorld, type RenamingWorld } from '../../support/renaming-world.ts';
+import { createRenamingWorld, type RenamingWorld } from '../../support/members/renaming-world.ts';
 
 const { signal } = new AbortController();
 

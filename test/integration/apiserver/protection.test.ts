@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 
 const root = '/apis/muster.dev/v1alpha1';
 const head = { apiVersion: 'muster.dev/v1alpha1' };

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { type Tenant, createTenant } from '../../support/apiserver/tenant.ts';
+import { createKubectl, type Kubectl } from '../../support/clients/run-kubectl.ts';
 import { eventually } from '../../support/eventually.ts';
-import { createKubectl, type Kubectl } from '../../support/run-kubectl.ts';
-import { type Tenant, createTenant } from '../../support/tenant.ts';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
 const merge = { 'content-type': 'application/merge-patch+json' };

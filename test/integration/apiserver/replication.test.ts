@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { namespaces } from '../../../src/api/builtin.ts';
-import { heirAnnotation } from '../../../src/api/failover.ts';
 import { snapshots } from '../../../src/api/generated/resources.ts';
+import { heirAnnotation } from '../../../src/api/link/failover.ts';
 import {
   readReplicaState,
   replicaClusterAnnotation,
@@ -9,13 +9,13 @@ import {
   replicatedAtAnnotation,
   standbySinceAnnotation,
   transferLabel,
-} from '../../../src/api/replica.ts';
-import { standbyLabel } from '../../../src/api/snapshot-names.ts';
+} from '../../../src/api/link/replica.ts';
+import { standbyLabel } from '../../../src/api/storage/snapshot-names.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
+import { createTenant, type Tenant } from '../../support/apiserver/tenant.ts';
 import { neverAborted } from '../../support/build-objects.ts';
-import { createTenant, type Tenant } from '../../support/tenant.ts';
 
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
 const root = '/apis/muster.dev/v1alpha1/namespaces/shop';

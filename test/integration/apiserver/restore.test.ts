@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { restoreAnnotation } from '../../../src/api/names.ts';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
-import { type Tenant, createTenant } from '../../support/tenant.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { type Tenant, createTenant } from '../../support/apiserver/tenant.ts';
 
 const uid = '0a1b2c3d-0a1b-4c3d-8e4f-0a1b2c3d4e5f';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { systemClock } from '../../../src/base/clock.ts';
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
-import { buildInstance } from '../../support/instances.ts';
-import { padToLimit } from '../../support/pad-to-limit.ts';
-import { createTenant, type Tenant } from '../../support/tenant.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
+import { padToLimit } from '../../support/apiserver/pad-to-limit.ts';
+import { createTenant, type Tenant } from '../../support/apiserver/tenant.ts';
+import { buildInstance } from '../../support/workloads/instances.ts';
 
 describe('apiserver: an owner leaves room and time for the status', function () {
   this.timeout(120_000);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { type TestClient, type TestResponse, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
-import { applyDefinition } from '../../support/apply-kind.ts';
+import { type TestClient, type TestResponse, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { applyDefinition } from '../../support/apiserver/apply-kind.ts';
 
 const widgets = '/apis/example.com/v1/namespaces/default/widgets';
 const widgetsV2 = '/apis/example.com/v2/namespaces/default/widgets';

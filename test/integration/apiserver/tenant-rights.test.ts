@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { type Tenant, createTenant } from '../../support/apiserver/tenant.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type Tenant, createTenant } from '../../support/tenant.ts';
 
 const group = 'rbac.authorization.k8s.io';
 const rbac = `/apis/${group}/v1`;

@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { createKubectl, type Kubectl } from '../../support/clients/run-kubectl.ts';
 import { eventually } from '../../support/eventually.ts';
-import { createKubectl, type Kubectl } from '../../support/run-kubectl.ts';
 
 const reviews = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { createTestClient } from '../../support/api-client.ts';
-import { startTestApiServer } from '../../support/api-server.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer } from '../../support/apiserver/api-server.ts';
 
 describe('apiserver: the snapshot schedule of a volume', () => {
   it('is refused when it cannot be read', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Clock, systemClock } from '../../../src/base/clock.ts';
-import { createTestClient } from '../../support/api-client.ts';
-import { startTestApiServer } from '../../support/api-server.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const halfHourMs = 1_800_000; // the least after which a watch ends by itself; nothing else waits so long

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StreamedSubresource } from '../../../src/apiserver/subresources/streamed-subresource.ts';
-import { openSocket, startWebBench, type WebBench } from '../../support/web-bench.ts';
+import { openSocket, startWebBench, type WebBench } from '../../support/apiserver/web-bench.ts';
 
 const maps = '/api/v1/namespaces/default/configmaps';
 const guestFile: StreamedSubresource = {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { UsageSample } from '../../../src/api/usage-sample.ts';
-import { createTestClient } from '../../support/api-client.ts';
+import type { UsageSample } from '../../../src/api/cluster/usage-sample.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
+import { musterPath, openSocket, startWebBench, type WebBench } from '../../support/apiserver/web-bench.ts';
 import { waitUntil } from '../../support/wait-until.ts';
-import { musterPath, openSocket, startWebBench, type WebBench } from '../../support/web-bench.ts';
 
 const instances = `${musterPath}/namespaces/default/instances`;
 const drop = 'drop=metadata.managedFields';

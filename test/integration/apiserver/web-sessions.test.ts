@@ -5,7 +5,7 @@ import { ConsensusError } from '../../../src/consensus/consensus-error.ts';
 import { mostPerOwner } from '../../../src/apiserver/web/session-store.ts';
 import { signClientCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../src/membership/pki/keys.ts';
-import { createTestClient } from '../../support/api-client.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
 import { createTestPki } from '../../support/certificates.ts';
 import { eventually } from '../../support/eventually.ts';
 import {
@@ -15,7 +15,7 @@ import {
   readState,
   startWebBench,
   type WebBench,
-} from '../../support/web-bench.ts';
+} from '../../support/apiserver/web-bench.ts';
 
 const maps = '/api/v1/namespaces/default/configmaps';
 const sessions = `${musterPath}/sessions`;

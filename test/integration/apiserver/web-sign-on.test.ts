@@ -5,7 +5,7 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import { cookieOf, musterPath, startWebBench, type WebBench } from '../../support/web-bench.ts';
+import { cookieOf, musterPath, startWebBench, type WebBench } from '../../support/apiserver/web-bench.ts';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
 

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { AuditEntry } from '../../../src/api/audit.ts';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import type { AuditEntry } from '../../../src/api/access/audit.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { createTenant, type Tenant } from '../../support/apiserver/tenant.ts';
+import { musterAs, readRows, type Muster } from '../../support/clients/muster-as.ts';
 import { eventually } from '../../support/eventually.ts';
-import { musterAs, readRows, type Muster } from '../../support/muster-as.ts';
-import { createTenant, type Tenant } from '../../support/tenant.ts';
 
 const root = '/apis/muster.dev/v1alpha1';
 const old = {

@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadAll } from 'js-yaml';
-import { linkUserName } from '../../../src/api/link.ts';
-import type { Permission } from '../../../src/api/permissions.ts';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import type { Permission } from '../../../src/api/access/permissions.ts';
+import { linkUserName } from '../../../src/api/link/link.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { musterAs, readRows, type Muster } from '../../support/clients/muster-as.ts';
 import { eventually } from '../../support/eventually.ts';
-import { musterAs, readRows, type Muster } from '../../support/muster-as.ts';
 
 const root = '/apis/muster.dev/v1alpha1';
 const rbac = '/apis/rbac.authorization.k8s.io/v1';

@@ -8,7 +8,7 @@ import type { MemberStatusStray } from '../../../src/api/generated/member.ts';
 import { clusterGroups, clusters, instances, members } from '../../../src/api/generated/resources.ts';
 import { clusterName, discardAnnotation } from '../../../src/api/names.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
-import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
 import { eventually } from '../../support/eventually.ts';
 
 // mocha's limit for each test ends what hangs; a limit for the whole file would depend on the files before it.

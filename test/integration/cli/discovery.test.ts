@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 
 import { claimCheckoutNumber } from '../../../scripts/lab/checkout.ts';
 
-const program = path.join(import.meta.dirname, '../../support/discovery-process.ts');
+const program = path.join(import.meta.dirname, '../../support/members/discovery-process.ts');
 const prefix = `mdisc${claimCheckoutNumber()}`;
 const bridge = `${prefix}-br`;
 const hosts = [1, 2, 3].map((index) => ({ netns: `${prefix}-${index}`, address: `10.213.77.${index}` }));

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { instances } from '../../../src/api/generated/resources.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
-import { musterAs, readRows, type Muster } from '../../support/muster-as.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
+import { musterAs, readRows, type Muster } from '../../support/clients/muster-as.ts';
 
 describe('cli: muster project', function () {
   this.timeout(60_000);

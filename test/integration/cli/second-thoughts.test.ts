@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gitRepositoryLabel } from '../../../src/api/git.ts';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
-import { musterAs, type Muster } from '../../support/muster-as.ts';
+import { gitRepositoryLabel } from '../../../src/api/cluster/git.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
 
 describe('cli: commands that do more, or less, than they seem to', function () {
   this.timeout(60_000);

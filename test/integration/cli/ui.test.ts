@@ -11,10 +11,16 @@ import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import { promisify } from 'node:util';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
-import type { SessionState } from '../../../src/api/web-session.ts';
-import { writeKubeconfig } from '../../support/run-kubectl.ts';
+import type { SessionState } from '../../../src/api/access/web-session.ts';
+import {
+  musterPath,
+  openSocket,
+  readState,
+  startWebBench,
+  type WebBench,
+} from '../../support/apiserver/web-bench.ts';
+import { writeKubeconfig } from '../../support/clients/run-kubectl.ts';
 import { waitUntil } from '../../support/wait-until.ts';
-import { musterPath, openSocket, readState, startWebBench, type WebBench } from '../../support/web-bench.ts';
 
 const maps = '/api/v1/namespaces/default/configmaps';
 const run = promisify(execFile);

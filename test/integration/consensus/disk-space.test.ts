@@ -4,9 +4,9 @@ import { isConsensusError } from '../../../src/consensus/consensus-error.ts';
 import type { DiskLevel } from '../../../src/consensus/space/disk-level.ts';
 import type { Transaction } from '../../../src/consensus/store/store.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { ConsensusCluster, type ConsensusMember } from '../../support/consensus-cluster.ts';
+import { ConsensusCluster, type ConsensusMember } from '../../support/consensus/consensus-cluster.ts';
 import { eventually } from '../../support/eventually.ts';
-import { fillDisk, freeDisk, mountSmallDisk } from '../../support/small-disk.ts';
+import { fillDisk, freeDisk, mountSmallDisk } from '../../support/disks/small-disk.ts';
 
 const diskMebibytes = 240;
 const limitMs = 30_000;

@@ -17,8 +17,8 @@ import {
   startEngineCluster,
   type EngineCluster,
   type EngineNode,
-} from '../../support/engine-cluster.ts';
-import { startHoldingProxy, type HoldingProxy } from '../../support/holding-proxy.ts';
+} from '../../support/consensus/engine-cluster.ts';
+import { startHoldingProxy, type HoldingProxy } from '../../support/servers/holding-proxy.ts';
 
 const deadline = () => AbortSignal.timeout(10_000);
 

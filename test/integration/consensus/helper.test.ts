@@ -9,9 +9,9 @@ import { promisify } from 'node:util';
 
 import { waitUntilUnused } from '../../../src/consensus/engine/helper-command.ts';
 import { createDatabaseClient } from '../../../src/consensus/engine/wire/connection.ts';
-import { helperPath, startEngineCluster } from '../../support/engine-cluster.ts';
+import { helperPath, startEngineCluster } from '../../support/consensus/engine-cluster.ts';
+import { fillDisk, mountSmallDisk } from '../../support/disks/small-disk.ts';
 import { eventually } from '../../support/eventually.ts';
-import { fillDisk, mountSmallDisk } from '../../support/small-disk.ts';
 
 const mebibyte = 1024 * 1024;
 

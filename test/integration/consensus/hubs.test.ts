@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
 import { silentLogger, type Logger } from '../../../src/base/logger.ts';
-import { ConsensusCluster, type ConsensusMember } from '../../support/consensus-cluster.ts';
-import { describeChanges, mustCommit, put, textOf } from '../../support/store-contract.ts';
+import { ConsensusCluster, type ConsensusMember } from '../../support/consensus/consensus-cluster.ts';
+import { describeChanges, mustCommit, put, textOf } from '../../support/contracts/store-contract.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const deadline = (): AbortSignal => AbortSignal.timeout(10_000);

@@ -3,8 +3,8 @@ import path from 'node:path';
 
 import { isConsensusError } from '../../../src/consensus/consensus-error.ts';
 import { readPeersFile } from '../../../src/consensus/membership/peers-file.ts';
-import { ConsensusCluster, type ConsensusMember } from '../../support/consensus-cluster.ts';
-import { commitTo, mustCommit, put } from '../../support/store-contract.ts';
+import { ConsensusCluster, type ConsensusMember } from '../../support/consensus/consensus-cluster.ts';
+import { commitTo, mustCommit, put } from '../../support/contracts/store-contract.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const deadline = (): AbortSignal => AbortSignal.timeout(10_000);

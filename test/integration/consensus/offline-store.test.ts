@@ -9,8 +9,8 @@ import { makeSoleVoter } from '../../../src/consensus/engine/helper-command.ts';
 import { checkDatabase } from '../../../src/consensus/recovery/check-database.ts';
 import { withOfflineStore } from '../../../src/consensus/recovery/offline-store.ts';
 import { readLogSummary } from '../../../src/consensus/recovery/read-log.ts';
-import { ConsensusCluster } from '../../support/consensus-cluster.ts';
-import { helperPath } from '../../support/engine-cluster.ts';
+import { ConsensusCluster } from '../../support/consensus/consensus-cluster.ts';
+import { helperPath } from '../../support/consensus/engine-cluster.ts';
 
 describe('consensus/recovery/offline-store', function () {
   this.timeout(60_000);

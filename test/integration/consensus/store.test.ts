@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import { isConsensusError } from '../../../src/consensus/consensus-error.ts';
 import type { Store } from '../../../src/consensus/store/store.ts';
-import { ConsensusCluster, type ConsensusMember } from '../../support/consensus-cluster.ts';
+import { ConsensusCluster, type ConsensusMember } from '../../support/consensus/consensus-cluster.ts';
 import {
   commitTo,
   describeChanges,
@@ -10,7 +10,7 @@ import {
   mustCommit,
   put,
   textOf,
-} from '../../support/store-contract.ts';
+} from '../../support/contracts/store-contract.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const deadline = (): AbortSignal => AbortSignal.timeout(10_000);

@@ -18,7 +18,7 @@ import {
   memberNames,
   startControllerCluster,
   type ControllerCluster,
-} from '../../support/controller-cluster.ts';
+} from '../../support/controllers/controller-cluster.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 interface HasConditions {

@@ -12,7 +12,10 @@ import { forceRemovalAnnotation } from '../../../src/api/names.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import { events } from '../../../src/api/builtin.ts';
 import { buildInstance } from '../../support/build-objects.ts';
-import { startControllerCluster, type ControllerCluster } from '../../support/controller-cluster.ts';
+import {
+  startControllerCluster,
+  type ControllerCluster,
+} from '../../support/controllers/controller-cluster.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 describe('controllers: what is deleted and still needed', function () {

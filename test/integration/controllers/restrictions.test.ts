@@ -10,7 +10,10 @@ import {
 } from '../../../src/api/generated/resources.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { buildInstance } from '../../support/build-objects.ts';
-import { startControllerCluster, type ControllerCluster } from '../../support/controller-cluster.ts';
+import {
+  startControllerCluster,
+  type ControllerCluster,
+} from '../../support/controllers/controller-cluster.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 describe('controllers: a Restriction', function () {

@@ -3,8 +3,8 @@ import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
 import { instances, members, storagePools } from '../../../src/api/generated/resources.ts';
 import { hostnameLabel } from '../../../src/api/label-selector.ts';
 import { buildInstance } from '../../support/build-objects.ts';
-import { buildHost } from '../../support/placement-world.ts';
-import { startSimulator, type Simulator } from '../../support/simulator.ts';
+import { buildHost } from '../../support/controllers/placement-world.ts';
+import { startSimulator, type Simulator } from '../../support/controllers/simulator.ts';
 
 const buildHosts = (length: number) => Array.from({ length }, (_, index) => buildHost(`m${index}`));
 const buildMany = (length: number, spec: Partial<InstanceSpec> = {}) =>

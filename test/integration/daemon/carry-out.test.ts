@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { ExchangeStep } from '../../../src/api/authority.ts';
+import type { ExchangeStep } from '../../../src/api/cluster/authority.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { carryOut } from '../../../src/membership/authority/carry-out.ts';

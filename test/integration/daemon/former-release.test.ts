@@ -9,7 +9,7 @@ import type { Profile } from '../../../src/api/generated/profile.ts';
 import { clusters, instances, members, profiles } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 const archive = path.join(import.meta.dirname, '../../fixtures/muster-first-release/member.tar.gz');
 const limitMs = 20_000;

@@ -7,9 +7,9 @@ import { Agent, request } from 'undici';
 import { isApiError } from '../../../src/api/api-error.ts';
 import { configMaps } from '../../../src/api/builtin.ts';
 import { members } from '../../../src/api/generated/resources.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
-import { createClient, type Kubectl, type KubectlResult } from '../../support/run-kubectl.ts';
-import { fillDisk, freeDisk, mountSmallDisk } from '../../support/small-disk.ts';
+import { createClient, type Kubectl, type KubectlResult } from '../../support/clients/run-kubectl.ts';
+import { fillDisk, freeDisk, mountSmallDisk } from '../../support/disks/small-disk.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 const diskMebibytes = 240;
 const mebibyte = 1024 * 1024;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { ownFeatureLevels } from '../../../src/api/feature-level.ts';
-import { formatTimestamp } from '../../../src/api/timestamp.ts';
+import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
+import { formatTimestamp } from '../../../src/api/formats/timestamp.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { joinCluster } from '../../../src/membership/joining/join-cluster.ts';
 import { createPrivateKeyPem, fingerprintOf } from '../../../src/membership/pki/keys.ts';

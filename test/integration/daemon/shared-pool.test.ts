@@ -11,13 +11,13 @@ import {
   storagePools,
   storageVolumes,
 } from '../../../src/api/generated/resources.ts';
-import { isReady } from '../../../src/api/is-ready.ts';
+import { isReady } from '../../../src/api/instance/is-ready.ts';
 import { discardAnnotation } from '../../../src/api/names.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { resetHost } from '../../../src/hostagent/reset-host.ts';
 import { createSimHost } from '../../../src/hostagent/sim/create-sim-host.ts';
-import { SimMembers } from '../../support/sim-members.ts';
+import { SimMembers } from '../../support/members/sim-members.ts';
 
 const root = { type: 'disk', disk: { path: '/', pool: 'common' } } as const;
 const data = { type: 'disk', disk: { path: '/srv', volume: 'data' } } as const;

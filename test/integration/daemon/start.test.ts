@@ -3,7 +3,7 @@ import { chmod, copyFile, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Agent, request } from 'undici';
 import { clusters, members, storagePools } from '../../../src/api/generated/resources.ts';
-import { DaemonCluster, eventually, runMusterd } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually, runMusterd } from '../../support/members/daemon-cluster.ts';
 
 // mocha's limit for each test ends what hangs; a limit for the whole file would depend on the files before it.
 const { signal } = new AbortController();

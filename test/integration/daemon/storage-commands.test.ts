@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { provideImage } from '../../../scripts/demo/demo-lab.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { images, storagePools } from '../../../src/api/generated/resources.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 const { signal } = new AbortController();
 const manifests = [path.join(import.meta.dirname, '..', '..', '..', 'manifests', 'default')];

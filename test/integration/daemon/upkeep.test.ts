@@ -11,7 +11,7 @@ import type { Resource } from '../../../src/api/resource.ts';
 import { parseTar } from '../../../src/base/tar.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 const { signal } = new AbortController();
 

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
-import { mountHangingDisk, type HangingDisk } from '../../support/hanging-disk.ts';
+import { mountHangingDisk, type HangingDisk } from '../../support/disks/hanging-disk.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const signal = new AbortController().signal;

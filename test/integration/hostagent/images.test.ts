@@ -31,7 +31,7 @@ import type { FetchContent } from '../../../src/hostagent/image/peer-source.ts';
 import { createSourceOpener } from '../../../src/hostagent/image/open-source.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createImageStore, type ImageStore } from '../../../src/hostagent/image/image-store.ts';
-import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
 const signal = new AbortController().signal;
 const name = { namespace: 'default', name: 'small' };

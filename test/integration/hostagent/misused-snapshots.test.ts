@@ -6,7 +6,7 @@ import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/instance-disks.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
@@ -23,7 +23,7 @@ import {
   buildVolume,
   neverAborted as signal,
 } from '../../support/build-objects.ts';
-import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
 const ignore = () => undefined;
 const at = '2026-01-01T00:00:00Z';

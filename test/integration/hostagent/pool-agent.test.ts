@@ -16,7 +16,7 @@ import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { createPoolAgent, type PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
 const signal = new AbortController().signal;
 const name = 'fast';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
-import { pourMemory } from '../../../src/hostagent/instance/qemu/migration.ts';
+import { pourMemory } from '../../../src/hostagent/instance/qemu/migration/migration.ts';
 
 describe('loading saved memory', () => {
   for (const rest of [[], ['more', 'and more']]) {

@@ -17,7 +17,7 @@ import {
   type StoredImage,
 } from '../../../src/hostagent/image/image-store.ts';
 import { createSourceOpener } from '../../../src/hostagent/image/open-source.ts';
-import { startImageServer, type ImageServer } from '../../support/image-server.ts';
+import { startImageServer, type ImageServer } from '../../support/servers/image-server.ts';
 
 const signal = new AbortController().signal;
 

@@ -8,10 +8,10 @@ import { createSimInstanceDriver } from '../../../src/hostagent/instance/sim/sim
 import { networkHwaddr } from '../../../src/hostagent/network/names.ts';
 import { createSimHost } from '../../../src/hostagent/sim/create-sim-host.ts';
 import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
-import { describeInstanceDriver, testNic } from '../../support/instance-driver-contract.ts';
-import { describeNetworkDriver } from '../../support/network-driver-contract.ts';
-import { describeStorageDriver } from '../../support/storage-driver-contract.ts';
-import { describeTransfer } from '../../support/transfer-contract.ts';
+import { describeInstanceDriver, testNic } from '../../support/contracts/instance-driver-contract.ts';
+import { describeNetworkDriver } from '../../support/contracts/network-driver-contract.ts';
+import { describeStorageDriver } from '../../support/contracts/storage-driver-contract.ts';
+import { describeTransfer } from '../../support/contracts/transfer-contract.ts';
 
 /** The same contracts as the real drivers: what controllers learn from a simulated host has to be true of a real one. */
 describe('hostagent: simulated drivers', () => {

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
 import type { InstanceAgentDeps } from '../../../src/hostagent/instance/instance-agent-deps.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/instance-disks.ts';
 import type { Pass } from '../../../src/hostagent/instance/pass.ts';
 import { takeSteps } from '../../../src/hostagent/instance/take-steps.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
@@ -26,8 +26,8 @@ import {
   buildVolume,
   neverAborted as signal,
 } from '../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
 
 const ignore = () => undefined;
 const name = 'default_web';

@@ -3,10 +3,10 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { toCarried } from '../../../src/api/move.ts';
+import { toCarried } from '../../../src/api/placement/move.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/instance-disks.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
@@ -16,7 +16,7 @@ import { VolumeCopies } from '../../../src/hostagent/volume/volume-copies.ts';
 import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
 import type { VolumeRecord } from '../../../src/hostagent/volume/volume-record.ts';
 import { buildInstance, buildVolume, neverAborted as signal } from '../../support/build-objects.ts';
-import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
 describe('hostagent/volume/volume-copies', () => {
   it('lets no move overwrite the volume of a stray, until that is discarded', async () => {

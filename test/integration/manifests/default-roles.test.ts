@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { syncDirectory } from '../../../src/manifests/sync-directory.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 
 const file = '24-transfer-roles.yaml';

@@ -17,17 +17,17 @@ import { clusters, gitRepositories, instances } from '../../../src/api/generated
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { createTestClient } from '../../support/api-client.ts';
-import { DaemonCluster } from '../../support/daemon-cluster.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
+import { readWaitStatus } from '../../support/apiserver/wait-status.ts';
 import { eventually } from '../../support/eventually.ts';
-import { buildConfigMap, buildRepository, makeTenant, syncNow } from '../../support/git-objects.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
 import {
   startGitServer,
   type GitFiles,
   type GitServer,
   type TestRepository,
-} from '../../support/git-server.ts';
-import { readWaitStatus } from '../../support/wait-status.ts';
+} from '../../support/servers/git-server.ts';
+import { buildConfigMap, buildRepository, makeTenant, syncNow } from '../../support/workloads/git-objects.ts';
 
 const { signal } = new AbortController();
 const rbac = 'rbac.authorization.k8s.io';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { configMaps, events } from '../../../src/api/builtin.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 // mocha's limit for each test ends what hangs; a limit for the whole file would depend on the files before it.
 const { signal } = new AbortController();

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { describeAudit } from '../../../src/daemon/run/audit-options.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 interface AuditLine {
   readonly user: { readonly username: string };

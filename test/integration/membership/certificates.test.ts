@@ -3,12 +3,15 @@ import { X509Certificate } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { connect } from 'node:tls';
-import { readPeerCertificate } from '../../../src/base/read-peer-certificate.ts';
+import { readPeerCertificate } from '../../../src/base/net/read-peer-certificate.ts';
 import { secrets } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { memberServerName } from '../../../src/api/names.ts';
-import { removeCertificate, updateCertificate } from '../../../src/cli/commands/cluster-certificate.ts';
+import {
+  removeCertificate,
+  updateCertificate,
+} from '../../../src/cli/commands/cluster/cluster-certificate.ts';
 import { refreshKubeconfig } from '../../../src/cli/commands/kubeconfig-refresh.ts';
 import { requireConfig } from '../../../src/membership/files/config.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
@@ -25,7 +28,7 @@ import {
   type CertificateFiles,
 } from '../../../src/membership/client/api-certificate-secret.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 const { signal } = new AbortController();
 const yearMs = 365 * 24 * 3_600_000;

@@ -9,7 +9,7 @@ import { peerProtocol } from '../../../src/consensus/link/pinned-tls.ts';
 import { chooseEndpoint } from '../../../src/cli/choose-endpoint.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig, readKubeconfigAccess } from '../../../src/membership/client/read-kubeconfig.ts';
-import { DaemonCluster, eventually, runMusterd } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually, runMusterd } from '../../support/members/daemon-cluster.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
 
 const { signal } = new AbortController();

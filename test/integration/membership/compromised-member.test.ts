@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { cp, readFile } from 'node:fs/promises';
 import { connect } from 'node:tls';
 import { secrets } from '../../../src/api/builtin.ts';
-import { decodeJoinToken } from '../../../src/api/join-token.ts';
+import { decodeJoinToken } from '../../../src/api/formats/join-token.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import {
   deriveTokenKey,
   createServiceAccountTokens,
 } from '../../../src/apiserver/authn/service-account-tokens.ts';
 import { systemClock } from '../../../src/base/clock.ts';
-import { removeMember } from '../../../src/cli/commands/cluster-remove.ts';
+import { removeMember } from '../../../src/cli/commands/cluster/cluster-remove.ts';
 import { peerProtocol } from '../../../src/consensus/link/pinned-tls.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { joinPath } from '../../../src/membership/client/join-protocol.ts';
@@ -27,8 +27,8 @@ import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-co
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { buildTrustPasswordSecret } from '../../../src/membership/client/trust-password.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
-import { InMemoryStore } from '../../support/in-memory-store.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { InMemoryStore } from '../../support/consensus/in-memory-store.ts';
 
 const { signal } = new AbortController();
 const password = 'four words and a number 7';

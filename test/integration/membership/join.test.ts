@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { secrets } from '../../../src/api/builtin.ts';
+import { decodeJoinToken, encodeJoinToken } from '../../../src/api/formats/join-token.ts';
 import { clusters, members, storagePools } from '../../../src/api/generated/resources.ts';
-import { decodeJoinToken, encodeJoinToken } from '../../../src/api/join-token.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { lookUpQuestions } from '../../../src/membership/client/approach-cluster.ts';
-import { DaemonCluster, eventually, runMusterd } from '../../support/daemon-cluster.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
+import { DaemonCluster, eventually, runMusterd } from '../../support/members/daemon-cluster.ts';
 
 // mocha's limit for each test ends what hangs; a limit for the whole file would depend on the files before it.
 const { signal } = new AbortController();

@@ -7,10 +7,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
-import { rotateAuthorityPath, type ExchangeAnswer } from '../../../src/api/authority.ts';
+import { rotateAuthorityPath, type ExchangeAnswer } from '../../../src/api/cluster/authority.ts';
 import { configMaps, secrets } from '../../../src/api/builtin.ts';
 import { clusterLinks, members } from '../../../src/api/generated/resources.ts';
-import { linkRecordPlace, readLinkRecord } from '../../../src/api/link-secrets.ts';
+import { linkRecordPlace, readLinkRecord } from '../../../src/api/link/link-secrets.ts';
 import { memberServerName } from '../../../src/api/names.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
@@ -20,10 +20,10 @@ import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-co
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import { linkEndpoint } from '../../../src/runtime/link-connection.ts';
 import { requestOnce } from '../../../src/runtime/request.ts';
-import { grant, whoAmI } from '../../support/rights.ts';
-import { DaemonCluster } from '../../support/daemon-cluster.ts';
+import { grant, whoAmI } from '../../support/apiserver/rights.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
 import { eventually } from '../../support/eventually.ts';
-import { startHostileCluster, tamperWith } from '../../support/link-attacks.ts';
+import { startHostileCluster, tamperWith } from '../../support/members/link-attacks.ts';
 import {
   createLink,
   issueLinkToken,
@@ -31,7 +31,7 @@ import {
   takeLinkToken,
   waitForLink,
   type LinkEnd,
-} from '../../support/linked-clusters.ts';
+} from '../../support/clusters/linked-clusters.ts';
 
 const { signal } = new AbortController();
 const inDefault = { namespace: 'default' };

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { members } from '../../../src/api/generated/resources.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
 
 const { signal } = new AbortController();

@@ -4,7 +4,7 @@ import { instances, members, storagePools } from '../../../src/api/generated/res
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { renameReferences, type RenamingDeps } from '../../../src/membership/renaming/rename-references.ts';
-import { createRenamingWorld, type RenamingWorld } from '../../support/renaming-world.ts';
+import { createRenamingWorld, type RenamingWorld } from '../../support/members/renaming-world.ts';
 
 const { signal } = new AbortController();
 const subresource = 'peer' as const;

@@ -5,10 +5,10 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isTrue } from '../../../src/api/conditions.ts';
 import { images, instances, members, storagePools } from '../../../src/api/generated/resources.ts';
-import { renameMember } from '../../../src/cli/commands/cluster-rename.ts';
+import { renameMember } from '../../../src/cli/commands/cluster/cluster-rename.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
-import { MemberProcesses } from '../../support/member-processes.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { MemberProcesses } from '../../support/members/member-processes.ts';
 
 const { signal } = new AbortController();
 const { apiVersion } = members;

@@ -5,13 +5,17 @@ import { copyFile, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
-import { exchangeCondition, rotateAuthorityPath, type ExchangeAnswer } from '../../../src/api/authority.ts';
+import {
+  exchangeCondition,
+  rotateAuthorityPath,
+  type ExchangeAnswer,
+} from '../../../src/api/cluster/authority.ts';
 import { secrets } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { clusters, members } from '../../../src/api/generated/resources.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { refreshKubeconfig } from '../../../src/cli/commands/kubeconfig-refresh.ts';
-import { rotateAuthority } from '../../../src/cli/commands/rotate-authority.ts';
+import { rotateAuthority } from '../../../src/cli/commands/cluster/rotate-authority.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { readPeersFile } from '../../../src/consensus/membership/peers-file.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
@@ -21,7 +25,7 @@ import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-co
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { createRequester } from '../../../src/runtime/request.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 const { signal } = new AbortController();
 const names = ['n1', 'n2', 'n3'];

@@ -5,12 +5,17 @@ import { readFile } from 'node:fs/promises';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { secrets } from '../../../src/api/builtin.ts';
-import { decodeJoinToken } from '../../../src/api/join-token.ts';
+import { decodeJoinToken } from '../../../src/api/formats/join-token.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { fetchToken } from '../../../src/membership/client/fetch-token.ts';
 import { fetchFingerprint } from '../../../src/membership/client/inspect-member.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
-import { DaemonCluster, eventually, runMusterd, type CommandOutcome } from '../../support/daemon-cluster.ts';
+import {
+  DaemonCluster,
+  eventually,
+  runMusterd,
+  type CommandOutcome,
+} from '../../support/members/daemon-cluster.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
 
 const { signal } = new AbortController();

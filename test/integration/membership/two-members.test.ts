@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { configMaps } from '../../../src/api/builtin.ts';
 import { members } from '../../../src/api/generated/resources.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 const { signal } = new AbortController();
 

@@ -7,7 +7,7 @@ import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import { type ClusterApiConnection, createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { leaderHeaders } from '../../../src/runtime/leader-run.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { buildPool } from '../../support/build-objects.ts';
 
 const configMaps: Resource<ConfigMap> = {

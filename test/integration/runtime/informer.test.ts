@@ -7,7 +7,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { type ClusterApiConnection, createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { createInformer } from '../../../src/runtime/create-informer.ts';
 import { createEventRecorder } from '../../../src/runtime/record-event.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const configMaps: Resource<ConfigMap> = {

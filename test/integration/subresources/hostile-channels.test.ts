@@ -7,8 +7,8 @@ import { createSimSessions } from '../../../src/hostagent/instance/sim/sim-sessi
 import { createInstanceSubresources } from '../../../src/subresources/instance-subresources.ts';
 import { MemberConnections } from '../../../src/subresources/member-connections.ts';
 import { createUsageReader } from '../../../src/subresources/read-usage.ts';
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const instances = '/apis/muster.dev/v1alpha1/namespaces/default/instances';

@@ -11,9 +11,9 @@ import { configMaps } from '../../../src/api/builtin.ts';
 import { images, instances, maintenanceReviews } from '../../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { requestOnce } from '../../../src/runtime/request.ts';
-import { createTestClient } from '../../support/api-client.ts';
-import { DaemonCluster, eventually } from '../../support/daemon-cluster.ts';
-import { cookieOf, musterPath, openShellSocket } from '../../support/web-bench.ts';
+import { createTestClient } from '../../support/apiserver/api-client.ts';
+import { cookieOf, musterPath, openShellSocket } from '../../support/apiserver/web-bench.ts';
+import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
 
 const { signal } = new AbortController();
 const manifests = [path.join(import.meta.dirname, '..', '..', '..', 'manifests', 'default')];

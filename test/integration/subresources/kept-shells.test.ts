@@ -7,9 +7,14 @@ import { replayedBytes } from '../../../src/subresources/kept-shell.ts';
 import { MemberConnections } from '../../../src/subresources/member-connections.ts';
 import { createUsageReader } from '../../../src/subresources/read-usage.ts';
 import { mostKeptPerUser } from '../../../src/subresources/shell-keeper.ts';
+import {
+  musterPath,
+  openShellSocket,
+  startWebBench,
+  type WebBench,
+} from '../../support/apiserver/web-bench.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { waitUntil } from '../../support/wait-until.ts';
-import { musterPath, openShellSocket, startWebBench, type WebBench } from '../../support/web-bench.ts';
 
 const instances = `${musterPath}/namespaces/default/instances`;
 

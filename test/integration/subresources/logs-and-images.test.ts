@@ -7,7 +7,7 @@ import { createImageContent } from '../../../src/subresources/image-content.ts';
 import { createInstanceSubresources } from '../../../src/subresources/instance-subresources.ts';
 import { MemberConnections } from '../../../src/subresources/member-connections.ts';
 import { createUsageReader } from '../../../src/subresources/read-usage.ts';
-import { musterPath, startWebBench, type WebBench } from '../../support/web-bench.ts';
+import { musterPath, startWebBench, type WebBench } from '../../support/apiserver/web-bench.ts';
 
 const instances = `${musterPath}/namespaces/default/instances`;
 const images = `${musterPath}/namespaces/default/images`;

@@ -1,6 +1,6 @@
 import { Agent, errors } from 'undici';
 
-import type { ClientTls } from '../../support/api-client.ts';
+import type { ClientTls } from '../../support/apiserver/api-client.ts';
 
 /** What became of one request, as far as its sender can know. */
 export type Reply =

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { ConsensusCluster } from '../../support/consensus-cluster.ts';
-import { mustCommit, put, remove } from '../../support/store-contract.ts';
+import { ConsensusCluster } from '../../support/consensus/consensus-cluster.ts';
+import { mustCommit, put, remove } from '../../support/contracts/store-contract.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { assertAgreed, killDatabase, workThrough } from './work-through.ts';
 

@@ -1,4 +1,4 @@
-import { ConsensusCluster } from '../../support/consensus-cluster.ts';
+import { ConsensusCluster } from '../../support/consensus/consensus-cluster.ts';
 import {
   crashDuringCompaction,
   crashOfSingleMember,

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { isConsensusError } from '../../../src/consensus/consensus-error.ts';
-import type { ConsensusCluster } from '../../support/consensus-cluster.ts';
-import { commitTo, put, textOf } from '../../support/store-contract.ts';
+import type { ConsensusCluster } from '../../support/consensus/consensus-cluster.ts';
+import { commitTo, put, textOf } from '../../support/contracts/store-contract.ts';
 
 const key = '/counter';
 

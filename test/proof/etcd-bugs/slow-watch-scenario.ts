@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { connect, type TLSSocket } from 'node:tls';
 
-import { createTestClient, type TestClient } from '../../support/api-client.ts';
-import { startTestApiServer, type TestApiServer } from '../../support/api-server.ts';
-import { mustCommit, put } from '../../support/store-contract.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
+import { mustCommit, put } from '../../support/contracts/store-contract.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const path = '/api/v1/namespaces/default/configmaps';

@@ -4,8 +4,14 @@ import { isConsensusError } from '../../../src/consensus/consensus-error.ts';
 import { KeySpace } from '../../../src/consensus/store/state/key-space.ts';
 import { StoreState, type CommittedRevision } from '../../../src/consensus/store/state/store-state.ts';
 import type { StoreReader } from '../../../src/consensus/store/store.ts';
-import { ConsensusCluster } from '../../support/consensus-cluster.ts';
-import { commitTo, describeChanges, mustCommit, put, remove } from '../../support/store-contract.ts';
+import { ConsensusCluster } from '../../support/consensus/consensus-cluster.ts';
+import {
+  commitTo,
+  describeChanges,
+  mustCommit,
+  put,
+  remove,
+} from '../../support/contracts/store-contract.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 interface Seen {

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 
 import { isConsensusError } from '../../../src/consensus/consensus-error.ts';
-import { type ConsensusCluster, isRunning, type ConsensusMember } from '../../support/consensus-cluster.ts';
-import { mustCommit, put } from '../../support/store-contract.ts';
+import {
+  type ConsensusCluster,
+  isRunning,
+  type ConsensusMember,
+} from '../../support/consensus/consensus-cluster.ts';
+import { mustCommit, put } from '../../support/contracts/store-contract.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 export interface Acknowledged {

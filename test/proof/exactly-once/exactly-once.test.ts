@@ -10,7 +10,7 @@ const safeguards: Readonly<Record<string, Edit>> = {
     replacement: 'false',
   },
   'the check of epoch and member before a start': {
-    file: 'src/hostagent/instance/start-obstacle.ts',
+    file: 'src/hostagent/instance/start/start-obstacle.ts',
     find: '!isSamePlacement(stored, current, memberName)',
     replacement: 'false',
   },

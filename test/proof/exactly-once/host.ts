@@ -1,7 +1,7 @@
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, members } from '../../../src/api/generated/resources.ts';
-import { isHeldStill } from '../../../src/api/move.ts';
-import { findStartObstacle } from '../../../src/hostagent/instance/start-obstacle.ts';
+import { isHeldStill } from '../../../src/api/placement/move.ts';
+import { findStartObstacle } from '../../../src/hostagent/instance/start/start-obstacle.ts';
 import type { Guard } from '../../../src/hostagent/lease/guard.ts';
 import { announceShutdown } from '../../../src/hostagent/lease/lease-agent.ts';
 import { renewLeases } from '../../../src/hostagent/lease/run-leases.ts';

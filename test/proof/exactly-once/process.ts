@@ -2,8 +2,8 @@ import { apiError, isApiError } from '../../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
+import type { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 import type { FakeClock } from '../../support/fake-clock.ts';
-import type { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
 import type { Run } from '../../support/runs/find-overlaps.ts';
 import type { Random } from '../random.ts';
 

@@ -1,11 +1,11 @@
+import { formatTimestamp } from '../../../src/api/formats/timestamp.ts';
 import { clusters, instances, members } from '../../../src/api/generated/resources.ts';
+import { findOutage } from '../../../src/api/healing/outage.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { clusterName, fencedAnnotation } from '../../../src/api/names.ts';
-import { findOutage } from '../../../src/api/outage.ts';
-import { formatTimestamp } from '../../../src/api/timestamp.ts';
 import { buildCondition, buildInstance, buildMember } from '../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
 import { findOverlaps } from '../../support/runs/find-overlaps.ts';
 import { createRandom } from '../random.ts';
 import { SimHost } from './host.ts';

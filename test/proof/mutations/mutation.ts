@@ -98,7 +98,7 @@ export const mutations: readonly Mutation[] = [
     name: 'a bookmark is ahead of the changes',
     edits: [
       {
-        file: 'src/apiserver/verbs/watch-stream.ts',
+        file: 'src/apiserver/verbs/watch/watch-stream.ts',
         find: 'this.#push(() => this.#options.encoder.bookmark(revision, isInitialEnd));',
         replacement: 'this.#push(() => this.#options.encoder.bookmark(revision + 2, isInitialEnd));',
       },

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 
 import type { Browser, BrowserContextOptions } from 'playwright-core';
 
+import { runMuster } from '../clients/run-muster.ts';
 import type { TestCluster } from '../cluster.ts';
-import { runMuster } from '../run-muster.ts';
 import { addVisitorHost, launchChromium, startForwarder } from './chromium.ts';
 import { Visit } from './visit.ts';
 

@@ -3,9 +3,9 @@ import path from 'node:path';
 
 import { root } from '../../../scripts/demo/demo-lab.ts';
 import { ensureMemberNetwork } from '../../../scripts/lab/host-network.ts';
+import { runMuster } from '../clients/run-muster.ts';
 import { startTestCluster, type TestCluster } from '../cluster.ts';
-import { linkClusters, wireClusters } from '../linked-clusters.ts';
-import { runMuster } from '../run-muster.ts';
+import { linkClusters, wireClusters } from '../clusters/linked-clusters.ts';
 import { describeHost, type Stage } from './stage.ts';
 
 export async function addFastPool({ cluster }: Stage): Promise<void> {

@@ -14,13 +14,13 @@ import {
 import { serveCeph, serveGit, servePebble } from './service-needs.ts';
 import type { Stage } from './stage.ts';
 import type { TestCluster } from '../cluster.ts';
-import { startImageServer } from '../image-server.ts';
-import { applyImage } from '../instances.ts';
+import { startImageServer } from '../servers/image-server.ts';
+import { applyImage } from '../workloads/instances.ts';
 import { furnish } from '../old-hosts/furnish.ts';
 import { joinAll } from '../old-hosts/lxd-cluster.ts';
 import { startOldDaemon, type OldDaemon } from '../old-hosts/old-daemon.ts';
 import type { OldKind } from '../old-hosts/old-programs.ts';
-import { busyboxLayer, login, startRegistry } from '../registry.ts';
+import { busyboxLayer, login, startRegistry } from '../servers/registry.ts';
 
 /** What a page can ask for with `<!-- needs: … -->`, besides "3 members". */
 export const pageNeeds: ReadonlyMap<string, (stage: Stage) => Promise<void>> = new Map([

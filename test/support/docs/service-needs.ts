@@ -3,10 +3,10 @@ import path from 'node:path';
 import { startMember, stopMember } from '../../../scripts/lab/member-process.ts';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../../scripts/lab/wait-until-serving.ts';
-import { changeAcme } from '../acme-cluster.ts';
-import { startCeph } from '../ceph.ts';
-import { startGitServer } from '../git-server.ts';
-import { startPebble } from '../pebble.ts';
+import { startCeph } from '../ceph/ceph.ts';
+import { changeAcme } from '../clusters/acme-cluster.ts';
+import { startGitServer } from '../servers/git-server.ts';
+import { startPebble } from '../servers/pebble.ts';
 import type { Stage } from './stage.ts';
 
 /** With the file system "files". Members find it in an /etc/ceph that they alone see. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describeError } from '../../../src/base/describe-error.ts';
-import { describeOddFiles, writeOddFiles } from '../odd-files.ts';
-import { repack } from '../repack.ts';
+import { describeOddFiles, writeOddFiles } from '../disks/odd-files.ts';
+import { repack } from '../disks/repack.ts';
 import type { GuestHost } from './guest-host.ts';
 
 /** The streams are made as LXD makes them: one for each snapshot, each against the one before. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PoolSettings } from '../../../src/hostagent/storage/driver.ts';
-import type { KilledWorld } from '../killed-member.ts';
+import type { KilledWorld } from '../contracts/killed-member.ts';
 import { uidOf, type GuestHost } from './guest-host.ts';
 
 interface Backend {

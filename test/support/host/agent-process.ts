@@ -3,7 +3,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { load } from 'js-yaml';
-import { ownFeatureLevels } from '../../../src/api/feature-level.ts';
+import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { ObjectName, Resource } from '../../../src/api/resource.ts';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -13,7 +13,7 @@ import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.
 import { createHost } from '../../../src/hostagent/host.ts';
 import { createUploads } from '../../../src/hostagent/image/uploads.ts';
 import { createInformer } from '../../../src/runtime/create-informer.ts';
-import { MemoryClusterApi } from '../memory-cluster-api.ts';
+import { MemoryClusterApi } from '../controllers/memory-cluster-api.ts';
 import { killAt } from './kill-points.ts';
 import { createLoopDriver } from './loop-driver.ts';
 

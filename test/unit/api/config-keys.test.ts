@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { findConfigProblems, instanceConfigPrefixes } from '../../../src/api/config-keys.ts';
+import { findConfigProblems, instanceConfigPrefixes } from '../../../src/api/instance/config-keys.ts';
 
 describe('api/config-keys', () => {
   const cases = [

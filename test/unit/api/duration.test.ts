@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { addDuration, DurationError } from '../../../src/api/duration.ts';
+import { addDuration, DurationError } from '../../../src/api/formats/duration.ts';
 
 describe('api/duration', () => {
   const cases = [

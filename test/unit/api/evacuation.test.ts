@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { judgeQuorum } from '../../../src/api/evacuation.ts';
+import { judgeQuorum } from '../../../src/api/placement/evacuation.ts';
 import { buildCondition, buildMember } from '../../support/build-objects.ts';
 
 /** `V` voter, `-` spare; `!` offline, `e` evacuated, `c` control plane. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
-import { expandInstance } from '../../../src/api/expand-instance.ts';
 import type { Instance, InstanceSpec } from '../../../src/api/generated/instance.ts';
 import type { Profile, ProfileSpec } from '../../../src/api/generated/profile.ts';
+import { expandInstance } from '../../../src/api/instance/expand-instance.ts';
 import { musterApiVersion } from '../../../src/api/meta.ts';
 
 const rootDisk = { type: 'disk', disk: { path: '/', pool: 'local' } } as const;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { ExpandedInstance } from '../../../src/api/expand-instance.ts';
-import { findDenied, findHostAccess } from '../../../src/api/host-access.ts';
+import type { ExpandedInstance } from '../../../src/api/instance/expand-instance.ts';
+import { findDenied, findHostAccess } from '../../../src/api/instance/host-access.ts';
 
 describe('api/host-access', () => {
   const access = {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { decodeJoinToken, encodeJoinToken, JoinTokenError } from '../../../src/api/join-token.ts';
+import { decodeJoinToken, encodeJoinToken, JoinTokenError } from '../../../src/api/formats/join-token.ts';
 
 const token = {
   serverName: 'n2',

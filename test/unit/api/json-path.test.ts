@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { compileJsonPath } from '../../../src/api/json-path.ts';
+import { compileJsonPath } from '../../../src/api/formats/json-path.ts';
 
 const root = {
   metadata: { labels: { 'a.b/c': 'slashed' } },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { formatBytes, parseBytes, QuantityError, sayBytes } from '../../../src/api/quantity.ts';
+import { formatBytes, parseBytes, QuantityError, sayBytes } from '../../../src/api/formats/quantity.ts';
 
 describe('api/quantity', () => {
   const good = [

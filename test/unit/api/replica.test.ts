@@ -5,7 +5,7 @@ import {
   judgePromotion,
   standbySinceAnnotation,
   type OtherNamespace,
-} from '../../../src/api/replica.ts';
+} from '../../../src/api/link/replica.ts';
 import { buildInstance } from '../../support/build-objects.ts';
 
 describe('api/replica', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { parseSchedule, ScheduleError } from '../../../src/api/schedule.ts';
+import { parseSchedule, ScheduleError } from '../../../src/api/formats/schedule.ts';
 
 const minuteMs = 60_000;
 const fromMs = Date.parse('2026-12-21T00:00:00Z'); // a Monday

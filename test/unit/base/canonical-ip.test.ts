@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { canonicalIp } from '../../../src/base/canonical-ip.ts';
+import { canonicalIp } from '../../../src/base/net/canonical-ip.ts';
 
 describe('base/canonical-ip', () => {
   const cases: readonly [string, string][] = [

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { clusterChangeFor, readClusterSetting } from '../../../src/cli/cluster-setting-edit.ts';
-import { readKeyValues } from '../../../src/cli/key-values.ts';
-import { changeFor, changeForAll, readSetting, readSettings } from '../../../src/cli/setting-edit.ts';
-import { splitList } from '../../../src/cli/split-list.ts';
-import { withoutRoles, withRoles } from '../../../src/cli/commands/member-roles.ts';
+import { clusterChangeFor, readClusterSetting } from '../../../src/cli/members/cluster-setting-edit.ts';
+import { readKeyValues } from '../../../src/cli/words/key-values.ts';
+import { changeFor, changeForAll, readSetting, readSettings } from '../../../src/cli/members/setting-edit.ts';
+import { splitList } from '../../../src/cli/words/split-list.ts';
+import { withoutRoles, withRoles } from '../../../src/cli/commands/cluster/member-roles.ts';
 import { buildMember } from '../../support/build-objects.ts';
 
 describe('cli: edits of a member', () => {

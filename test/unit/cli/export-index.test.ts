@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { buildIndex, parseIndex, specForImport } from '../../../src/api/export-index.ts';
+import { buildIndex, parseIndex, specForImport } from '../../../src/api/formats/export-index.ts';
 
 describe('cli/export/export-index', () => {
   it('reads what it has written, and no other format', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { InstanceDevice } from '../../../src/api/generated/instance.ts';
 import { buildLaunchSpec, type LaunchWishes } from '../../../src/cli/instances/launch-spec.ts';
 import { configChangeFor, readConfigKey } from '../../../src/cli/instances/instance-config.ts';
-import { judgeProgress } from '../../../src/api/instance-progress.ts';
+import { judgeProgress } from '../../../src/api/instance/instance-progress.ts';
 import { buildCondition, buildInstance } from '../../support/build-objects.ts';
 
 const ofProfiles: Readonly<Record<string, InstanceDevice>> = {

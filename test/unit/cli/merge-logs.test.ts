@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { AuditPage } from '../../../src/api/audit.ts';
+import type { AuditPage } from '../../../src/api/access/audit.ts';
 import { followLogs, MemberLog, mergeLogs, type FollowDeps } from '../../../src/cli/audit/merge-logs.ts';
 
 /** Pages of seconds, by member. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../src/api/generated/instance.ts';
-import { memberColumns } from '../../../src/cli/commands/cluster-list.ts';
-import { instanceColumns } from '../../../src/cli/instance-columns.ts';
+import { memberColumns } from '../../../src/cli/commands/cluster/cluster-list.ts';
+import { instanceColumns } from '../../../src/cli/instances/instance-columns.ts';
 import { formatObjects, type OutputForm } from '../../../src/cli/output.ts';
 
 describe('cli/output', () => {

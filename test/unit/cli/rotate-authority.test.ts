@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { rotateAuthority, type RotateFlags } from '../../../src/cli/commands/rotate-authority.ts';
+import { rotateAuthority, type RotateFlags } from '../../../src/cli/commands/cluster/rotate-authority.ts';
 import { UsageError } from '../../../src/cli/usage-error.ts';
 
 describe('cli: muster cluster rotate-authority', () => {

@@ -2,11 +2,15 @@ import assert from 'node:assert/strict';
 import type { Replicator } from '../../../src/api/generated/replicator.ts';
 import type { Transfer } from '../../../src/api/generated/transfer.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { replicaModeLabel, replicaOfAnnotation, standbySinceAnnotation } from '../../../src/api/replica.ts';
+import {
+  replicaModeLabel,
+  replicaOfAnnotation,
+  standbySinceAnnotation,
+} from '../../../src/api/link/replica.ts';
 import { beginRun } from '../../../src/controllers/transfer/begin-run.ts';
 import type { TransferTools } from '../../../src/controllers/transfer/transfer.ts';
 import { buildInstance, buildVolume, neverAborted } from '../../support/build-objects.ts';
-import { answerWith } from '../../support/answer-with.ts';
+import { answerWith } from '../../support/controllers/answer-with.ts';
 
 describe('controllers: a run of a Replicator', () => {
   const annotations = { [standbySinceAnnotation]: 'then', [replicaOfAnnotation]: 'original' };

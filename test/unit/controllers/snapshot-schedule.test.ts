@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { snapshots, storageVolumes } from '../../../src/api/generated/resources.ts';
 import { buildCondition, buildMember } from '../../support/build-objects.ts';
-import { startSimulator } from '../../support/simulator.ts';
+import { startSimulator } from '../../support/controllers/simulator.ts';
 
 describe('controllers/snapshot-schedule', () => {
   it('takes snapshots of a volume by the clock, and none while its member is offline', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { instances, snapshots } from '../../../src/api/generated/resources.ts';
 import { buildInstance, buildMember } from '../../support/build-objects.ts';
-import { startSimulator } from '../../support/simulator.ts';
+import { startSimulator } from '../../support/controllers/simulator.ts';
 
 describe('controllers/snapshot', () => {
   it('has a snapshot wait for its instance, and follow it to another member', async () => {

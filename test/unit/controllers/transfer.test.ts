@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { TransferSpec, TransferStatus } from '../../../src/api/generated/transfer.ts';
+import { replicaOfAnnotation, standbySinceAnnotation } from '../../../src/api/link/replica.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { replicaOfAnnotation, standbySinceAnnotation } from '../../../src/api/replica.ts';
 import { fetchDisks, namePassSnapshot } from '../../../src/controllers/transfer/fetch-disks.ts';
 import { handOver } from '../../../src/controllers/transfer/hand-over.ts';
 import type { Passage } from '../../../src/controllers/transfer/passage.ts';
 import { plan } from '../../../src/controllers/transfer/plan.ts';
 import { prepare } from '../../../src/controllers/transfer/prepare.ts';
 import { Side } from '../../../src/controllers/transfer/side.ts';
-import { answerWith } from '../../support/answer-with.ts';
 import { buildInstance, buildProfile, buildVolume, neverAborted } from '../../support/build-objects.ts';
+import { answerWith } from '../../support/controllers/answer-with.ts';
 
 const run = '0123456789ab';
 const web = { kind: 'Instance', name: 'web' } as const;

@@ -25,7 +25,7 @@ import { onUserCount } from '../../../src/controllers/views/wakers.ts';
 import { createWorld, type World } from '../../../src/controllers/views/world.ts';
 import { buildCondition, buildImage, buildInstance, buildMember } from '../../support/build-objects.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
-import { InformerCache } from '../../support/informer-cache.ts';
+import { InformerCache } from '../../support/controllers/informer-cache.ts';
 import type { Replicator } from '../../../src/api/generated/replicator.ts';
 import type { Transfer } from '../../../src/api/generated/transfer.ts';
 

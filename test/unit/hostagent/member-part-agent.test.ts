@@ -11,7 +11,7 @@ import {
 } from '../../../src/hostagent/member-part-agent.ts';
 import type { RecordStore } from '../../../src/hostagent/record-store.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
 interface Rec {
   readonly uid: string;

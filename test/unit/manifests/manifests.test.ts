@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
-import { expandInstance } from '../../../src/api/expand-instance.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Profile } from '../../../src/api/generated/profile.ts';
+import { expandInstance } from '../../../src/api/instance/expand-instance.ts';
 import { builtInKinds } from '../../../src/apiserver/schema/builtin/built-in-kinds.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
 import { type Manifest, readDefinitions, readManifests } from '../../support/kinds.ts';

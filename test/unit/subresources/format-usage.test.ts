@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatUsage } from '../../../src/subresources/format-usage.ts';
+import { formatUsage } from '../../../src/subresources/metrics/format-usage.ts';
 
 describe('subresources/format-usage', () => {
   it('has the figures of each instance by the names of LXD', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { isPagePath } from '../../../src/api/web-session.ts';
+import { isPagePath } from '../../../src/api/access/web-session.ts';
 import { knownResources, refer, nameForKubectl } from '../../../web/model/kinds.ts';
 import { linkTo, linkToList, linkToNew, linkToPage, readRoute } from '../../../web/model/links.ts';
 

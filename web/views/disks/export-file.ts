@@ -7,7 +7,7 @@ import {
   snapshotEntry,
   type ExportedDisk,
   type ExportIndex,
-} from '../../../src/api/export-index.ts';
+} from '../../../src/api/formats/export-index.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { snapshots } from '../../../src/api/generated/resources.ts';
@@ -15,9 +15,9 @@ import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
 import { refer } from '../../model/kinds.ts';
 import { resourcePath } from '../../../src/api/resource.ts';
-import { metadataBytesHeader } from '../../../src/api/snapshot-content.ts';
-import { shortNameOf } from '../../../src/api/snapshot-names.ts';
-import { formatTimestamp } from '../../../src/api/timestamp.ts';
+import { metadataBytesHeader } from '../../../src/api/storage/snapshot-content.ts';
+import { shortNameOf } from '../../../src/api/storage/snapshot-names.ts';
+import { formatTimestamp } from '../../../src/api/formats/timestamp.ts';
 import {
   formatTarHeader,
   paddedBytes,

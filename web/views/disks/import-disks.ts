@@ -1,11 +1,11 @@
-import { diskEntry, snapshotEntry, specForImport } from '../../../src/api/export-index.ts';
+import { diskEntry, snapshotEntry, specForImport } from '../../../src/api/formats/export-index.ts';
+import { formatTimestamp } from '../../../src/api/formats/timestamp.ts';
 import type { Image } from '../../../src/api/generated/image.ts';
 import { images, instances, snapshots, storageVolumes } from '../../../src/api/generated/resources.ts';
 import type { StorageVolumeSpec } from '../../../src/api/generated/storage-volume.ts';
-import { importerOf } from '../../../src/api/image-source.ts';
-import { isIso, isoHeadBytes, isoMetadataBytes, wrapIso } from '../../../src/api/iso-image.ts';
-import { exportedAnnotation } from '../../../src/api/snapshot-content.ts';
-import { formatTimestamp } from '../../../src/api/timestamp.ts';
+import { importerOf } from '../../../src/api/image/image-source.ts';
+import { isIso, isoHeadBytes, isoMetadataBytes, wrapIso } from '../../../src/api/image/iso-image.ts';
+import { exportedAnnotation } from '../../../src/api/storage/snapshot-content.ts';
 import { describeError } from '../../api/request.ts';
 import { create, mergePatch, waitUntilReady } from '../../api/write.ts';
 import { refer, type Reference } from '../../model/kinds.ts';

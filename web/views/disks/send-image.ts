@@ -3,7 +3,7 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 
 import type { Image } from '../../../src/api/generated/image.ts';
 import { images } from '../../../src/api/generated/resources.ts';
-import { importerOf } from '../../../src/api/image-source.ts';
+import { importerOf } from '../../../src/api/image/image-source.ts';
 import { resourcePath } from '../../../src/api/resource.ts';
 import { upload, withQuery } from '../../api/request.ts';
 import { create, remove, waitFor } from '../../api/write.ts';

@@ -1,7 +1,7 @@
 import { instanceProfiles, instanceType } from '../../../src/api/defaults.ts';
-import { describeHealed } from '../../../src/api/describe-healed.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, members } from '../../../src/api/generated/resources.ts';
+import { describeHealed } from '../../../src/api/healing/describe-healed.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { profilesBeside } from '../../api/relations.ts';
 import { formatPath, listFineChanges, type Path } from '../../model/changes.ts';

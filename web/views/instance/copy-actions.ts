@@ -1,10 +1,10 @@
 import { ArrowRightLeft, Copy, Layers, Undo2 } from 'lucide';
 
-import { expandPresent } from '../../../src/api/expand-instance.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, members, storagePools } from '../../../src/api/generated/resources.ts';
-import { isHandedOver } from '../../../src/api/move.ts';
-import { withoutIdentity } from '../../../src/api/without-history.ts';
+import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
+import { withoutIdentity } from '../../../src/api/instance/without-history.ts';
+import { isHandedOver } from '../../../src/api/placement/move.ts';
 import { navigate } from '../../api/address.ts';
 import { listNames, findObject } from '../../api/objects.ts';
 import { profilesBeside } from '../../api/relations.ts';

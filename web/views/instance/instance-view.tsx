@@ -2,9 +2,9 @@ import { Monitor, Plus, ScrollText, SquareTerminal, Terminal, type IconNode } fr
 import { useEffect } from 'preact/hooks';
 
 import { instanceProfiles, instanceType } from '../../../src/api/defaults.ts';
-import { expandPresent } from '../../../src/api/expand-instance.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, members } from '../../../src/api/generated/resources.ts';
+import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
 import { navigate } from '../../api/address.ts';
 import { profilesBeside } from '../../api/relations.ts';
 import { openPane, type PaneKind } from '../../dock/panes.ts';

@@ -1,10 +1,10 @@
 import { Plug } from 'lucide';
 
-import { readBytes } from '../../../src/api/demand.ts';
 import { instances, members, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../../src/api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
-import { isSharedDriver } from '../../../src/api/is-shared-driver.ts';
+import { readBytes } from '../../../src/api/placement/demand.ts';
+import { isSharedDriver } from '../../../src/api/storage/is-shared-driver.ts';
 import { listNames } from '../../api/objects.ts';
 import { readObject } from '../../api/write.ts';
 import { refer } from '../../model/kinds.ts';

@@ -1,9 +1,9 @@
+import { formatTimestamp } from '../../../src/api/formats/timestamp.ts';
 import { snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { nameSnapshot } from '../../../src/api/snapshot-names.ts';
-import { nameVolumeSnapshot } from '../../../src/api/snapshot-source.ts';
-import { formatTimestamp } from '../../../src/api/timestamp.ts';
+import { nameSnapshot } from '../../../src/api/storage/snapshot-names.ts';
+import { nameVolumeSnapshot } from '../../../src/api/storage/snapshot-source.ts';
 import { create, waitUntilReady } from '../../api/write.ts';
 
 const dayMs = 86_400_000;

@@ -1,7 +1,7 @@
 import { findCondition } from '../../../api/conditions.ts';
-import { isCordoned } from '../../../api/evacuation.ts';
 import type { Member, MemberStatus } from '../../../api/generated/member.ts';
 import { musterGroup } from '../../../api/meta.ts';
+import { isCordoned } from '../../../api/placement/evacuation.ts';
 import { type JsonObject, knownOf } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { conditionSchema, field, resourceSchema } from './schema-parts.ts';

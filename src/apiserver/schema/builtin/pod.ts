@@ -1,6 +1,6 @@
 import { wantsRunning } from '../../../api/defaults.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import { isParked } from '../../../api/evacuation.ts';
+import { isParked } from '../../../api/placement/evacuation.ts';
 import type { Instance, InstanceStatus } from '../../../api/generated/instance.ts';
 import { musterGroup } from '../../../api/meta.ts';
 import { type JsonObject, knownOf } from '../../../base/json-object.ts';

@@ -1,6 +1,6 @@
 import { secrets } from '../../../api/builtin.ts';
+import { decodeSecretText, encodeSecretText } from '../../../api/formats/secret-text.ts';
 import { systemNamespace } from '../../../api/names.ts';
-import { decodeSecretText, encodeSecretText } from '../../../api/secret-text.ts';
 import type { ClusterApi } from '../../../runtime/cluster-api.ts';
 
 export interface MaasServer {

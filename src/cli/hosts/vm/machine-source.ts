@@ -4,7 +4,7 @@ import { namespaces } from '../../../api/builtin.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, storageVolumes } from '../../../api/generated/resources.ts';
-import { judgeProgress } from '../../../api/instance-progress.ts';
+import { judgeProgress } from '../../../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../../../api/meta.ts';
 import type { Resource } from '../../../api/resource.ts';
 import { briefLine } from '../../../base/plain-line.ts';

@@ -1,6 +1,6 @@
 import { imageType } from '../../../api/defaults.ts';
 import { images, members, networks, profiles, storagePools } from '../../../api/generated/resources.ts';
-import { parseRemoteWord } from '../../../api/remote-word.ts';
+import { parseRemoteWord } from '../../../api/image/remote-word.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { requireRemoteImage } from '../../images/fetch-image.ts';
 import { listIfAllowed, requireExisting } from '../../instances/require-existing.ts';

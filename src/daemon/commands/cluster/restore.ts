@@ -14,7 +14,7 @@ import { writePeersFile } from '../../../consensus/membership/peers-file.ts';
 import { markDatabase } from '../../../consensus/recovery/database-mark.ts';
 import { planEpoch } from '../../../consensus/recovery/found-epoch.ts';
 import { withOfflineStore } from '../../../consensus/recovery/offline-store.ts';
-import { findNameProblem } from '../../../api/member-name.ts';
+import { findNameProblem } from '../../../api/cluster/member-name.ts';
 import { requireAddress } from '../../../membership/client/address.ts';
 import { authorityFiles } from '../../backup/backup-route.ts';
 import type { DataDir } from '../../../membership/files/data-dir.ts';

@@ -1,7 +1,7 @@
 import { setCondition } from '../../../api/conditions.ts';
 import { members } from '../../../api/generated/resources.ts';
 import type { Member } from '../../../api/generated/member.ts';
-import { formatTimestamp } from '../../../api/timestamp.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { Peer } from '../../../consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
 

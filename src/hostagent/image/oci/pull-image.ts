@@ -1,6 +1,10 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { applicationFile, mostApplicationBytes, parseApplication } from '../../../api/application.ts';
+import {
+  applicationFile,
+  mostApplicationBytes,
+  parseApplication,
+} from '../../../api/instance/application.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { isRecord } from '../../../base/is-record.ts';
 import { HostError } from '../../exec/host-error.ts';

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { chmod, chown, mkdir, mkdtemp, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { registrySecret } from '../../../api/application.ts';
+import { registrySecret } from '../../../api/instance/application.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { briefLine } from '../../../base/plain-line.ts';
 import type { Command, CommandRunner } from '../../exec/command.ts';

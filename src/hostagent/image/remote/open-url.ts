@@ -5,7 +5,7 @@ import { isIP, type LookupFunction } from 'node:net';
 import type { ImageRemote } from '../../../api/generated/image-remote.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
-import { resolveName } from '../../../base/resolve-name.ts';
+import { resolveName } from '../../../base/net/resolve-name.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { isPublicAddress } from './is-public-address.ts';
 

@@ -1,12 +1,12 @@
 import { constants, machine } from 'node:os';
 import { getSystemErrorMessage } from 'node:util';
 import { instanceType } from '../../../api/defaults.ts';
-import { expandInstance, type ExpandedInstance } from '../../../api/expand-instance.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
+import { expandInstance, type ExpandedInstance } from '../../../api/instance/expand-instance.ts';
 import { defaultNamespace } from '../../../api/names.ts';
 import { formatKey } from '../../../api/resource.ts';
-import { exportedAnnotation } from '../../../api/snapshot-content.ts';
+import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { isRecord } from '../../../base/is-record.ts';
 import { uidOf } from '../../agent-tools.ts';

@@ -9,7 +9,7 @@ import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { idsOfOwner, type IdMap } from '../../id-map.ts';
 import type { Attachments } from '../../device/driver.ts';
 import type { InstanceSpec } from '../driver.ts';
-import { refuseDefinition } from '../refuse-definition.ts';
+import { refuseDefinition } from '../backend/refuse-definition.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
 import { buildLxcConfig } from './lxc-config.ts';
 import type { InstanceHost } from '../instance-host.ts';

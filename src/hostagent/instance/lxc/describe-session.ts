@@ -1,7 +1,7 @@
 import type { SessionCommand } from '../../exec/session.ts';
+import { describeFileWork } from '../backend/file-work.ts';
+import { usualEnvironment } from '../backend/session-commands.ts';
 import type { FileWork, InstanceProgram, InstanceSpec } from '../driver.ts';
-import { describeFileWork } from '../file-work.ts';
-import { usualEnvironment } from '../session-commands.ts';
 
 /** Whoever asks has the last word, then the instance, then its application. */
 export function describeSession(

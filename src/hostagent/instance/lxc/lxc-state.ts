@@ -6,7 +6,7 @@ import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { Attachments } from '../../device/driver.ts';
 import { attachmentOf } from '../../device/nic.ts';
 import type { InstanceLimits, InstanceProgram, InstanceSpec } from '../driver.ts';
-import { readSpec } from '../earlier-spec.ts';
+import { readSpec } from '../backend/earlier-spec.ts';
 
 /** What we know of a container beside what liblxc knows. Written before and after each change of its run state. */
 export interface LxcState {

@@ -9,7 +9,7 @@ import { enterSettings, setFrozen, thawBelow } from '../../cgroup/cgroup-files.t
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
 import type { InstanceSpec } from '../driver.ts';
-import { hasOnlyOtherMtu } from '../other-mtu.ts';
+import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
 import { findEndedProxies } from './ended-proxies.ts';
 import { findDisk } from './find-disk.ts';
 import { nodeRule } from './lxc-config.ts';

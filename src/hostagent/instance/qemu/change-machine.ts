@@ -1,7 +1,7 @@
 import { isRecord } from '../../../base/is-record.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
+import { liveRoom } from '../backend/machine-changes.ts';
 import type { DiskRate, InstanceLimits, InstanceSpec } from '../driver.ts';
-import { liveRoom } from '../machine-changes.ts';
 import { mebibyte, sizeOf } from './machine-shape.ts';
 import type { Monitor } from './monitor.ts';
 import { describeBackend } from './qemu-args.ts';

@@ -1,11 +1,11 @@
 import { dirname, join } from 'node:path';
-import { machineDefaults } from '../../../api/machines.ts';
+import { machineDefaults } from '../../../api/instance/machines.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { inJail, vmProgram, type Jail } from '../../exec/jail.ts';
 import { identifyProcess } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
 import { idsOfOwner } from '../../id-map.ts';
-import { machineDiskFile } from '../../storage/unpack-disk.ts';
+import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { refuseEndedLease } from '../../lease/lease-folder.ts';
 import { enterSettings } from '../../cgroup/cgroup-files.ts';
@@ -13,14 +13,14 @@ import { limitTogether } from '../../cgroup/host-share.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { growMachine, throttleDisk } from './change-machine.ts';
 import { findMachineLack } from './find-accelerator.ts';
-import { readLeaseLines } from './machine-addresses.ts';
+import { readLeaseLines } from './guest/machine-addresses.ts';
 import { machineSettings, makeCgroup } from './machine-cgroup.ts';
 import { nicsOf } from './machine-shape.ts';
 import type { MachineStart, MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
 import { describeLaunch, firmwareOf } from './qemu-args.ts';
-import { writeConfigDrive } from './write-config-drive.ts';
-import type { Layout } from './layout.ts';
+import { writeConfigDrive } from './guest/write-config-drive.ts';
+import type { Layout } from './migration/layout.ts';
 
 const longestComplaint = 1_000;
 

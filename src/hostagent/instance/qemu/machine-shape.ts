@@ -1,4 +1,4 @@
-import { machineDefaults, mostMachineNics } from '../../../api/machines.ts';
+import { machineDefaults, mostMachineNics } from '../../../api/instance/machines.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { InstanceLimits, InstanceSpec } from '../driver.ts';

@@ -6,11 +6,11 @@ import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
 import { isAlive } from '../../exec/process-identity.ts';
 import type { InstanceObservation, InstanceSpec, InstanceStep, LiveSource, LiveTarget } from '../driver.ts';
 import { enterSettings } from '../../cgroup/cgroup-files.ts';
-import { findReachable } from '../machine-changes.ts';
-import { refuseDefinition } from '../refuse-definition.ts';
-import { diskStillMs } from '../still-limit.ts';
+import { findReachable } from '../backend/machine-changes.ts';
+import { refuseDefinition } from '../backend/refuse-definition.ts';
+import { diskStillMs } from '../backend/still-limit.ts';
 import { growMachine, readSize, throttleDisk } from './change-machine.ts';
-import { GuestAgent } from './guest-agent.ts';
+import { GuestAgent } from './guest/guest-agent.ts';
 import { endMachine, launchMachine } from './launch-machine.ts';
 import { machineSettings, removeMachineCgroup } from './machine-cgroup.ts';
 import { assignSlots, nicsOf } from './machine-shape.ts';
@@ -23,15 +23,15 @@ import {
 import type { MachineTools, QemuDriverDeps } from './machine-tools.ts';
 import { Monitor } from './monitor.ts';
 import { Pauses } from './pauses.ts';
-import { connectTap, plugNic, replugCable, unplugNic } from './plug-nic.ts';
-import { connectQemuAgent, QemuAgent } from './qemu-agent.ts';
-import { receiveMachine } from './receive-machine.ts';
-import { forgetMemory, loadMemory, saveMemory, takeBack } from './saved-memory.ts';
-import { giveUpSending, sendMachine } from './send-machine.ts';
+import { connectTap, plugNic, replugCable, unplugNic } from './devices/plug-nic.ts';
+import { connectQemuAgent, QemuAgent } from './guest/qemu-agent.ts';
+import { receiveMachine } from './migration/receive-machine.ts';
+import { forgetMemory, loadMemory, saveMemory, takeBack } from './migration/saved-memory.ts';
+import { giveUpSending, sendMachine } from './migration/send-machine.ts';
 import { withRevert } from '../../exec/revert.ts';
-import { GuestMounts } from './guest-mounts.ts';
-import { isOfMember, plugAtStart, plugMemberDevice, unplugMemberDevice } from './member-devices.ts';
-import { refuseTies } from '../memory-ties.ts';
+import { GuestMounts } from './guest/guest-mounts.ts';
+import { isOfMember, plugAtStart, plugMemberDevice, unplugMemberDevice } from './devices/member-devices.ts';
+import { refuseTies } from '../backend/memory-ties.ts';
 
 /** The life of one virtual machine on this host. Changes are written down last: one that was cut off is made again. */
 export class Machine {

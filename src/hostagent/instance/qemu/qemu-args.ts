@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { NicSpec } from '../../device/driver.ts';
-import { machineDiskFile } from '../../storage/unpack-disk.ts';
+import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
 import type { InstanceSpec } from '../driver.ts';
-import { liveRoom } from '../machine-changes.ts';
+import { liveRoom } from '../backend/machine-changes.ts';
 import { mebibyte, nicsOf, sizeOf, type Slots } from './machine-shape.ts';
-import { bayCounts, bootIndexOf } from './bays.ts';
+import { bayCounts, bootIndexOf } from './devices/bays.ts';
 
 export type Accelerator = 'kvm' | 'tcg';
 

@@ -14,12 +14,12 @@ import type {
   LogOptions,
   MachineMemory,
 } from '../driver.ts';
-import { describeFileWork } from '../file-work.ts';
-import { describeLog, usualEnvironment } from '../session-commands.ts';
+import { describeFileWork } from '../backend/file-work.ts';
+import { describeLog, usualEnvironment } from '../backend/session-commands.ts';
 import { readUsage } from '../../cgroup/read-usage.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { connectIn } from './connect-in.ts';
-import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './machine-addresses.ts';
+import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './guest/machine-addresses.ts';
 import { mebibyte, nicsOf, sizeOf } from './machine-shape.ts';
 import type { QemuDriverDeps } from './machine-tools.ts';
 import { Machine } from './machine.ts';

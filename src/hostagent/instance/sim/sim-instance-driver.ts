@@ -3,6 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { DeviceSpec, NicSpec } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { SimHost, SimInstance, SimStore } from '../../sim/sim-state.ts';
+import { refuseDefinition } from '../backend/refuse-definition.ts';
 import type {
   InstanceAddress,
   InstanceDriver,
@@ -11,7 +12,6 @@ import type {
   InstanceStep,
   InstanceUsage,
 } from '../driver.ts';
-import { refuseDefinition } from '../refuse-definition.ts';
 import { createSimSessions } from './sim-sessions.ts';
 
 /** Instances on paper: they start at once, have an address where their network gives one, and end when asked. */

@@ -1,8 +1,8 @@
-import { canonicalIp } from '../../../base/canonical-ip.ts';
-import { containsSubnet, hostOfCidr } from '../../../base/subnets.ts';
+import { canonicalIp } from '../../../base/net/canonical-ip.ts';
+import { containsSubnet, hostOfCidr } from '../../../base/net/subnets.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Ipv4Spec, NetworkHost, NetworkSpec } from '../driver.ts';
-import { deriveIpv6 } from '../../../base/eui64.ts';
+import { deriveIpv6 } from '../../../base/net/eui64.ts';
 import {
   countRanges,
   formatIpv4,
@@ -11,7 +11,7 @@ import {
   parseIpv4,
   usableRange,
   walkRanges,
-} from '../../../base/ipv4-ranges.ts';
+} from '../../../base/net/ipv4-ranges.ts';
 
 /** What one interface has on its network, and nobody else. */
 export interface Seat {

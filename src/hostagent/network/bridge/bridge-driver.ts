@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
-import { linkLocalAddress } from '../../../base/eui64.ts';
+import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { readOnce } from '../../../base/read-once.ts';
 import { Turns } from '../../../base/turns.ts';
 import type { CommandRunner } from '../../exec/command.ts';

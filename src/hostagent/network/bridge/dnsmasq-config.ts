@@ -1,6 +1,6 @@
 import ipaddr from 'ipaddr.js';
-import { formatIpv4, lendableRanges } from '../../../base/ipv4-ranges.ts';
-import { canonicalSubnet, hostOfCidr } from '../../../base/subnets.ts';
+import { formatIpv4, lendableRanges } from '../../../base/net/ipv4-ranges.ts';
+import { canonicalSubnet, hostOfCidr } from '../../../base/net/subnets.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec } from '../driver.ts';
 import type { Seat } from './address-book.ts';
 

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { linkLocalAddress } from '../../../base/eui64.ts';
+import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';

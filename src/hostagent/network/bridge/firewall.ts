@@ -1,4 +1,4 @@
-import { hostOfCidr } from '../../../base/subnets.ts';
+import { hostOfCidr } from '../../../base/net/subnets.ts';
 import type { NetworkSpec, SubnetSpec, TunnelSpec } from '../driver.ts';
 import { bridgeGroup, digestChainPrefix, replaceTable } from '../nft-table.ts';
 

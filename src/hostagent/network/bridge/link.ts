@@ -1,4 +1,4 @@
-import { hostOfCidr } from '../../../base/subnets.ts';
+import { hostOfCidr } from '../../../base/net/subnets.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, SubnetSpec } from '../driver.ts';

@@ -1,6 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { linkLocalAddress } from '../../../base/eui64.ts';
+import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
@@ -8,7 +8,7 @@ import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { NetworkSpec } from '../driver.ts';
 import { routeProtocols } from '../route-protocols.ts';
-import { overlaps } from '../../../base/subnets.ts';
+import { overlaps } from '../../../base/net/subnets.ts';
 import { type Seat } from './address-book.ts';
 
 interface RoutedPort {

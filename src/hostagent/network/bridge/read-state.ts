@@ -1,4 +1,4 @@
-import type { NetworkState } from '../../../api/network-state.ts';
+import type { NetworkState } from '../../../api/network/network-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import type { NetworkRef } from '../driver.ts';
 import { addressesOf } from './address-book.ts';

@@ -1,4 +1,4 @@
-import { hostOfCidr } from '../../../base/subnets.ts';
+import { hostOfCidr } from '../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../driver.ts';
 import { digestChainPrefix, replaceTable, toHex } from '../nft-table.ts';
 import { tunnelPrefix } from './tunnels.ts';

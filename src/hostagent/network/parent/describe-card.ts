@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { InstanceDeviceNic } from '../../../api/generated/instance.ts';
 import type { Network } from '../../../api/generated/network.ts';
-import { namesInstance } from '../../../api/host-access.ts';
+import { namesInstance } from '../../../api/instance/host-access.ts';
 import { defaultNamespace } from '../../../api/names.ts';
-import { admitsNamespace } from '../../../api/network.ts';
-import { isParentType, type ParentType } from '../../../api/parent-network.ts';
+import { admitsNamespace } from '../../../api/network/network.ts';
+import { isParentType, type ParentType } from '../../../api/network/parent-network.ts';
 import type { ObjectName } from '../../../api/resource.ts';
-import { containsSubnet, overlaps } from '../../../base/subnets.ts';
+import { containsSubnet, overlaps } from '../../../base/net/subnets.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import type { NetworkHost, ParentCard } from '../driver.ts';
 

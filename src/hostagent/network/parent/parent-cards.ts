@@ -1,11 +1,11 @@
 import { mkdir, readlink, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ParentType } from '../../../api/parent-network.ts';
+import type { ParentType } from '../../../api/network/parent-network.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
-import { linkLocalAddress } from '../../../base/eui64.ts';
+import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driver.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules } from '../port-rules.ts';

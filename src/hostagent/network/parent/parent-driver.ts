@@ -1,6 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parentTypes, type ParentType } from '../../../api/parent-network.ts';
+import { parentTypes, type ParentType } from '../../../api/network/parent-network.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';

@@ -1,4 +1,4 @@
-import { parseBytes, sayBytes } from '../../../api/quantity.ts';
+import { parseBytes, sayBytes } from '../../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { DiskStreams } from '../mounted/disk-streams.ts';

@@ -6,7 +6,7 @@ import type { PoolFiles } from '../pool-files.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
 import { createTreeDriver } from '../tree-driver.ts';
-import type { TreeDriverDeps, Trees } from '../trees.ts';
+import type { TreeDriverDeps, Trees } from '../content/trees.ts';
 import { lieOn } from '../pool-ground.ts';
 import { createBtrfsDisks } from './btrfs-disks.ts';
 import { createBtrfsStreams } from './btrfs-streams.ts';

@@ -6,7 +6,7 @@ import { createBlockDriver } from '../block/block-driver.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
 import { nameDraft, nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
-import { doomedPrefix, draftPrefix } from '../tree-entries.ts';
+import { doomedPrefix, draftPrefix } from '../content/tree-entries.ts';
 import { createCephTools, type CephTools } from './ceph-tools.ts';
 import { createPool, deletePool, listImages } from './osd-pool.ts';
 import { measurePool } from './measure-pool.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { imagePrefix } from '../tree-entries.ts';
+import { imagePrefix } from '../content/tree-entries.ts';
 import { unlessSaid, wholeDiskMs, type CephTools } from './ceph-tools.ts';
 import { listImages } from './osd-pool.ts';
 

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
-import { copyFiles, copyMs, flushFiles } from '../copy-files.ts';
+import { copyFiles, copyMs, flushFiles } from '../content/copy-files.ts';
 import type { StorageDriver } from '../driver.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
 import { diskProgram } from '../disk-program.ts';
 import { createTreeDriver } from '../tree-driver.ts';
-import { workerOf } from '../tree-owners.ts';
-import type { TreeDriverDeps, Trees } from '../trees.ts';
+import { workerOf } from '../content/tree-owners.ts';
+import type { TreeDriverDeps, Trees } from '../content/trees.ts';
 
 interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
   /** The member's own folder for pools. */

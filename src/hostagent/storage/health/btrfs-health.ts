@@ -1,4 +1,4 @@
-import { formatTimestamp } from '../../../api/timestamp.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { PoolHealth } from '../driver.ts';

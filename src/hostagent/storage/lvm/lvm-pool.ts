@@ -1,4 +1,4 @@
-import { parseBytes } from '../../../api/quantity.ts';
+import { parseBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { blankDisk, chooseFileSize, identify, lieOn, occupied, requireBlank } from '../pool-ground.ts';
 import { change, report, type Group } from './lvm-commands.ts';

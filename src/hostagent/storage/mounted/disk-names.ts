@@ -1,6 +1,6 @@
 import { tagReceiver } from '../../transfer/volume-transfer.ts';
+import { draftPrefix, imagePrefix } from '../content/tree-entries.ts';
 import type { PoolRef } from '../driver.ts';
-import { draftPrefix, imagePrefix } from '../tree-entries.ts';
 
 /** What this member is making for a volume or an image. Others who share the pool leave it alone. */
 export function nameDraft({ member = '' }: PoolRef, subject: string): string {

@@ -1,9 +1,9 @@
 import { isHostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
+import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
+import { giveTo, readIds, sharedIds, workerOf } from '../content/tree-owners.ts';
+import { unpackImage } from '../content/unpack-image.ts';
 import type { VolumeImage, VolumeOrigin } from '../driver.ts';
-import { nameImage, nameSnapshot } from '../tree-entries.ts';
-import { giveTo, readIds, sharedIds, workerOf } from '../tree-owners.ts';
-import { unpackImage } from '../unpack-image.ts';
 import { nameSuccessor } from './disk-names.ts';
 import { clone, inTurn, withDraft } from './drafts.ts';
 import { flushMs, mount } from './mounts.ts';

@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { Turns } from '../../../base/turns.ts';
 import type { Tell } from '../../jobs.ts';
+import { nameSnapshot } from '../content/tree-entries.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../driver.ts';
-import { nameSnapshot } from '../tree-entries.ts';
 import { inTurn } from './drafts.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
 import { folderOf, look, requireDisk, type MountedTools, type PoolWork } from './pool-work.ts';

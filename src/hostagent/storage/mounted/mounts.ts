@@ -3,8 +3,8 @@ import { dirname, join, relative } from 'node:path';
 import { HostError, isHostError, systemCodeOf } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type { Disk } from '../block/block-devices.ts';
+import { giveTo, readIds, sharedIds } from '../content/tree-owners.ts';
 import { readMounts } from '../read-mounts.ts';
-import { giveTo, readIds, sharedIds } from '../tree-owners.ts';
 import { subjectOf } from './disk-names.ts';
 import { findDisk, folderOf, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 

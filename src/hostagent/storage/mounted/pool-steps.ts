@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
+import { describeEntries, draftPrefix, imagePrefix } from '../content/tree-entries.ts';
 import type { PoolObservation } from '../driver.ts';
-import { describeEntries, draftPrefix, imagePrefix } from '../tree-entries.ts';
 import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
 import { discard, inTurnAsFound } from './drafts.ts';
 import { listHeld, listMounted, removeFolder, unmount } from './mounts.ts';

@@ -3,9 +3,9 @@ import type { Turns } from '../../../base/turns.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Tell } from '../../jobs.ts';
 import type { Disk } from '../block/block-devices.ts';
+import type { TreeDriverDeps } from '../content/trees.ts';
 import type { PoolRef } from '../driver.ts';
 import { volumesFolder } from '../pool-files.ts';
-import type { TreeDriverDeps } from '../trees.ts';
 import type { FileSystems } from './file-systems.ts';
 
 export interface MountedTools extends Omit<TreeDriverDeps, 'trees'> {

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { sayBytes } from '../../../api/quantity.ts';
+import { sayBytes } from '../../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { roomForDisk, type DiskRoom } from '../room-for-disk.ts';
-import { readIds, sharedIds } from '../tree-owners.ts';
-import { machineDiskFile } from '../unpack-disk.ts';
+import { readIds, sharedIds } from '../content/tree-owners.ts';
+import { machineDiskFile } from '../content/unpack-disk.ts';
 import { clone, withDraft } from './drafts.ts';
 import type { FixedSizes } from './file-systems.ts';
 import type { Shape } from './fill-disk.ts';

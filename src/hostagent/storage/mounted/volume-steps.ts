@@ -1,8 +1,8 @@
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolStep } from '../block/block-devices.ts';
+import { growDiskIn } from '../content/grow-disk.ts';
+import { nameImage, nameSnapshot, parseSnapshot, requireRoomToRename } from '../content/tree-entries.ts';
 import type { StorageStep, VolumeOrigin } from '../driver.ts';
-import { growDiskIn } from '../grow-disk.ts';
-import { nameImage, nameSnapshot, parseSnapshot, requireRoomToRename } from '../tree-entries.ts';
 import { subjectOf } from './disk-names.ts';
 import { clone, discard, inTurn, inTurnAsFound, withDraft } from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';

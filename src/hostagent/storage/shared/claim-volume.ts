@@ -1,5 +1,5 @@
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import type { InstanceDisks } from '../../instance/instance-disks.ts';
+import type { InstanceDisks } from '../../instance/disk/instance-disks.ts';
 
 interface Claim {
   readonly pool: string;

@@ -1,5 +1,5 @@
 import { instances, members } from '../../../api/generated/resources.ts';
-import { isUnheard } from '../../../api/is-unheard.ts';
+import { isUnheard } from '../../../api/healing/is-unheard.ts';
 import { uidOf, type AgentTools } from '../../agent-tools.ts';
 import { instanceHostName, ownerOfVolume, parseInstanceHostName, volumeName } from '../../instance/names.ts';
 import { mostStrays } from '../../member/describe-strays.ts';

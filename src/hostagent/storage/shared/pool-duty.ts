@@ -1,5 +1,5 @@
 import type { StoragePool } from '../../../api/generated/storage-pool.ts';
-import { isSharedDriver } from '../../../api/is-shared-driver.ts';
+import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 
 /** `owner`: the member has a pool of its own. A shared one is made, tidied and deleted by its `keeper`, and only opened by a `guest`. */
 export function judgeDuty({ spec, status }: StoragePool, memberName: string): 'guest' | 'keeper' | 'owner' {

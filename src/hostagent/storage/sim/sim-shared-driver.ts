@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
+import { describeEntries, nameSnapshot } from '../content/tree-entries.ts';
 import type { PoolObservation, PoolRef, StorageDriver, StorageStep, VolumeOrigin } from '../driver.ts';
-import { describeEntries, nameSnapshot } from '../tree-entries.ts';
 
 const markFile = '.uid';
 /** While a test keeps this in the pool, no transfer into it ends. */

@@ -1,4 +1,4 @@
-import { sayBytes } from '../../../api/quantity.ts';
+import { sayBytes } from '../../../api/formats/quantity.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Turns } from '../../../base/turns.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';

@@ -1,4 +1,4 @@
-import { parseBytes } from '../../../api/quantity.ts';
+import { parseBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolHealth, PoolRef, PoolUsage } from '../driver.ts';
 import { chooseFileSize, growFile, lieOn, occupied, requireBlank } from '../pool-ground.ts';

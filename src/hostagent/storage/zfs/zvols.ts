@@ -1,4 +1,4 @@
-import { parseBytes } from '../../../api/quantity.ts';
+import { parseBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { requireIdle } from '../block/require-idle.ts';

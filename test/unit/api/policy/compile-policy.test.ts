@@ -4,7 +4,7 @@ import { cardOfPort } from '../../../../src/api/policy/card-of-port.ts';
 import { compilePolicy, isGuarded } from '../../../../src/api/policy/compile-policy.ts';
 import { flattenTiers, type CompiledPolicy } from '../../../../src/api/policy/compiled-policy.ts';
 import { judgePacket } from '../../../../src/api/policy/judge-packet.ts';
-import { mergeSubnets } from '../../../../src/base/address-ranges.ts';
+import { mergeSubnets } from '../../../../src/base/net/address-ranges.ts';
 import { aclScenes } from '../../../support/policy/acl-cases.ts';
 import { addressOf, describeAclCases } from '../../../support/policy/acl-contract.ts';
 import { buildAcl, buildAddressSet, castSources } from '../../../support/policy/cast.ts';

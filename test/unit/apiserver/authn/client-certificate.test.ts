@@ -4,7 +4,7 @@ import {
   createCertificateAuthenticator,
   type CertificateAuthenticatorDeps,
 } from '../../../../src/apiserver/authn/client-certificate.ts';
-import type { Certified } from '../../../../src/base/read-peer-certificate.ts';
+import type { Certified } from '../../../../src/base/net/read-peer-certificate.ts';
 import { createTestPki, type IssuedCertificate, type TestPki } from '../../../support/certificates.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 

@@ -4,7 +4,7 @@ import {
   createServiceAccountTokens,
   type TokenKeys,
 } from '../../../../src/apiserver/authn/service-account-tokens.ts';
-import { createInMemoryStore } from '../../../support/in-memory-store.ts';
+import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 const account = { namespace: 'default', name: 'bot', uid: 'u1' };

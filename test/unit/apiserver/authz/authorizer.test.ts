@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createAuthorizer } from '../../../../src/apiserver/authz/authorizer.ts';
 import { createPolicyCache } from '../../../../src/apiserver/authz/policy-cache.ts';
-import { type InMemoryStore, createInMemoryStore } from '../../../support/in-memory-store.ts';
+import { type InMemoryStore, createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 
 const group = 'rbac.authorization.k8s.io';
 

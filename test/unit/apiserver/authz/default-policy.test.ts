@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { loadAll } from 'js-yaml';
 import { createPolicyCache } from '../../../../src/apiserver/authz/policy-cache.ts';
 import { findUncovered } from '../../../../src/apiserver/authz/policy-rule.ts';
-import { createInMemoryStore } from '../../../support/in-memory-store.ts';
+import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 
 const manifest = join(import.meta.dirname, '../../../../manifests/default/20-roles.yaml');
 

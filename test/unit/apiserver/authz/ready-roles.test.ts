@@ -6,7 +6,7 @@ import { createAuthorizer, type Authorizer } from '../../../../src/apiserver/aut
 import { createPolicyCache } from '../../../../src/apiserver/authz/policy-cache.ts';
 import { findUncovered } from '../../../../src/apiserver/authz/policy-rule.ts';
 import { buildInstanceRules, findRole } from '../../../../src/cli/auth/ready-roles.ts';
-import { createInMemoryStore } from '../../../support/in-memory-store.ts';
+import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 import { readDefinitions } from '../../../support/kinds.ts';
 
 const manifests = join(import.meta.dirname, '../../../../manifests/default');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createEventExpiry } from '../../../../src/apiserver/builtin-controllers/event.ts';
 import type { ControllerContext } from '../../../../src/apiserver/builtin-controllers/controller-context.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { type InMemoryStore, createInMemoryStore } from '../../../support/in-memory-store.ts';
+import { type InMemoryStore, createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 
 const allEvents = '/registry/core/events/';
 const prefix = `${allEvents}default/`;

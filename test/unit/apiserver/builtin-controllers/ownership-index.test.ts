@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createOwnershipIndex } from '../../../../src/apiserver/builtin-controllers/ownership-index.ts';
-import { createInMemoryStore } from '../../../support/in-memory-store.ts';
+import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 
 const keyOf = (name: string): string => `/registry/core/configmaps/default/${name}`;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
 import type { JsonObject } from '../../../../src/base/json-object.ts';
 import type { OpenApiSchema } from '../../../../src/apiserver/schema/open-api-schema.ts';
-import { buildKind } from '../../../support/build-kind.ts';
+import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
 type Properties = Readonly<Record<string, OpenApiSchema>>;
 

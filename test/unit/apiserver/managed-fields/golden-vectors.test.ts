@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isApiError } from '../../../../src/api/api-error.ts';
 import type { JsonObject } from '../../../../src/base/json-object.ts';
 import type { OpenApiSchema } from '../../../../src/apiserver/schema/open-api-schema.ts';
-import { createApplyBench } from '../../../support/apply-bench.ts';
+import { createApplyBench } from '../../../support/apiserver/apply-bench.ts';
 
 // What a real Kubernetes API server answered to the same steps on the same schema.
 

@@ -17,9 +17,9 @@ import { typeOfObject, type FieldType } from '../../../../src/apiserver/managed-
 import type { JsonObject } from '../../../../src/base/json-object.ts';
 import type { OpenApiSchema } from '../../../../src/apiserver/schema/open-api-schema.ts';
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
-import { createApplyBench, type ApplyBench } from '../../../support/apply-bench.ts';
-import { buildKind } from '../../../support/build-kind.ts';
-import { randomKind, type RandomType } from '../../../support/random-schema.ts';
+import { createApplyBench, type ApplyBench } from '../../../support/apiserver/apply-bench.ts';
+import { buildKind } from '../../../support/apiserver/build-kind.ts';
+import { randomKind, type RandomType } from '../../../support/apiserver/random-schema.ts';
 
 interface Step {
   readonly manager: string;

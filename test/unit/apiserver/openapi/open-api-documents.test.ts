@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createOpenApiDocuments } from '../../../../src/apiserver/openapi/open-api-documents.ts';
 import { builtInKinds } from '../../../../src/apiserver/schema/builtin/built-in-kinds.ts';
 import type { ServedKind } from '../../../../src/apiserver/schema/served-kind.ts';
-import { buildKind } from '../../../support/build-kind.ts';
+import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
 type Json = Record<string, unknown>;
 

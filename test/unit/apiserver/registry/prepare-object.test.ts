@@ -11,7 +11,7 @@ import type { ResourceKind } from '../../../../src/apiserver/registry/resource-k
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
 import type { ServedKind } from '../../../../src/apiserver/schema/served-kind.ts';
 import { createTabulator } from '../../../../src/apiserver/table/table.ts';
-import { buildKind } from '../../../support/build-kind.ts';
+import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
 const now = Date.parse('2026-01-01T00:00:00Z');
 const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } as const;

@@ -4,7 +4,7 @@ import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.
 import { checkStructural } from '../../../../src/apiserver/schema/definition/structural-schema.ts';
 import { checkDefaults } from '../../../../src/apiserver/schema/definition/schema-defaults.ts';
 import type { OpenApiSchema } from '../../../../src/apiserver/schema/open-api-schema.ts';
-import { buildKind } from '../../../support/build-kind.ts';
+import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
 const key = fc.constantFrom('a', 'b', 'c', 'constructor', 'toString');
 const scalar = fc.oneof(fc.boolean(), fc.integer(), fc.string({ maxLength: 4 }), fc.constant(null));

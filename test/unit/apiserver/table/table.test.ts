@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { builtInKinds } from '../../../../src/apiserver/schema/builtin/built-in-kinds.ts';
 import type { ServedKind } from '../../../../src/apiserver/schema/served-kind.ts';
 import { createTabulator, parseIncludeObject } from '../../../../src/apiserver/table/table.ts';
-import { buildKind } from '../../../support/build-kind.ts';
+import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
 const request = { includeObject: 'None', apiVersion: 'meta.k8s.io/v1', now: 60_000 } as const;
 const metadata = { name: 'a', resourceVersion: '7', creationTimestamp: '1970-01-01T00:00:30Z' };

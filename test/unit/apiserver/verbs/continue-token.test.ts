@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { isApiError } from '../../../../src/api/api-error.ts';
-import { formatContinueToken, parseContinueToken } from '../../../../src/apiserver/verbs/continue-token.ts';
+import {
+  formatContinueToken,
+  parseContinueToken,
+} from '../../../../src/apiserver/verbs/read/continue-token.ts';
 
 const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isApiError } from '../../../../src/api/api-error.ts';
-import { parseDeleteOptions } from '../../../../src/apiserver/verbs/delete-options.ts';
+import { parseDeleteOptions } from '../../../../src/apiserver/verbs/write/delete-options.ts';
 
 describe('apiserver/verbs/delete-options', () => {
   const cases = [

@@ -4,9 +4,9 @@ import { createObjectCodec, keptDecoded } from '../../../../src/apiserver/regist
 import type { ResourceKind } from '../../../../src/apiserver/registry/resource-kind.ts';
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
 import { createTabulator } from '../../../../src/apiserver/table/table.ts';
-import { joinList, joinTable } from '../../../../src/apiserver/verbs/join-list.ts';
+import { joinList, joinTable } from '../../../../src/apiserver/verbs/read/join-list.ts';
 import type { StoredEntry } from '../../../../src/consensus/store/store.ts';
-import { buildKind } from '../../../support/build-kind.ts';
+import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
 const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } as const;
 const apiVersion = 'x.io/v1';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isApiError } from '../../../../src/api/api-error.ts';
-import { formatContinueToken } from '../../../../src/apiserver/verbs/continue-token.ts';
-import { parseListOptions, parseWatchOptions } from '../../../../src/apiserver/verbs/list-options.ts';
+import { formatContinueToken } from '../../../../src/apiserver/verbs/read/continue-token.ts';
+import { parseListOptions, parseWatchOptions } from '../../../../src/apiserver/verbs/read/list-options.ts';
 
 const token = { revision: 7, after: 'a' };
 const text = formatContinueToken(token);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { RecentLines } from '../../../../src/apiserver/verbs/recent-lines.ts';
+import { RecentLines } from '../../../../src/apiserver/verbs/watch/recent-lines.ts';
 import type { Change } from '../../../../src/consensus/store/store.ts';
 
 const changeAt = (revision: number): Change => ({

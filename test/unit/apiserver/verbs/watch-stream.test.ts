@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
-import type { WatchEncoder } from '../../../../src/apiserver/verbs/watch-encoder.ts';
-import { WatchStream } from '../../../../src/apiserver/verbs/watch-stream.ts';
+import type { WatchEncoder } from '../../../../src/apiserver/verbs/watch/watch-encoder.ts';
+import { WatchStream } from '../../../../src/apiserver/verbs/watch/watch-stream.ts';
 import type { Change } from '../../../../src/consensus/store/store.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 

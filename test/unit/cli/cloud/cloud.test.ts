@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { HostDisk } from '../../../../src/api/host-resources.ts';
+import type { HostDisk } from '../../../../src/api/cluster/host-resources.ts';
 import { checkWish } from '../../../../src/cli/cloud/check-wish.ts';
 import { interview } from '../../../../src/cli/cloud/interview.ts';
 import { formatPlan, planCloud } from '../../../../src/cli/cloud/plan.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatPlacement } from '../../../../src/cli/commands/explain-placement.ts';
+import { formatPlacement } from '../../../../src/cli/commands/instance/explain-placement.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 describe('cli/commands/explain-placement', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatSetting, withSettings } from '../../../../src/cli/commands/network-settings.ts';
+import { formatSetting, withSettings } from '../../../../src/cli/commands/network/network-settings.ts';
 
 describe('cli/commands/network-settings', () => {
   const cases: readonly (readonly [key: string, text: string, target?: string])[] = [

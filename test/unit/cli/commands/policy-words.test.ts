@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
-import { parseForwardPort, parseRule, parseTarget } from '../../../../src/cli/commands/policy-words.ts';
+import {
+  parseForwardPort,
+  parseRule,
+  parseTarget,
+} from '../../../../src/cli/commands/network/policy-words.ts';
 
 describe('cli/commands/policy-words', () => {
   it('reads a rule in the keys of LXD', () => {

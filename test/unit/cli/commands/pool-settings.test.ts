@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readPoolSettings } from '../../../../src/cli/commands/pool-settings.ts';
+import { readPoolSettings } from '../../../../src/cli/commands/storage/pool-settings.ts';
 
 describe('cli/commands/pool-settings', () => {
   it('makes fields of LXD’s keys', () => {

@@ -7,18 +7,18 @@ import {
   storageVolumes,
 } from '../../../../src/api/generated/resources.ts';
 import type { ClusterConnection } from '../../../../src/cli/cluster-connection.ts';
-import { takeSnapshot } from '../../../../src/cli/commands/instance-snapshots.ts';
-import { changePool, deletePool } from '../../../../src/cli/commands/storage-pools.ts';
+import { takeSnapshot } from '../../../../src/cli/commands/instance/instance-snapshots.ts';
+import { changePool, deletePool } from '../../../../src/cli/commands/storage/storage-pools.ts';
 import {
   changeVolume,
   createVolume,
   snapshotVolume,
   unsetVolumeKey,
-} from '../../../../src/cli/commands/storage-volumes.ts';
+} from '../../../../src/cli/commands/storage/storage-volumes.ts';
 import { translateUnset } from '../../../../src/cli/lxd/translate-device.ts';
 import { requireProfileKeys } from '../../../../src/cli/instances/instance-config.ts';
 import { getVolumeFor } from '../../../../src/cli/volume-access.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 

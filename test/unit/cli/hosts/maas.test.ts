@@ -7,7 +7,7 @@ import { bringUp, type Goal } from '../../../../src/cli/hosts/bring-up.ts';
 import type { HostRecord } from '../../../../src/cli/hosts/host-record.ts';
 import { askMaas } from '../../../../src/cli/hosts/maas/ask-maas.ts';
 import { openMaasSource, type MaasWishes } from '../../../../src/cli/hosts/maas/maas-source.ts';
-import { maasKey, startMaas, type MaasMachine, type TestMaas } from '../../../support/maas-server.ts';
+import { maasKey, startMaas, type MaasMachine, type TestMaas } from '../../../support/servers/maas-server.ts';
 
 const token = randomBytes(120).toString('base64');
 const host: HostRecord = { name: 'h1', source: 'maas', claim: randomUUID(), placeId: '', place: '' };

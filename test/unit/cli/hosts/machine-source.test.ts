@@ -7,7 +7,7 @@ import { HostRefused } from '../../../../src/cli/hosts/host-source.ts';
 import { requireSamePlace } from '../../../../src/cli/hosts/open-source.ts';
 import { buildMachine, type MachineShape } from '../../../../src/cli/hosts/vm/build-machine.ts';
 import { openMachineSource } from '../../../../src/cli/hosts/vm/machine-source.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const host: HostRecord = { name: 'h1', source: 'vm', claim: randomUUID(), placeId: 'uid-1', place: 'there' };
 const shape: MachineShape = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { nameRemoteImage, parseRemoteWord } from '../../../../src/api/remote-word.ts';
-import { nameAfter } from '../../../../src/cli/commands/image-import.ts';
-import { isAbout } from '../../../../src/cli/commands/images.ts';
+import { nameRemoteImage, parseRemoteWord } from '../../../../src/api/image/remote-word.ts';
+import { nameAfter } from '../../../../src/cli/commands/image/image-import.ts';
+import { isAbout } from '../../../../src/cli/commands/image/images.ts';
 import { findByFingerprint } from '../../../../src/cli/images/image-access.ts';
 import { buildImage } from '../../../support/build-objects.ts';
 

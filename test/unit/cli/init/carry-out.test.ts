@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { encodeJoinToken } from '../../../../src/api/join-token.ts';
+import { encodeJoinToken } from '../../../../src/api/formats/join-token.ts';
 import { initHost, planHeldMember } from '../../../../src/cli/commands/init.ts';
 import { joinHost } from '../../../../src/cli/commands/join.ts';
 import { carryOut } from '../../../../src/cli/init/carry-out.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { encodeJoinToken } from '../../../../src/api/join-token.ts';
+import { encodeJoinToken } from '../../../../src/api/formats/join-token.ts';
 import type { Asker } from '../../../../src/cli/init/asker.ts';
 import { formatPreseed } from '../../../../src/cli/init/format-preseed.ts';
 import { interview, type JoinQuestion } from '../../../../src/cli/init/interview.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { findHindrance } from '../../../../src/cli/instances/find-hindrance.ts';
 import { buildCondition, buildInstance, neverAborted } from '../../../support/build-objects.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const ready = buildCondition('Ready');
 const message = 'network "nope" does not exist; there is: musterbr0';

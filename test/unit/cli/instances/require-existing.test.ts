@@ -15,7 +15,7 @@ import {
   buildPool,
   neverAborted,
 } from '../../../support/build-objects.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 describe('cli/instances/require-existing', () => {
   const { apiVersion, kind } = namespaces;

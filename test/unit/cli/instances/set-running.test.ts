@@ -3,7 +3,7 @@ import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { instances } from '../../../../src/api/generated/resources.ts';
 import { restartEach, setRunning } from '../../../../src/cli/instances/set-running.ts';
 import { buildCondition, buildInstance, neverAborted } from '../../../support/build-objects.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 type Conditions = NonNullable<NonNullable<Instance['status']>['conditions']>;
 

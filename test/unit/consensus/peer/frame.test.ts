@@ -15,7 +15,7 @@ import {
   type Encoded,
 } from '../../../../src/consensus/peer/messages.ts';
 import { ConsensusError } from '../../../../src/consensus/consensus-error.ts';
-import { put, remove } from '../../../support/store-contract.ts';
+import { put, remove } from '../../../support/contracts/store-contract.ts';
 
 function through(
   encoded: Encoded,

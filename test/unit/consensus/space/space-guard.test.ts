@@ -5,8 +5,8 @@ import { isConsensusError } from '../../../../src/consensus/consensus-error.ts';
 import { judgeDisk, type DiskLevel, type DiskReport } from '../../../../src/consensus/space/disk-level.ts';
 import { SpaceGuard } from '../../../../src/consensus/space/space-guard.ts';
 import type { StoredEntry, Transaction, WriteOperation } from '../../../../src/consensus/store/store.ts';
+import { settle } from '../../../support/consensus/scripted-term-log.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { settle } from '../../../support/scripted-term-log.ts';
 
 const freeMebibytes: Record<DiskLevel, number> = { ok: 500, low: 50, full: 0 };
 

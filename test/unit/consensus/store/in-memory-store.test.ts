@@ -1,5 +1,5 @@
-import { createInMemoryStore } from '../../../support/in-memory-store.ts';
-import { describeStoreContract } from '../../../support/store-contract.ts';
+import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
+import { describeStoreContract } from '../../../support/contracts/store-contract.ts';
 
 describe('support/in-memory-store', () => {
   const store = createInMemoryStore();

@@ -8,9 +8,9 @@ import {
 import { ReplicatedStore } from '../../../../src/consensus/store/replicated-store.ts';
 import { StoreState } from '../../../../src/consensus/store/state/store-state.ts';
 import type { CommitResult } from '../../../../src/consensus/store/store.ts';
+import { settle } from '../../../support/consensus/scripted-term-log.ts';
+import { put } from '../../../support/contracts/store-contract.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { settle } from '../../../support/scripted-term-log.ts';
-import { put } from '../../../support/store-contract.ts';
 
 const never = new AbortController().signal;
 const leaderPatienceMs = 1_000;

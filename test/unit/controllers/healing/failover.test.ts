@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { namespaces } from '../../../../src/api/builtin.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
-import { failoverCondition, heirAnnotation, readEstate } from '../../../../src/api/failover.ts';
 import type { ClusterLink } from '../../../../src/api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../../../src/api/generated/fence-device.ts';
 import { clusterLinks } from '../../../../src/api/generated/resources.ts';
-import * as replica from '../../../../src/api/replica.ts';
+import { failoverCondition, heirAnnotation, readEstate } from '../../../../src/api/link/failover.ts';
+import * as replica from '../../../../src/api/link/replica.ts';
 import { carryOutFailover } from '../../../../src/controllers/healing/take-over.ts';
-import { createHeirCheck } from '../../../../src/hostagent/instance/heirs.ts';
+import { createHeirCheck } from '../../../../src/hostagent/instance/start/heirs.ts';
 import { tellStarts } from '../../../../src/membership/links/tell-estate.ts';
 import { judgeFailover, type FailoverFacts } from '../../../../src/reconcilers/clusterlink/failover.ts';
 import { confirmed } from '../../../../src/reconcilers/healing/fence-device.ts';
 import { buildCondition, buildInstance, neverAborted, runStep } from '../../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
 
 const estate = { namespaces: ['shop'], members: ['n1', 'n2'] };
 const since = '2026-01-01T00:00:00Z';

@@ -4,8 +4,8 @@ import { createFenceAgents } from '../../../../src/controllers/healing/fence-age
 import { createPowerCuts } from '../../../../src/controllers/healing/power-cuts.ts';
 import { confirmed } from '../../../../src/reconcilers/healing/fence-device.ts';
 import { buildCondition, buildMember, neverAborted, runStep } from '../../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
 
 const lost = buildMember('a', { status: { conditions: [buildCondition('Online', { status: 'False' })] } });
 const secret = {

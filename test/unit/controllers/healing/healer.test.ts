@@ -5,8 +5,8 @@ import { instances, members } from '../../../../src/api/generated/resources.ts';
 import { Healer, type HealerDeps } from '../../../../src/controllers/healing/healer.ts';
 import { isBeingHealed } from '../../../../src/reconcilers/healing/lease.ts';
 import { buildCondition, buildInstance, buildMember, neverAborted } from '../../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
 
 /** Member a has failed with three instances, the last of them in a namespace of its own. */
 function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['status'] = {}, urgent = '') {

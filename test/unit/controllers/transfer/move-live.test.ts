@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { nicHwaddr } from '../../../../src/api/device-names.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import type { LiveReport, LiveWish } from '../../../../src/api/live-transfer.ts';
+import { nicHwaddr } from '../../../../src/api/instance/device-names.ts';
+import type { LiveReport, LiveWish } from '../../../../src/api/link/live-transfer.ts';
 import { describeError } from '../../../../src/base/describe-error.ts';
 import { moveLive } from '../../../../src/controllers/transfer/move-live.ts';
 import type { Passage } from '../../../../src/controllers/transfer/passage.ts';
 import { Side } from '../../../../src/controllers/transfer/side.ts';
 import { judgeLive, withHwaddrs } from '../../../../src/reconcilers/transfer/live.ts';
-import { answerWith } from '../../../support/answer-with.ts';
 import { buildInstance, buildProfile, neverAborted } from '../../../support/build-objects.ts';
+import { answerWith } from '../../../support/controllers/answer-with.ts';
 
 const run = 'now';
 const buildMachine = (spec: Instance['spec'] = {}, status: Instance['status'] = {}) =>

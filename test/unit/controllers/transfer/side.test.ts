@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Side } from '../../../../src/controllers/transfer/side.ts';
 import type { Disk } from '../../../../src/reconcilers/transfer/judge-plan.ts';
 import { buildInstance, buildVolume, neverAborted } from '../../../support/build-objects.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 describe('controllers/transfer/side: the instances that are read for one disk', () => {
   const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } as const;

@@ -6,7 +6,7 @@ import { networks, storagePools, storageVolumes } from '../../../../src/api/gene
 import type { ControllerInformers } from '../../../../src/controllers/informers.ts';
 import { createReferences } from '../../../../src/controllers/views/references.ts';
 import { buildInstance, buildProfile } from '../../../support/build-objects.ts';
-import { InformerCache } from '../../../support/informer-cache.ts';
+import { InformerCache } from '../../../support/controllers/informer-cache.ts';
 
 const disk = (pool: string) => ({ root: { type: 'disk' as const, disk: { path: '/' as const, pool } } });
 const nic = (network: string) => ({ eth0: { type: 'nic' as const, nic: { network } } });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createBootOrder } from '../../../../src/hostagent/instance/boot-order.ts';
+import { createBootOrder } from '../../../../src/hostagent/instance/start/boot-order.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 describe('hostagent/instance/boot-order', () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import { instances } from '../../../../src/api/generated/resources.ts';
-import { commitReport } from '../../../../src/hostagent/instance/commit-report.ts';
-import { OwnReports } from '../../../../src/hostagent/instance/own-reports.ts';
+import { commitReport } from '../../../../src/hostagent/instance/status/commit-report.ts';
+import { OwnReports } from '../../../../src/hostagent/instance/status/own-reports.ts';
 import type { Informer } from '../../../../src/runtime/informer.ts';
 import { buildCondition, buildInstance, buildMember, neverAborted } from '../../../support/build-objects.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 describe('hostagent/instance/commit-report', () => {
   const cases = [

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findUpdate } from '../../../../src/hostagent/instance/follow-image.ts';
+import { findUpdate } from '../../../../src/hostagent/instance/disk/follow-image.ts';
 
 describe('hostagent/instance: findUpdate', () => {
   const follows = { rebuildOnImageUpdate: true };

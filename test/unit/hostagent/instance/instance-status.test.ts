@@ -8,7 +8,7 @@ import {
   reportInstance,
   writeRunStatus,
   type InstanceFacts,
-} from '../../../../src/hostagent/instance/instance-status.ts';
+} from '../../../../src/hostagent/instance/status/instance-status.ts';
 
 const prepared = { status: 'True', reason: 'Prepared', message: '' } as const;
 const network: Network = {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
+import { judgeDisk } from '../../../../src/hostagent/instance/disk/judge-disk.ts';
 import type { FoundRecord } from '../../../../src/hostagent/instance/instance-records.ts';
-import { judgeDisk } from '../../../../src/hostagent/instance/judge-disk.ts';
-import { judgeStray } from '../../../../src/hostagent/instance/judge-stray.ts';
+import { judgeStray } from '../../../../src/hostagent/instance/strays/judge-stray.ts';
 
 function buildInstance(uid: string, member?: string): Instance {
   return {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { deviceId, nicHwaddr } from '../../../../src/api/device-names.ts';
+import { deviceId, nicHwaddr } from '../../../../src/api/instance/device-names.ts';
 import {
   instanceHostName,
   parseInstanceHostName,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { deviceId } from '../../../../src/api/device-names.ts';
+import { deviceId } from '../../../../src/api/instance/device-names.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Informer } from '../../../../src/runtime/informer.ts';
-import { concernsNetworks, listNetworkHosts } from '../../../../src/hostagent/instance/network-ports.ts';
-import { isWithdrawn } from '../../../../src/hostagent/instance/withdrawn-cards.ts';
+import { concernsNetworks, listNetworkHosts } from '../../../../src/hostagent/instance/spec/network-ports.ts';
+import { isWithdrawn } from '../../../../src/hostagent/instance/spec/withdrawn-cards.ts';
 import { buildCondition, buildInstance, buildNetwork } from '../../../support/build-objects.ts';
 
 describe('hostagent/instance/network-ports concernsNetworks', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import { OwnReports } from '../../../../src/hostagent/instance/own-reports.ts';
+import { OwnReports } from '../../../../src/hostagent/instance/status/own-reports.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 describe('hostagent/instance/own-reports', () => {

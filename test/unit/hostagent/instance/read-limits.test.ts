@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { InstanceResources } from '../../../../src/api/generated/instance.ts';
 import type { InstanceLimits } from '../../../../src/hostagent/instance/driver.ts';
-import { readLimits } from '../../../../src/hostagent/instance/read-limits.ts';
+import { readLimits } from '../../../../src/hostagent/instance/spec/read-limits.ts';
 
 describe('hostagent/instance/read-limits', () => {
   const cases: readonly (readonly [InstanceResources, InstanceLimits])[] = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import type { Session } from '../../../../src/hostagent/exec/session.ts';
-import { createReadyProbes } from '../../../../src/hostagent/instance/ready-probes.ts';
+import { createReadyProbes } from '../../../../src/hostagent/instance/status/ready-probes.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 const question = { subject: 'readiness', command: ['check'] };

@@ -6,8 +6,11 @@ import type { StorageVolume } from '../../../../src/api/generated/storage-volume
 import type { StoragePool } from '../../../../src/api/generated/storage-pool.ts';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { buildSpec, planWithRestarts } from '../../../../src/hostagent/instance/plan-with-restarts.ts';
-import { createRestartPolicy } from '../../../../src/hostagent/instance/restart-policy.ts';
-import { resolveInstance, type InstanceWorld } from '../../../../src/hostagent/instance/resolve-instance.ts';
+import { createRestartPolicy } from '../../../../src/hostagent/instance/start/restart-policy.ts';
+import {
+  resolveInstance,
+  type InstanceWorld,
+} from '../../../../src/hostagent/instance/spec/resolve-instance.ts';
 
 const head = { apiVersion: 'muster.dev/v1alpha1' };
 const created = { members: [{ name: 'm1', state: 'Created' as const }] };

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createRestartPolicy } from '../../../../src/hostagent/instance/restart-policy.ts';
+import { createRestartPolicy } from '../../../../src/hostagent/instance/start/restart-policy.ts';
 
 describe('hostagent/instance/restart-policy', () => {
   it('waits longer with each end soon after a start, up to five minutes', () => {

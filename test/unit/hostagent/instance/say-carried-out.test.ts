@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { isRebuildDue } from '../../../../src/hostagent/instance/rebuild-disk.ts';
-import { findRestore } from '../../../../src/hostagent/instance/restore-disk.ts';
-import { sayCarriedOut } from '../../../../src/hostagent/instance/say-carried-out.ts';
+import { isRebuildDue } from '../../../../src/hostagent/instance/disk/rebuild-disk.ts';
+import { findRestore } from '../../../../src/hostagent/instance/disk/restore-disk.ts';
+import { sayCarriedOut } from '../../../../src/hostagent/instance/status/say-carried-out.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 const done = (word: string) => ({ rebuilt: word, restored: { snapshot: word } });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { readSpec } from '../../../../src/hostagent/instance/backend/earlier-spec.ts';
 import type { InstanceSpec } from '../../../../src/hostagent/instance/driver.ts';
-import { readSpec } from '../../../../src/hostagent/instance/earlier-spec.ts';
-import { findChanges } from '../../../../src/hostagent/instance/spec-changes.ts';
+import { findChanges } from '../../../../src/hostagent/instance/spec/spec-changes.ts';
 
 const nic = { name: 'eth0', bridge: 'muster0', hwaddr: '00:16:3e:01:02:03', mtu: 1_500 };
 const spec: InstanceSpec = {

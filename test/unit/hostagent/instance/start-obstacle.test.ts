@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { apiError } from '../../../../src/api/api-error.ts';
-import { replicaModeLabel } from '../../../../src/api/replica.ts';
-import { findStartObstacle } from '../../../../src/hostagent/instance/start-obstacle.ts';
+import { replicaModeLabel } from '../../../../src/api/link/replica.ts';
+import { findStartObstacle } from '../../../../src/hostagent/instance/start/start-obstacle.ts';
 import type { ClusterApi } from '../../../../src/runtime/cluster-api.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';

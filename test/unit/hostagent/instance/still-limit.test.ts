@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findStillLimitMs } from '../../../../src/hostagent/instance/still-limit.ts';
+import { findStillLimitMs } from '../../../../src/hostagent/instance/backend/still-limit.ts';
 import { buildInstance, buildVolume } from '../../../support/build-objects.ts';
 
 describe('hostagent/instance/still-limit', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { UsageHistory } from '../../../../src/hostagent/instance/usage-history.ts';
+import { UsageHistory } from '../../../../src/hostagent/instance/usage/usage-history.ts';
 
 /** What has run for so many minutes, with half a processor and 10 bytes read in a second. */
 function usedIn(minutes: number) {

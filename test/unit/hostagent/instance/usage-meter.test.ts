@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { InstanceSpec } from '../../../../src/hostagent/instance/driver.ts';
-import { UsageMeter } from '../../../../src/hostagent/instance/usage-meter.ts';
+import { UsageMeter } from '../../../../src/hostagent/instance/usage/usage-meter.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 const rest = { memoryBytes: 5, processCount: 1, disk: { readBytes: 0, writtenBytes: 0 }, interfaces: {} };

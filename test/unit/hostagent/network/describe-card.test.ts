@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { InstanceDeviceNic } from '../../../../src/api/generated/instance.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
-import { lacksParent } from '../../../../src/api/parent-network.ts';
+import { lacksParent } from '../../../../src/api/network/parent-network.ts';
 import { buildCard, buildNetwork } from '../../../support/host/parent-lab.ts';
 
 type Spec = Network['spec'];

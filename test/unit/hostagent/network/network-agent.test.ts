@@ -12,8 +12,8 @@ import {
 import { createSimNetworkDriver } from '../../../../src/hostagent/network/sim/sim-network-driver.ts';
 import type { SimHost, SimStore } from '../../../../src/hostagent/sim/sim-state.ts';
 import { buildCondition, buildNetwork, neverAborted } from '../../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
 
 const name = 'twin';
 const subnet = '10.60.0.1/24';

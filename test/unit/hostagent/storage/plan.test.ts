@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { buildUnpackCommand } from '../../../../src/hostagent/storage/content/unpack-image.ts';
 import type { PoolObservation } from '../../../../src/hostagent/storage/driver.ts';
 import { explainMissing, planPool, planVolumeRemoval } from '../../../../src/hostagent/storage/plan.ts';
-import { buildUnpackCommand } from '../../../../src/hostagent/storage/unpack-image.ts';
 
 const image = { path: '/data/images/ab/image', compression: 'xz' } as const;
 const absent: PoolObservation = {

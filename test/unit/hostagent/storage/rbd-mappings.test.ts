@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createCephTools } from '../../../../src/hostagent/storage/ceph/ceph-tools.ts';
 import { RbdMappings } from '../../../../src/hostagent/storage/ceph/rbd-mappings.ts';
+import { draftPrefix } from '../../../../src/hostagent/storage/content/tree-entries.ts';
 import { createPoolFiles } from '../../../../src/hostagent/storage/pool-files.ts';
-import { draftPrefix } from '../../../../src/hostagent/storage/tree-entries.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 
 describe('hostagent/storage/ceph/rbd-mappings', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { toCarried, type Move } from '../../../../src/api/move.ts';
+import { toCarried, type Move } from '../../../../src/api/placement/move.ts';
 import { isMereCopy, judgeVolumeCopy } from '../../../../src/hostagent/volume/judge-volume-copy.ts';
 import { buildCondition, buildVolume } from '../../../support/build-objects.ts';
 

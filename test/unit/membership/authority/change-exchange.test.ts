@@ -13,7 +13,7 @@ import { openStoredExchange } from '../../../../src/membership/authority/stored-
 import { createAuthority, type KeyedCertificate } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
 import type { ExchangeMove } from '../../../../src/reconcilers/cluster/authority-exchange.ts';
-import { createInMemoryStore } from '../../../support/in-memory-store.ts';
+import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 const { signal } = new AbortController();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ExchangeStep } from '../../../../src/api/authority.ts';
+import type { ExchangeStep } from '../../../../src/api/cluster/authority.ts';
 import type {
   AuthorityExchange,
   OpenExchange,

@@ -9,7 +9,7 @@ import {
 } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../../src/membership/pki/keys.ts';
 import { authorityPlace } from '../../../../src/membership/client/authority-certificate.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const { signal } = new AbortController();
 const yearMs = 365 * 24 * 3_600_000;

@@ -6,7 +6,7 @@ import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
 import { createAuthority } from '../../../../src/membership/pki/certificates.ts';
 import { buildMember } from '../../../support/build-objects.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 import { secrets } from '../../../../src/api/builtin.ts';
 import {
   hashJoinSecret,

@@ -6,7 +6,7 @@ import type { Peer } from '../../../../src/consensus/membership/membership.ts';
 import { keepEssentials } from '../../../../src/membership/founding/keep-essentials.ts';
 import { buildJoinTokenSecret } from '../../../../src/membership/client/join-token-secret.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 function start() {
   const clock = new FakeClock();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import { isApiError } from '../../../../src/api/api-error.ts';
 import { secrets } from '../../../../src/api/builtin.ts';
-import { ownFeatureLevels } from '../../../../src/api/feature-level.ts';
+import { ownFeatureLevels } from '../../../../src/api/cluster/feature-level.ts';
 import { members } from '../../../../src/api/generated/resources.ts';
 import { silentLogger } from '../../../../src/base/logger.ts';
 import type { Peer } from '../../../../src/consensus/membership/membership.ts';
@@ -13,7 +13,7 @@ import { createPrivateKeyPem, publicKeyPemOf, pinOfKey } from '../../../../src/m
 import { issueJoinToken } from '../../../../src/membership/client/issue-join-token.ts';
 import { buildMember } from '../../../support/build-objects.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const signal = new AbortController().signal;
 const first: Peer = {

@@ -9,7 +9,7 @@ import {
   poolMembersWith,
 } from '../../../../src/membership/joining/member-config.ts';
 import { buildNetwork, buildPool } from '../../../support/build-objects.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const pool = buildPool('local', { spec: { driver: 'dir', members: [{ name: 'n1', source: '/srv/a' }] } });
 const network = buildNetwork('front', {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { linkProxyPath } from '../../../../src/api/link.ts';
+import { linkProxyPath } from '../../../../src/api/link/link.ts';
 import { parseRequestInfo } from '../../../../src/apiserver/http/request-info.ts';
 import { headersBack, headersOn, pathBehind } from '../../../../src/membership/links/proxied-head.ts';
 

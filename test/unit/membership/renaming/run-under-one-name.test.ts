@@ -5,7 +5,7 @@ import type { Peer } from '../../../../src/consensus/membership/membership.ts';
 import { encodePeer, peersPrefix } from '../../../../src/consensus/membership/peer-entry.ts';
 import { StoredPeerDirectory } from '../../../../src/consensus/membership/stored-peer-directory.ts';
 import { runUnderOwnName } from '../../../../src/membership/renaming/run-under-one-name.ts';
-import { InMemoryStore } from '../../../support/in-memory-store.ts';
+import { InMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 
 describe('runUnderOwnName', () => {
   const peer: Peer = { id: '7', name: 'n7', address: 'n7:8443', publicKeySha256: '7', failureDomain: 0 };

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { listCephPartsOn } from '../../../../src/api/ceph.ts';
 import type {
   CephClusterStatus,
   CephClusterStatusReport,
 } from '../../../../src/api/generated/ceph-cluster.ts';
 import type { Member, MemberStatusCeph } from '../../../../src/api/generated/member.ts';
 import { forceRemovalAnnotation, inUseFinalizer } from '../../../../src/api/names.ts';
+import { listCephPartsOn } from '../../../../src/api/storage/ceph.ts';
 import type { CephDeps } from '../../../../src/reconcilers/ceph/ceph-view.ts';
 import { diskFinalizer, diskReady } from '../../../../src/reconcilers/ceph/disk.ts';
 import { healthy, ready, redundant } from '../../../../src/reconcilers/ceph/health.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { acmeSettings } from '../../../../src/api/acme.ts';
-import { formatTimestamp } from '../../../../src/api/timestamp.ts';
+import { acmeSettings } from '../../../../src/api/cluster/acme.ts';
+import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
 import {
   planAcme,
   reportFailure,

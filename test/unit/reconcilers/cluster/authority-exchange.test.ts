@@ -4,7 +4,7 @@ import {
   memberExchangeCondition,
   type ExchangeStep,
   type ExchangeView,
-} from '../../../../src/api/authority.ts';
+} from '../../../../src/api/cluster/authority.ts';
 import type { Cluster } from '../../../../src/api/generated/cluster.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import { musterApiVersion } from '../../../../src/api/meta.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import type { Storage } from '../../../../src/api/cluster/upgrade.ts';
 import type { Cluster, ClusterStatusUpgrade, ClusterUpgrade } from '../../../../src/api/generated/cluster.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
-import type { Storage } from '../../../../src/api/upgrade.ts';
 import { planUpgrade } from '../../../../src/reconcilers/cluster/upgrade.ts';
 import { buildCondition, buildMember, buildPool } from '../../../support/build-objects.ts';
 

@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { foreseeFailure, type FailureDeps } from '../../../../src/reconcilers/healing/foresee-failure.ts';
 import { buildCondition, buildMember } from '../../../support/build-objects.ts';
-import { buildMaintenanceDeps, buildRunning, nowhere } from '../../../support/maintenance-world.ts';
+import {
+  buildMaintenanceDeps,
+  buildRunning,
+  nowhere,
+} from '../../../support/controllers/maintenance-world.ts';
 
 /** A capital is a voter, and a dash behind the name says that it is offline. */
 function buildMembers(text: string) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
-import { isSetBackSince } from '../../../../src/api/run-lease.ts';
-import { findPromoted } from '../../../../src/api/standby.ts';
+import { isSetBackSince } from '../../../../src/api/healing/run-lease.ts';
+import { findPromoted } from '../../../../src/api/healing/standby.ts';
 import { findRescue, healOn } from '../../../../src/reconcilers/healing/rescue.ts';
 import type { FindPlace } from '../../../../src/reconcilers/placement/place.ts';
 import { buildInstance } from '../../../support/build-objects.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
+import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
 import type { InstanceStandby, InstanceStatus } from '../../../../src/api/generated/instance.ts';
-import { formatTimestamp } from '../../../../src/api/timestamp.ts';
 import { planStandby, sayStandby } from '../../../../src/reconcilers/healing/standby.ts';
 import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
-import { buildHost, createPlacementWorld } from '../../../support/placement-world.ts';
+import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
 const nowMs = 1_000_000;
 const stray = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
-import type { Move } from '../../../../src/api/move.ts';
+import type { Move } from '../../../../src/api/placement/move.ts';
 import { move, retryMove, withMove, type MoveDeps } from '../../../../src/reconcilers/instance/move.ts';
 import { settled } from '../../../../src/reconcilers/step.ts';
 import {

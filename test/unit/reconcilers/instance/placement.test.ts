@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { placement } from '../../../../src/reconcilers/instance/placement.ts';
 import { buildInstance, runStep, type Differences } from '../../../support/build-objects.ts';
-import { buildHost, createPlacementWorld } from '../../../support/placement-world.ts';
+import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
 const stray = { id: 'x', namespace: 'default', name: 'lost', state: 'Running', reason: 'Replaced' } as const;
 const from = (name: string) => ({ kind: 'Snapshot', name }) as const;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { apiError } from '../../../../src/api/api-error.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import { buildReplica, hashTemplate } from '../../../../src/api/instance-set.ts';
+import { buildReplica, hashTemplate } from '../../../../src/api/instance/instance-set.ts';
 import { replicas, type ReplicasDeps } from '../../../../src/reconcilers/instanceset/replicas.ts';
 import { buildCondition, runStep } from '../../../support/build-objects.ts';
 

@@ -12,7 +12,7 @@ import {
   buildRunning,
   describeEntries,
   nowhere,
-} from '../../../support/maintenance-world.ts';
+} from '../../../support/controllers/maintenance-world.ts';
 
 type Case<Want> = readonly [
   name: string,

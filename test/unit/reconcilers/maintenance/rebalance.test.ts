@@ -14,7 +14,7 @@ import {
   buildMaintenanceDeps,
   buildRunning,
   nowhere,
-} from '../../../support/maintenance-world.ts';
+} from '../../../support/controllers/maintenance-world.ts';
 
 const members = ['a', 'b'].map((name) => buildMember(name));
 const set = (settings: ClusterRebalancing) => ({ rebalancing: () => rebalancingSettings(settings) });

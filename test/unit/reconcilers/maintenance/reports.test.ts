@@ -7,7 +7,11 @@ import { planMember } from '../../../../src/reconcilers/maintenance/plan-member.
 import { answer, expiry, type ReviewDeps } from '../../../../src/reconcilers/maintenance/review.ts';
 import { describeMaintenance, evacuationProgress } from '../../../../src/reconcilers/member/evacuation.ts';
 import { buildCondition, buildMember, runStep } from '../../../support/build-objects.ts';
-import { buildBudget, buildMaintenanceDeps, buildRunning } from '../../../support/maintenance-world.ts';
+import {
+  buildBudget,
+  buildMaintenanceDeps,
+  buildRunning,
+} from '../../../support/controllers/maintenance-world.ts';
 
 /** Its only instance comes from c, and is on a. */
 const deps: ReviewDeps = {

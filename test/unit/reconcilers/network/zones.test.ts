@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
 import type { NetworkZone } from '../../../../src/api/generated/network-zone.ts';
 import { musterApiVersion as apiVersion } from '../../../../src/api/meta.ts';
-import { buildZoneContent } from '../../../../src/api/zone-records.ts';
+import { buildZoneContent } from '../../../../src/api/network/zone-records.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { published } from '../../../../src/reconcilers/networkzone/published.ts';
 import { buildNetwork, runStep } from '../../../support/build-objects.ts';

@@ -6,7 +6,7 @@ import type { PlacementGroup } from '../../../../src/api/generated/placement-gro
 import { hostnameLabel, zoneLabel } from '../../../../src/api/label-selector.ts';
 import type { PlaceWish } from '../../../../src/reconcilers/placement/place.ts';
 import { buildImage, buildInstance, type Differences } from '../../../support/build-objects.ts';
-import { buildGroup, buildHost, createPlacementWorld } from '../../../support/placement-world.ts';
+import { buildGroup, buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
 /** Members a and b are in failure domain x, c in y. Every instance has the label app=web, and the same spec, unless `others` differs. */
 interface Case {

@@ -5,7 +5,7 @@ import { keyOf } from '../../../../src/api/resource.ts';
 import { hostnameLabel } from '../../../../src/api/label-selector.ts';
 import { orderWaiting } from '../../../../src/reconcilers/placement/waiting-order.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
-import { buildGroup, buildHost, createPlacementWorld } from '../../../support/placement-world.ts';
+import { buildGroup, buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
 const named = <T extends object>(prefix: string, item: fc.Arbitrary<T>, maxLength: number) =>
   fc

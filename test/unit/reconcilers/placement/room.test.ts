@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { buildInstance, buildVolume } from '../../../support/build-objects.ts';
-import { buildHost, createPlacementWorld } from '../../../support/placement-world.ts';
+import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
 describe('reconcilers/placement/room', () => {
   it('counts the room of a shared pool once for all members, and asks for none when a disk is in it', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { findDueMs, parseSchedule } from '../../../../src/api/formats/schedule.ts';
 import type { Replicator, ReplicatorStatus } from '../../../../src/api/generated/replicator.ts';
 import type { Transfer, TransferStatus } from '../../../../src/api/generated/transfer.ts';
-import { findDueMs, parseSchedule } from '../../../../src/api/schedule.ts';
 import { findOldestCopy, judgeLag, reportRun } from '../../../../src/reconcilers/replicator/report.ts';
 import { buildCondition } from '../../../support/build-objects.ts';
 

@@ -6,7 +6,7 @@ import { planStandby } from '../../../../src/reconcilers/healing/standby.ts';
 import type { PlaceWish } from '../../../../src/reconcilers/placement/place.ts';
 import { compliance } from '../../../../src/reconcilers/restriction/compliance.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
-import { buildHost, createPlacementWorld } from '../../../support/placement-world.ts';
+import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
 const restriction: Restriction = {
   ...{ apiVersion, kind: 'Restriction', metadata: { namespace: 'default', name: 'default' } },

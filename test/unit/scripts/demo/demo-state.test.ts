@@ -20,7 +20,7 @@ import {
   buildProfile,
   neverAborted,
 } from '../../../support/build-objects.ts';
-import { MemoryClusterApi } from '../../../support/memory-cluster-api.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const refused = {
   conditions: [

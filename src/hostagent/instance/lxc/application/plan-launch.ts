@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import { posix } from 'node:path';
-import type { Application } from '../../../../api/application.ts';
+import type { Application } from '../../../../api/instance/application.ts';
 import { briefLine } from '../../../../base/plain-line.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { InstanceSpec } from '../../driver.ts';

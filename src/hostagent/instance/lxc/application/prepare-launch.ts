@@ -5,7 +5,7 @@ import {
   mostApplicationBytes,
   parseApplication,
   type Application,
-} from '../../../../api/application.ts';
+} from '../../../../api/instance/application.ts';
 import { findReleaseRoot } from '../../../../base/release-root.ts';
 import type { Attachment, Attachments } from '../../../device/driver.ts';
 import type { CommandRunner } from '../../../exec/command.ts';

@@ -1,5 +1,5 @@
 import type { CardGroup, Direction } from '../../../../api/policy/compiled-policy.ts';
-import { canonicalSubnet } from '../../../../base/subnets.ts';
+import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import type { LocalCard, NetworkPolicies } from '../../policies.ts';
 import { families, familyOf, hook, matchPorts, ofFamily, ruleFor, type Chains } from '../../nft-words.ts';

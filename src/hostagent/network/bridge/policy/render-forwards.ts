@@ -1,5 +1,5 @@
 import type { CompiledForward } from '../../../../api/policy/forwards.ts';
-import { canonicalSubnet } from '../../../../base/subnets.ts';
+import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import type { NetworkPolicies } from '../../policies.ts';
 import { familyOf, hook, matchPorts, ruleFor, type Chains } from '../../nft-words.ts';

@@ -1,8 +1,8 @@
 import { basename, dirname, join } from 'node:path';
 import { wholeDiskMs } from '../ceph-tools.ts';
 import type { PoolFiles } from '../../pool-files.ts';
-import { draftPrefix, parseSnapshot } from '../../tree-entries.ts';
-import type { Trees } from '../../trees.ts';
+import { draftPrefix, parseSnapshot } from '../../content/tree-entries.ts';
+import type { Trees } from '../../content/trees.ts';
 import { findWayToSnapshots } from './pool-mounts.ts';
 
 // For a minute, Ceph keeps for a client that was killed what that had looked at, and whoever would change it waits.

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { planFloor, Superseded } from '../../../../../src/consensus/store/leading/compactor.ts';
 import { StoreState } from '../../../../../src/consensus/store/state/store-state.ts';
 import type { WriteOperation } from '../../../../../src/consensus/store/store.ts';
-import { put, remove } from '../../../../support/store-contract.ts';
+import { put, remove } from '../../../../support/contracts/store-contract.ts';
 
 const limits = {
   intervalMs: 1,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import { decide, startDraft, type Draft } from '../../../../../src/consensus/store/leading/decide.ts';
 import type { StoredEntry, Transaction } from '../../../../../src/consensus/store/store.ts';
-import { put, remove } from '../../../../support/store-contract.ts';
+import { put, remove } from '../../../../support/contracts/store-contract.ts';
 
 const stored: StoredEntry = { key: '/a', value: Buffer.from('1'), revision: 4 };
 

@@ -5,9 +5,9 @@ import { Sequencer } from '../../../../../src/consensus/store/leading/sequencer.
 import { StoreState } from '../../../../../src/consensus/store/state/store-state.ts';
 import { StoreCounters } from '../../../../../src/consensus/store/store-counters.ts';
 import type { Transaction } from '../../../../../src/consensus/store/store.ts';
+import { ScriptedTermLog, settle } from '../../../../support/consensus/scripted-term-log.ts';
+import { put } from '../../../../support/contracts/store-contract.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
-import { ScriptedTermLog, settle } from '../../../../support/scripted-term-log.ts';
-import { put } from '../../../../support/store-contract.ts';
 
 const leaseMs = 100;
 const never = new AbortController().signal;

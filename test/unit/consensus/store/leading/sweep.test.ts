@@ -7,9 +7,9 @@ import { Sweep } from '../../../../../src/consensus/store/leading/sweep.ts';
 import { takeOver } from '../../../../../src/consensus/store/leading/take-over.ts';
 import { StoreState } from '../../../../../src/consensus/store/state/store-state.ts';
 import type { WriteOperation } from '../../../../../src/consensus/store/store.ts';
+import { SqliteDatabase } from '../../../../support/consensus/sqlite-database.ts';
+import { put, remove } from '../../../../support/contracts/store-contract.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
-import { SqliteDatabase } from '../../../../support/sqlite-database.ts';
-import { put, remove } from '../../../../support/store-contract.ts';
 
 const stepRows = 512;
 

@@ -9,9 +9,9 @@ import { Sweep } from '../../../../../src/consensus/store/leading/sweep.ts';
 import { takeOver } from '../../../../../src/consensus/store/leading/take-over.ts';
 import type { WriteOperation } from '../../../../../src/consensus/store/store.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
-import { settle } from '../../../../support/scripted-term-log.ts';
-import { SqliteDatabase } from '../../../../support/sqlite-database.ts';
-import { describeChanges, put, remove } from '../../../../support/store-contract.ts';
+import { settle } from '../../../../support/consensus/scripted-term-log.ts';
+import { SqliteDatabase } from '../../../../support/consensus/sqlite-database.ts';
+import { describeChanges, put, remove } from '../../../../support/contracts/store-contract.ts';
 
 class Bench {
   readonly clock = new FakeClock();

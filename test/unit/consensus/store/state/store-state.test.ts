@@ -7,7 +7,7 @@ import { History } from '../../../../../src/consensus/store/state/history.ts';
 import { KeySpace } from '../../../../../src/consensus/store/state/key-space.ts';
 import { StoreState, type CommittedRevision } from '../../../../../src/consensus/store/state/store-state.ts';
 import type { WatchCallback, WriteOperation } from '../../../../../src/consensus/store/store.ts';
-import { describeChanges, put, remove } from '../../../../support/store-contract.ts';
+import { describeChanges, put, remove } from '../../../../support/contracts/store-contract.ts';
 
 function buildState(batches: readonly (readonly WriteOperation[])[]): StoreState {
   const state = new StoreState(() => 0);

@@ -5,7 +5,7 @@ import { parseIdMap } from '../../../../../src/hostagent/id-map.ts';
 import { parseCgroupPlaces, parseCgroupRoots } from '../../../../../src/hostagent/cgroup/cgroup-places.ts';
 import { parseCgroupControllers } from '../../../../../src/hostagent/instance/instance-host.ts';
 import { parseLxcFailure, parseLxcInfo } from '../../../../../src/hostagent/instance/lxc/lxc-output.ts';
-import { hasListener } from '../../../../../src/hostagent/instance/has-listener.ts';
+import { hasListener } from '../../../../../src/hostagent/instance/backend/has-listener.ts';
 
 const fixture = (name: string): string =>
   readFileSync(new URL(`../../../../fixtures/${name}`, import.meta.url), 'utf8');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { parseApplication } from '../../../../../src/api/application.ts';
 import type { InstanceApplication } from '../../../../../src/api/generated/instance.ts';
+import { parseApplication } from '../../../../../src/api/instance/application.ts';
 import {
   formatOrders,
   planLaunch,

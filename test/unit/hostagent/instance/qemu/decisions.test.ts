@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { resolveTpm } from '../../../../../src/hostagent/device/tpm.ts';
 import { readProducts } from '../../../../../src/hostagent/image/remote/simplestreams.ts';
 import type { InstanceSpec } from '../../../../../src/hostagent/instance/driver.ts';
-import { parseGuestAddresses } from '../../../../../src/hostagent/instance/qemu/machine-addresses.ts';
+import { parseGuestAddresses } from '../../../../../src/hostagent/instance/qemu/guest/machine-addresses.ts';
 import { assignSlots } from '../../../../../src/hostagent/instance/qemu/machine-shape.ts';
-import { findChanges } from '../../../../../src/hostagent/instance/spec-changes.ts';
-import { checkDisk } from '../../../../../src/hostagent/storage/unpack-disk.ts';
+import { findChanges } from '../../../../../src/hostagent/instance/spec/spec-changes.ts';
+import { checkDisk } from '../../../../../src/hostagent/storage/content/unpack-disk.ts';
 import {
   digestHardware,
   findMisfit,
   parseLayout,
-} from '../../../../../src/hostagent/instance/qemu/layout.ts';
+} from '../../../../../src/hostagent/instance/qemu/migration/layout.ts';
 
 const gibibyte = 2 ** 30;
 const nic = (id: string) =>

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { expandInstance } from '../../../../../src/api/expand-instance.ts';
 import type { InstanceDevice } from '../../../../../src/api/generated/instance.ts';
-import { findDenied, findHostAccess } from '../../../../../src/api/host-access.ts';
-import { sayUnserved } from '../../../../../src/api/machines.ts';
+import { expandInstance } from '../../../../../src/api/instance/expand-instance.ts';
+import { findDenied, findHostAccess } from '../../../../../src/api/instance/host-access.ts';
+import { sayUnserved } from '../../../../../src/api/instance/machines.ts';
 import type { DriveSpec } from '../../../../../src/hostagent/device/driver.ts';
-import { assignBays } from '../../../../../src/hostagent/instance/qemu/bays.ts';
-import { tagOf } from '../../../../../src/hostagent/instance/qemu/guest-mounts.ts';
-import { findChanges } from '../../../../../src/hostagent/instance/spec-changes.ts';
+import { assignBays } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
+import { tagOf } from '../../../../../src/hostagent/instance/qemu/guest/guest-mounts.ts';
+import { findChanges } from '../../../../../src/hostagent/instance/spec/spec-changes.ts';
 
 const drive = (id: string): DriveSpec => ({
   type: 'drive',

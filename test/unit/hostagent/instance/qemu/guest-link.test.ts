@@ -3,8 +3,8 @@ import { duplexPair } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setImmediate as settle } from 'node:timers/promises';
 import { systemClock } from '../../../../../src/base/clock.ts';
-import { chunkBytes, GuestLink } from '../../../../../src/hostagent/instance/qemu/guest-link.ts';
-import { GuestSession } from '../../../../../src/hostagent/instance/qemu/guest-session.ts';
+import { chunkBytes, GuestLink } from '../../../../../src/hostagent/instance/qemu/guest/guest-link.ts';
+import { GuestSession } from '../../../../../src/hostagent/instance/qemu/guest/guest-session.ts';
 
 async function openSession() {
   const [host, guest] = duplexPair();

@@ -1,0 +1,171 @@
+import { instanceProfiles, memberSettings } from '../defaults.ts';
+import type { Image } from '../generated/image.ts';
+import type { InstanceSet } from '../generated/instance-set.ts';
+import type { Instance, InstanceDevice, InstanceDeviceDisk, InstanceSpec } from '../generated/instance.ts';
+import type { Member } from '../generated/member.ts';
+import type { NetworkForward } from '../generated/network-forward.ts';
+import type { Profile } from '../generated/profile.ts';
+import type { RestrictionSpec } from '../generated/restriction.ts';
+import type { StorageVolume } from '../generated/storage-volume.ts';
+import type { KubernetesObject } from '../meta.ts';
+
+/** Something that an object asks for, and that the Restriction of its namespace does not allow. */
+export interface Violation {
+  readonly rule: keyof RestrictionSpec;
+  /** What is asked for: `spec.security.nesting`. */
+  readonly asked: string;
+  /** What else makes it this very violation, so that one which is tolerated cannot be turned into another. */
+  readonly detail?: unknown;
+}
+
+export interface Judge {
+  readonly allowed: RestrictionSpec;
+  /** In the namespace of the Restriction. */
+  readonly getProfile: (name: string) => Profile | undefined;
+  readonly getMember: (name: string) => Member | undefined;
+}
+
+type Settings = Pick<InstanceSpec, 'boot' | 'devices' | 'resources' | 'security'>;
+type Flag = Exclude<keyof RestrictionSpec, List>;
+type List = 'clusterGroups' | 'devices' | 'networks' | 'pools';
+
+// The objects are validated, and of the kind that they say.
+const finders: Readonly<Record<string, (object: never, judge: Judge) => readonly Violation[]>> = {
+  Image: ({ spec }: Image, { allowed }) =>
+    flag(allowed, 'backups', spec.source.snapshot, 'spec.source.snapshot'),
+  Instance: ({ spec }: Instance, judge) => judgeInstance(spec, judge),
+  InstanceSet: ({ spec }: InstanceSet, judge) => judgeInstance(spec.template.spec, judge),
+  NetworkForward: ({ spec }: NetworkForward, { allowed }) =>
+    listed(allowed, 'networks', spec.network, `network ${spec.network}`),
+  Profile: ({ spec }: Profile, { allowed }) => judgeSettings(spec, allowed),
+  Snapshot: (_snapshot, { allowed }) => flag(allowed, 'snapshots', true, 'a snapshot'),
+  StorageVolume: ({ spec }: StorageVolume, judge) => [
+    ...listed(judge.allowed, 'pools', spec.pool, `pool ${spec.pool}`),
+    ...judgeSchedule(spec.snapshots?.schedule, judge),
+    ...judgeTarget(spec.member, 'spec.member', judge),
+  ],
+};
+
+export function isRestrictedKind(kind: string): boolean {
+  return Object.hasOwn(finders, kind);
+}
+
+export function findViolations(object: KubernetesObject, judge: Judge): readonly Violation[] {
+  return finders[object.kind]?.(object as never, judge) ?? [];
+}
+
+/** What is asked for, and what would be right. */
+export function sayViolation({ rule, asked }: Violation, allowed: RestrictionSpec): string {
+  const value = withDefaults(allowed)[rule];
+  return Array.isArray(value)
+    ? `${asked} (allowed ${rule}: ${value.join(', ') || 'none'})`
+    : `${asked} (takes ${rule}: true)`;
+}
+
+/** Without a list, every member is. */
+export function isInGroups(member: Member | undefined, groups: readonly string[] | undefined): boolean {
+  if (groups === undefined) return true;
+  return member !== undefined && memberSettings(member.spec).groups.some((group) => groups.includes(group));
+}
+
+/** Each profile counts by itself: what a later one hides today, a change of that one would bring out. */
+function judgeInstance(spec: InstanceSpec, judge: Judge): readonly Violation[] {
+  const { allowed, getProfile } = judge;
+  const { member, clusterGroup, memberAffinity } = spec.placement ?? {};
+  return [
+    ...judgeSettings(spec, allowed),
+    ...instanceProfiles(spec).flatMap((name) =>
+      judgeSettings(getProfile(name)?.spec ?? {}, allowed).map((found) => ({
+        ...found,
+        asked: `${found.asked} from profile ${name}`,
+      })),
+    ),
+    ...judgeSchedule(spec.snapshots?.schedule, judge),
+    ...judgeTarget(member, 'spec.placement.member', judge),
+    ...judgeTarget(spec.standby?.member, 'spec.standby.member', judge),
+    ...flag(allowed, 'targets', memberAffinity, 'spec.placement.memberAffinity'),
+    ...flag(allowed, 'targets', clusterGroup, 'spec.placement.clusterGroup'),
+    ...listed(allowed, 'clusterGroups', clusterGroup, `cluster group ${clusterGroup ?? ''}`),
+  ];
+}
+
+function judgeSettings(settings: Settings, allowed: RestrictionSpec): readonly Violation[] {
+  const { boot, devices = {}, resources, security } = settings;
+  return [
+    ...flag(allowed, 'privileged', security?.privileged, 'spec.security.privileged'),
+    ...flag(allowed, 'nesting', security?.nesting, 'spec.security.nesting'),
+    ...flag(allowed, 'lowLevel', resources?.hugePages, 'spec.resources.hugePages'),
+    ...flag(allowed, 'lowLevel', boot?.stopSeconds, 'spec.boot.stopSeconds'),
+    ...Object.entries(devices).flatMap(([name, device]) => judgeDevice(name, device, allowed)),
+  ];
+}
+
+function judgeDevice(name: string, device: InstanceDevice, allowed: RestrictionSpec): readonly Violation[] {
+  const { type, disk, nic } = device;
+  const types: readonly string[] = withDefaults(allowed).devices;
+  const isRoot = type === 'disk' && disk?.path === '/';
+  const isAllowed = type === 'none' || isRoot || types.includes(type);
+  return [
+    ...(isAllowed ? [] : [{ rule: 'devices', asked: `${type} device ${name}`, detail: device } as const]),
+    ...(disk === undefined ? [] : judgeDisk(name, disk, allowed)),
+    ...(nic === undefined
+      ? []
+      : listed(allowed, 'networks', nic.network, `network ${nic.network} in device ${name}`)),
+  ];
+}
+
+function judgeDisk(name: string, disk: InstanceDeviceDisk, allowed: RestrictionSpec): readonly Violation[] {
+  const { source = '', shifted, pool } = disk;
+  return [
+    ...flag(allowed, 'hostPaths', source.startsWith('/') && disk, `a folder of the member in device ${name}`),
+    ...flag(allowed, 'lowLevel', shifted, `shifted ids in device ${name}`),
+    ...listed(allowed, 'pools', pool, `pool ${pool ?? ''} in device ${name}`),
+  ];
+}
+
+function judgeSchedule(schedule: string | undefined, { allowed }: Judge): readonly Violation[] {
+  return schedule === '' ? [] : flag(allowed, 'snapshots', schedule, 'spec.snapshots.schedule');
+}
+
+function judgeTarget(member: string | undefined, field: string, judge: Judge): readonly Violation[] {
+  const { allowed, getMember } = judge;
+  if (member === undefined) return [];
+  const outside: Violation = { rule: 'clusterGroups', asked: `member ${member} in ${field}` };
+  return [
+    ...flag(allowed, 'targets', member, field),
+    ...(isInGroups(getMember(member), allowed.clusterGroups) ? [] : [outside]),
+  ];
+}
+
+function flag(allowed: RestrictionSpec, rule: Flag, value: unknown, asked: string): readonly Violation[] {
+  return value === undefined || value === false || withDefaults(allowed)[rule]
+    ? []
+    : [{ rule, asked, detail: value }];
+}
+
+function listed(
+  allowed: RestrictionSpec,
+  rule: Exclude<List, 'devices'>,
+  name: string | undefined,
+  asked: string,
+): readonly Violation[] {
+  return name === undefined || (withDefaults(allowed)[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
+}
+
+/** Those of LXD, which has no key for a TPM. A list that is absent allows all. */
+function withDefaults({
+  privileged = false,
+  nesting = false,
+  lowLevel = false,
+  hostPaths = false,
+  targets = false,
+  snapshots = false,
+  backups = false,
+  devices = ['disk', 'nic', 'tpm'],
+  networks,
+  pools,
+  clusterGroups,
+}: RestrictionSpec) {
+  const flags = { privileged, nesting, lowLevel, hostPaths, targets, snapshots, backups };
+  return { ...flags, devices, networks, pools, clusterGroups };
+}

@@ -1,0 +1,36 @@
+import type { BackupSchedule } from '../generated/backup-schedule.ts';
+
+/** Where a backup of the whole cluster is taken, from any member. */
+export const backupPath = '/muster/v1/backup';
+/** Says as JSON what the backup that follows holds. */
+export const backupHeader = 'muster-backup';
+
+/** What a client is told of a backup while it comes in. */
+export interface BackupSummary {
+  readonly clusterId: string;
+  readonly epoch: number;
+  readonly revision: number;
+  readonly entryCount: number;
+  readonly featureLevel: number;
+  readonly version: string;
+  readonly createdAt: string;
+}
+
+/** On the Snapshots that a backup is made from: its schedule. On the Images by which a restore brings content: the uid of whose it is. */
+export const backupLabel = 'muster.dev/backup';
+
+/** How many complete backups stay unless a schedule says it. */
+export const keptBackups = 7;
+
+/** Of what has `status.recovery` and no disk: only then does a restore send one. */
+export const awaitsBackupReason = 'AwaitsBackup';
+
+export function sayAwaitedBackup(backup: string): { readonly reason: string; readonly message: string } {
+  const message = `its disk is gone, and comes from backup ${backup}; if "muster backup restore" has ended, run it again`;
+  return { reason: awaitsBackupReason, message };
+}
+
+/** By the reader's clock: the member that would say so may be the one that has failed. */
+export function isOverdue({ status }: BackupSchedule, nowMs: number): boolean {
+  return Date.parse(status?.overdueAt ?? '') < nowMs;
+}

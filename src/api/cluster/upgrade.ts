@@ -1,0 +1,51 @@
+import { findCondition, isTrue } from '../conditions.ts';
+import type { Member } from '../generated/member.ts';
+import type { Condition, KubernetesObject } from '../meta.ts';
+
+/** Of a Member. Absent until its host has needed one. */
+export const needsRebootCondition = 'NeedsReboot';
+
+/** A StoragePool or a CephCluster. */
+export interface Storage extends KubernetesObject {
+  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
+}
+
+export interface UpgradeWorld {
+  readonly members: readonly Member[];
+  readonly storage: readonly Storage[];
+}
+
+/** Why no member is taken out of service, or rebooted, now. `current` is the one that is out already. */
+export function findUpgradeObstacle(
+  { members, storage }: UpgradeWorld,
+  current?: string,
+): string | undefined {
+  const away = members.find(({ status }) => !isTrue(status, 'Online'));
+  const others = members.filter(({ metadata }) => metadata.name !== current);
+  const busy = others.find(({ spec, status }) => spec.evacuated === true || status?.state !== 'Online');
+  const sick = storage.find(({ status }) => !isTrue(status, 'Healthy'));
+  return (
+    (away && `member ${away.metadata.name} is not online`) ??
+    (busy && `member ${busy.metadata.name} is not in service: ${busy.status?.message ?? ''}`) ??
+    (sick &&
+      `${sick.kind} ${sick.metadata.name} is not healthy: ${findCondition(sick.status, 'Healthy')?.message ?? 'nothing is known of it'}`)
+  );
+}
+
+/** What no waiting mends. */
+export function findUpgradeRefusal(members: readonly Member[], allowDowntime: boolean): string | undefined {
+  const unable = members.find(({ status }) => isTrue(status, 'Online') && status?.canUpdate !== true);
+  if (unable !== undefined)
+    return `member ${unable.metadata.name} was not installed from the package, or its host has no systemd: evacuate and update it by hand`;
+  return members.length === 1 && !allowDowntime
+    ? 'the instances and the API of the only member would stop; spec.upgrade.allowDowntime accepts that'
+    : undefined;
+}
+
+/** Those that are left, in their order: the leader last, so that the lead changes hands once. */
+export function orderUpgrade(members: readonly Member[], done: readonly string[]): readonly Member[] {
+  const leads = ({ status }: Member): number => Number(status?.roles?.includes('database-leader') === true);
+  return members
+    .filter(({ metadata }) => !done.includes(metadata.name))
+    .toSorted((a, b) => leads(a) - leads(b));
+}

@@ -1,0 +1,82 @@
+import { createHash } from 'node:crypto';
+import type { Instance, InstanceStatus, InstanceStatusStandby } from '../generated/instance.ts';
+import type { SnapshotOf } from '../generated/snapshot.ts';
+import type { StorageVolume } from '../generated/storage-volume.ts';
+import { nameVolumeSnapshot } from '../storage/snapshot-source.ts';
+import { findHealing } from './run-lease.ts';
+
+export type Standby = InstanceStatusStandby;
+export type StandbyRound = NonNullable<Standby['copy']>;
+
+// For the copying itself, and for the cluster to notice a failure.
+const allowanceSeconds = 300;
+
+export function nameStandbySnapshot({ kind, name }: SnapshotOf, { at }: StandbyRound): string {
+  const own = `standby-${at.replaceAll(/\D/g, '')}`;
+  return kind === 'Instance' ? `${name}.${own}` : nameVolumeSnapshot(name, own);
+}
+
+export interface CopiedDisk extends SnapshotOf {
+  readonly uid: string;
+  readonly pool: string;
+}
+
+/** What a copy consists of: the root disk, and volumes. */
+export function listCopiedDisks(
+  { metadata: { name, uid = '' }, status }: Instance,
+  round: StandbyRound | undefined,
+  pool = status?.standby?.pool ?? '',
+): readonly CopiedDisk[] {
+  const volumes = (round?.volumes ?? []).map((volume) => ({ ...volume, kind: 'StorageVolume' as const }));
+  return [{ kind: 'Instance', name, uid, pool }, ...volumes];
+}
+
+/** The last whole copy, with the member and the pool that have it. */
+export function locateCopy(standby: Standby | undefined): Standby | undefined {
+  if (standby === undefined) return undefined;
+  const { member, pool } = standby.former ?? standby;
+  return { member, pool, copy: standby.copy };
+}
+
+/** Changes when the contents of a disk are replaced. */
+export function readLineage({ rebuilt, restored }: Pick<InstanceStatus, 'rebuilt' | 'restored'> = {}):
+  string | undefined {
+  return (rebuilt ?? restored) === undefined
+    ? undefined
+    : createHash('sha256')
+        .update(JSON.stringify([rebuilt, restored?.snapshot, restored?.request]))
+        .digest('hex')
+        .slice(0, 16);
+}
+
+/** Whether it holds what a restore or a rebuild has thrown away since, of the root disk or of one of these volumes. */
+export function isSuperseded(
+  round: StandbyRound | undefined,
+  { status }: Instance,
+  volumes: readonly StorageVolume[],
+): boolean {
+  if (round === undefined) return false;
+  const isRestored = (volume: StorageVolume): boolean =>
+    (round.volumes ?? []).some(
+      ({ uid, lineage }) => uid === volume.metadata.uid && lineage !== readLineage(volume.status),
+    );
+  return round.lineage !== readLineage(status) || volumes.some(isRestored);
+}
+
+/** The copy that a healing has given to the instance's member, until that keeps it no more as a copy. */
+export function findPromoted(instance: Instance): StandbyRound | undefined {
+  const { member, standby } = instance.status ?? {};
+  return findHealing(instance)?.disk === 'Standby' && standby?.member === member ? standby?.copy : undefined;
+}
+
+export function isCopiedIn(round: StandbyRound | undefined, { metadata }: StorageVolume): boolean {
+  return round?.volumes?.some(({ uid }) => uid === metadata.uid) === true;
+}
+
+/** Until when its copy is young enough to heal it from; undefined when no other member has one. */
+export function findFreshUntilMs({ spec, status: { member, standby } = {} }: Instance): number | undefined {
+  if (spec.standby === undefined || standby?.copy === undefined || locateCopy(standby)?.member === member)
+    return undefined;
+  const { everySeconds, maxAgeSeconds = 2 * everySeconds + allowanceSeconds } = spec.standby;
+  return Date.parse(standby.copy.at) + maxAgeSeconds * 1_000;
+}

@@ -1,0 +1,17 @@
+import type { Image } from '../generated/image.ts';
+
+/** The member that gets the image from its source; undefined until one is chosen. */
+export function importerOf({ spec: { source }, status }: Image): string | undefined {
+  return source.member ?? status?.importer;
+}
+
+/** For people, as they would type it. */
+export function nameSource({ spec: { source } }: Pick<Image, 'spec'>): string {
+  const { file, url, snapshot, remote = '', alias = '' } = source;
+  return file ?? url ?? snapshot ?? `${remote}:${alias}`;
+}
+
+/** Somebody has asked for a look at the remote, and has no answer yet. */
+export function isRefreshWanted({ spec, status }: Image): boolean {
+  return spec.refresh !== undefined && spec.refresh !== status?.refreshed;
+}

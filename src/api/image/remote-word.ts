@@ -1,0 +1,25 @@
+import type { Image } from '../generated/image.ts';
+
+export interface RemoteWord {
+  readonly remote: string;
+  readonly alias: string;
+  /** The one for virtual machines. */
+  readonly vm?: boolean | undefined;
+}
+
+/** `images:debian/13`, as LXD writes it. Undefined: the name of an Image. */
+export function parseRemoteWord(word: string): RemoteWord | undefined {
+  const colon = word.indexOf(':');
+  return colon < 0 ? undefined : { remote: word.slice(0, colon), alias: word.slice(colon + 1) };
+}
+
+/** What `--vm` says of an image. */
+export function typeFor({ vm }: Pick<RemoteWord, 'vm'>): Pick<Image['spec'], 'type'> {
+  return vm === true ? { type: 'virtual-machine' } : {};
+}
+
+/** The Image that `muster launch images:debian/13` makes, and finds again the next time. */
+export function nameRemoteImage({ remote, alias, vm }: RemoteWord): string {
+  const text = `${remote}-${alias}${vm === true ? '-vm' : ''}`.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-');
+  return text.replaceAll(/^-|-$/g, '');
+}

@@ -1,0 +1,28 @@
+import type { Instance } from '../generated/instance.ts';
+import type { StorageVolume } from '../generated/storage-volume.ts';
+
+/** The `spec.hold` of what `muster adopt` has not handed over yet, or has given back. */
+export const adoptionHold = 'adoption';
+
+/** The id that cloud-init inside knows from elsewhere. With another one it would set up everything anew, host keys included. */
+export const cloudInitIdAnnotation = 'muster.dev/cloud-init-id';
+
+/** The query of the sub-resource `fill`: makes a disk hold what a folder of its member's host holds. */
+export interface FillOrder {
+  /** Whose view of the files counts: a daemon may have mounts of its own. */
+  readonly pid: number;
+  readonly folder: string;
+  /** The id that files of root inside are stored with. */
+  readonly base: number;
+  /** `snapshot`: it never changes. `changing`: it is in use, and this pass only makes the `last` one short. */
+  readonly pass: 'changing' | 'last' | 'snapshot';
+}
+
+/** A line of the answer. The last one has an error, or says whether the data are shared with the folder instead of copied. */
+export type FillNews =
+  { readonly error: string } | { readonly isShared: boolean } | { readonly progress: string };
+
+/** Whether its disk is made empty, for somebody else to fill. */
+export function beginsEmpty({ from }: Pick<(Instance | StorageVolume)['spec'], 'from'>): boolean {
+  return from?.kind === 'Adoption' || from?.kind === 'Transfer';
+}

@@ -1,0 +1,84 @@
+import { instanceProfiles } from '../defaults.ts';
+import type {
+  Instance,
+  InstanceBoot,
+  InstanceCloudInit,
+  InstanceDevice,
+  InstanceMigration,
+  InstanceReadiness,
+  InstanceResources,
+  InstanceSecurity,
+} from '../generated/instance.ts';
+import type { Profile } from '../generated/profile.ts';
+import { machineDefaults } from './machines.ts';
+
+/** What an instance is made of once its profiles are counted in. */
+export interface ExpandedInstance {
+  readonly isMachine?: true;
+  /** Of a virtual machine that says anything about it. */
+  readonly migration?: InstanceMigration;
+  readonly resources: InstanceResources;
+  readonly boot: InstanceBoot;
+  readonly cloudInit: InstanceCloudInit;
+  readonly readiness: InstanceReadiness;
+  readonly security: InstanceSecurity;
+  readonly config: Readonly<Record<string, string>>;
+  /** Without those of type `none`. */
+  readonly devices: ReadonlyMap<string, InstanceDevice>;
+}
+
+export type Expansion =
+  | { readonly kind: 'expanded'; readonly instance: ExpandedInstance }
+  /** Profiles that the instance names and that are not there. */
+  | { readonly kind: 'missing'; readonly profiles: readonly string[] };
+
+/**
+ * Lays the profiles over one another in the order in which the instance names them, and the instance's own settings
+ * over them. Fields and config mix key by key; a device takes the place of its namesake as a whole.
+ */
+export function expandInstance(
+  instance: Instance,
+  getProfile: (name: string) => Profile | undefined,
+): Expansion {
+  const missing = instanceProfiles(instance.spec).filter((name) => getProfile(name) === undefined);
+  return missing.length > 0
+    ? { kind: 'missing', profiles: missing }
+    : { kind: 'expanded', instance: expandPresent(instance, getProfile) };
+}
+
+/** With those of its profiles that exist: it reserves room and refers to things also while one is missing. */
+export function expandPresent(
+  { spec }: Pick<Instance, 'spec'>,
+  getProfile: (name: string) => Profile | undefined,
+): ExpandedInstance {
+  const layers = [...instanceProfiles(spec).flatMap((name) => getProfile(name)?.spec ?? []), spec];
+  const devices = new Map(layers.flatMap((layer) => Object.entries(layer.devices ?? {})));
+  const isMachine = spec.type === 'virtual-machine';
+  const usual = isMachine
+    ? { cpus: machineDefaults.cpus, memory: `${machineDefaults.memoryBytes}` }
+    : undefined;
+  const migration = mix(layers.map((layer) => layer.migration));
+  return {
+    resources: mix<InstanceResources>([usual, ...layers.map((layer) => layer.resources)]),
+    boot: mix(layers.map((layer) => layer.boot)),
+    cloudInit: mix(layers.map((layer) => layer.cloudInit)),
+    readiness: mix(layers.map((layer) => layer.readiness)),
+    security: mix(layers.map((layer) => layer.security)),
+    config: mix(layers.map((layer) => layer.config)),
+    devices: new Map([...devices].filter(([, device]) => device.type !== 'none')),
+    ...(isMachine ? { isMachine } : {}),
+    ...(isMachine && Object.keys(migration).length > 0 ? { migration } : {}),
+  };
+}
+
+/** Later layers win; a key that a layer leaves out, or sets to undefined, stays as it is. */
+function mix<T extends object>(layers: readonly (T | undefined)[]): T {
+  const mixed: Partial<T> = {};
+  for (const layer of layers) {
+    if (layer === undefined) continue;
+    for (const [key, value] of Object.entries(layer)) {
+      if (value !== undefined) Reflect.set(mixed, key, value);
+    }
+  }
+  return mixed as T; // -- every value comes from a layer, and no layer has fields that are required
+}

@@ -1,0 +1,11 @@
+import { isTrue } from '../conditions.ts';
+import type { Instance } from '../generated/instance.ts';
+import { isHeld } from '../placement/evacuation.ts';
+import { readyCondition } from '../report-condition.ts';
+
+/** As its present spec wants it, and not about to be interrupted. */
+export function isReady({ metadata, status }: Instance): boolean {
+  if (metadata.deletionTimestamp !== undefined || status?.move !== undefined || isHeld({ status }))
+    return false;
+  return isTrue(status, readyCondition) && status?.observedGeneration === metadata.generation;
+}

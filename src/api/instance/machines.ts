@@ -1,0 +1,62 @@
+import type { InstanceDevice, InstanceResources, InstanceSecurity } from '../generated/instance.ts';
+
+/** A container without limits has what its member has; a virtual machine needs numbers. */
+export const machineDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 * 1024 ** 3 };
+export const mostMachineNics = 8;
+const mostCpus = 255;
+
+interface Asked {
+  readonly devices: ReadonlyMap<string, InstanceDevice>;
+  readonly resources: InstanceResources;
+  readonly security: InstanceSecurity;
+}
+
+/** What a virtual machine asks for, itself or by a profile, and cannot have. */
+export function findUnservedForMachine({ devices, resources, security }: Asked): readonly string[] {
+  const countOf = (type: InstanceDevice['type']): number =>
+    [...devices.values()].filter((device) => device.type === type).length;
+  return [
+    ...(['processes', 'softMemory', 'swap'] as const)
+      .filter((key) => resources[key] !== undefined)
+      .map((key) => `resources.${key}`),
+    ...(['nesting', 'privileged'] as const)
+      .filter((key) => security[key] === true)
+      .map((key) => `security.${key}`),
+    ...[...devices].flatMap(([name, device]) => {
+      const fault = findFault(device);
+      return fault === undefined ? [] : [`the ${device.type} device "${name}" (${fault})`];
+    }),
+    ...[...devices]
+      .filter(([, { nic }]) => nic?.hostName !== undefined)
+      .map(([name]) => `the hostName of "${name}"`),
+    ...((resources.cpus ?? 0) > mostCpus ? [`more than ${mostCpus} CPUs`] : []),
+    ...(countOf('nic') > mostMachineNics ? [`more than ${mostMachineNics} network cards`] : []),
+    ...(countOf('tpm') > 1 ? ['more than one TPM'] : []),
+  ];
+}
+
+/** Undefined when an instance of its type can have all that it asks for. */
+export function sayUnserved(asked: Asked & { readonly isMachine?: true }): string | undefined {
+  if (!asked.isMachine) {
+    const card = [...asked.devices].find(([, { type, pci }]) => type === 'pci' || pci !== undefined);
+    return card && `not served for a container: the pci device "${card[0]}"`;
+  }
+  const unserved = findUnservedForMachine(asked);
+  return unserved.length === 0 ? undefined : `not served for a virtual machine: ${unserved.join(', ')}`;
+}
+
+/** What to add to the name of a device that is not served. */
+function findFault({ type, disk = {}, pci, proxy, unixDevice }: InstanceDevice): string | undefined {
+  const faults = [
+    [disk.source === 'tmpfs:', 'a tmpfs is for the guest to make'],
+    [disk.propagation === 'rslave', 'it follows no later mounts'],
+    [proxy !== undefined && proxy.nat !== true, 'it needs nat'],
+    [type === 'gpu', 'give it the card as a pci device'],
+    [type === 'pci' && pci === undefined, 'it needs an address'],
+    [
+      type === 'unix-char' || (unixDevice !== undefined && type !== 'unix-block'),
+      'it takes only block devices',
+    ],
+  ] as const;
+  return faults.find(([isSo]) => isSo)?.[1];
+}

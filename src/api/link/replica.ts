@@ -1,0 +1,112 @@
+import type { KubernetesObject } from '../meta.ts';
+
+/** On a Namespace: `leader` or `standby`. LXD: replica_mode. */
+export const replicaModeLabel = 'muster.dev/replica-mode';
+/** On a Namespace: the ClusterLink from which it takes instances as a standby. LXD: replica.cluster. */
+export const replicaClusterAnnotation = 'muster.dev/replica-cluster';
+/** On a standby Namespace, by the API: since when it is one. On a replica: what that said when the replica was last written. */
+export const standbySinceAnnotation = 'muster.dev/standby-since';
+/** On a replica or a copy: the uid of its original. */
+export const replicaOfAnnotation = 'muster.dev/replica-of';
+/** On a replica: the moment that it holds. */
+export const replicatedAtAnnotation = 'muster.dev/replicated-at';
+/** On a replica whose original had been stopped by a demotion: since when that one's namespace was a standby. */
+export const finalAnnotation = 'muster.dev/replica-final';
+
+/** On a Transfer: the Replicator that has made it. */
+export const replicatorLabel = 'muster.dev/replicator';
+
+/** On the Snapshots that a transfer deletes when it is done: its `status.run`. */
+export const transferLabel = 'muster.dev/transfer';
+
+/** Of the condition `Running`: it is kept stopped for the sake of another cluster. */
+export const heldReason = 'Held';
+
+/** User and group as which Transfers write here: what another cluster has said must not come in with the rights of a controller. */
+export const transferUser = 'system:transfers';
+
+export type ReplicaMode = 'leader' | 'standby';
+
+export interface ReplicaState {
+  readonly mode: ReplicaMode | undefined;
+  readonly cluster: string | undefined;
+  /** Of a standby. Each demotion has another. */
+  readonly since: string | undefined;
+}
+
+export function readReplicaState(namespace: Pick<KubernetesObject, 'metadata'> | undefined): ReplicaState {
+  const { labels = {}, annotations = {} } = namespace?.metadata ?? {};
+  const mode = labels[replicaModeLabel];
+  return {
+    mode: mode === 'leader' || mode === 'standby' ? mode : undefined,
+    cluster: annotations[replicaClusterAnnotation],
+    since: mode === 'standby' ? annotations[standbySinceAnnotation] : undefined,
+  };
+}
+
+/** Whether it has not been able to run since it was replicated, and so holds nothing of its own. */
+export function isMereReplica({ metadata }: KubernetesObject, since: string | undefined): boolean {
+  return since !== undefined && metadata.annotations?.[standbySinceAnnotation] === since;
+}
+
+export interface Replication {
+  readonly local: ReplicaMode | undefined;
+  readonly remote: ReplicaMode | undefined;
+  readonly isRestore: boolean;
+}
+
+/** Why nothing may be replicated in this direction now. A restore also reads from a standby: that is the pass that loses nothing. */
+export function judgeModes({ local, remote, isRestore }: Replication, cluster: string): string | undefined {
+  if (local === 'leader' && remote === 'leader')
+    return `the namespace is the leader both here and in cluster ${cluster}, so neither overwrites the other; demote the one that is to give way`;
+  if (!isRestore && local !== 'leader')
+    return 'the namespace has to be in leader mode here to be replicated; "muster project promote-replica" makes it so';
+  if (!isRestore && remote !== 'standby')
+    return `the namespace has to be in standby mode in cluster ${cluster}; "muster project demote-replica" there makes it so`;
+  if (isRestore && local !== 'standby') return 'the namespace has to be in standby mode here to be restored';
+  return isRestore && remote === undefined
+    ? `the namespace has to be in leader mode in cluster ${cluster}, or demoted from it`
+    : undefined;
+}
+
+/** The namespace of the same name in another cluster, with its instances and volumes and those here. */
+export interface OtherNamespace extends Pick<ReplicaState, 'mode' | 'since'> {
+  /** A replicator goes there. */
+  readonly isTarget: boolean;
+  /** Only a standby can fetch what the other has. */
+  readonly isStandbyHere: boolean;
+  readonly theirs: readonly KubernetesObject[];
+  readonly ours: readonly KubernetesObject[];
+}
+
+/** Why this one should not become the leader. Completes "in cluster NAME …". */
+export function judgePromotion(other: OtherNamespace): string | undefined {
+  const { mode, since, isTarget, isStandbyHere, theirs, ours } = other;
+  if (mode === 'leader') return 'the namespace is still in leader mode; demote it first';
+  if (mode === undefined)
+    return isTarget ? 'the namespace is not in standby mode; demote it first' : judgeOriginals(other);
+  const finals = new Set(
+    ours.filter(({ metadata }) => metadata.annotations?.[finalAnnotation] === since).map(nameOf),
+  );
+  const newer = theirs.find((one) => !isMereReplica(one, since) && !finals.has(nameOf(one)));
+  if (newer === undefined) return undefined;
+  return isStandbyHere
+    ? `${nameOf(newer)} may hold what its copy here lacks; fetch it with "muster replicator run NAME --restore"`
+    : `${nameOf(newer)} is no replica, and a run may overwrite it after a snapshot; delete it there if it is only a copy`;
+}
+
+/** A namespace whose mode was cleared runs its instances as a leader does. */
+function judgeOriginals({ theirs, ours }: OtherNamespace): string | undefined {
+  const replicas = new Set(
+    ours.filter(({ metadata }) => metadata.annotations?.[standbySinceAnnotation] !== undefined).map(nameOf),
+  );
+  const original = theirs.find((one) => one.kind === 'Instance' && replicas.has(nameOf(one)));
+  return (
+    original &&
+    `${nameOf(original)} may still run, and would start here too; demote the namespace there first`
+  );
+}
+
+function nameOf({ kind, metadata }: KubernetesObject): string {
+  return `${kind} ${metadata.name}`;
+}

@@ -1,0 +1,42 @@
+import type { NetworkPort } from '../generated/network-port.ts';
+import type { Network } from '../generated/network.ts';
+
+/** Whether it is one network over all members. Then the cluster gives out its addresses, as NetworkPorts. */
+export function spansMembers({ spec }: Network): boolean {
+  return spec.type === 'ovn' || isJoinedBridge({ spec });
+}
+
+export function isJoinedBridge({ spec }: Pick<Network, 'spec'>): boolean {
+  return spec.type === 'bridge' && (spec.bridge?.mode ?? 'standard') !== 'standard';
+}
+
+export function hasTunnels(network: Network): boolean {
+  return isJoinedBridge(network) && network.spec.bridge?.mode !== 'external';
+}
+
+export function admitsNamespace({ spec }: Network, namespace: string): boolean {
+  return spec.namespaces?.includes(namespace) ?? true;
+}
+
+export function sayNotAdmitted({ metadata }: Network, namespace: string): string {
+  return `network ${metadata.name} is not for namespace ${namespace}; who may change the Network can add it to spec.namespaces`;
+}
+
+export function arePeers(one: Network, other: Network): boolean {
+  return findPeerProblem(one, other) === undefined && one.spec.peers?.includes(other.metadata.name) === true;
+}
+
+/** Why the other does not answer the wish of the one; completes "network OTHER …". */
+export function findPeerProblem(one: Network, other: Network): string | undefined {
+  const { name } = one.metadata;
+  if (other.metadata.name === name) return 'is this one';
+  if (other.spec.type !== one.spec.type) return `is of type ${other.spec.type}`;
+  // An answer from another member would go to that member's own bridge.
+  if (spansMembers(other) !== spansMembers(one))
+    return 'is not joined as this one is: both have to span the members, or neither';
+  return other.spec.peers?.includes(name) === true ? undefined : `does not name ${name} in its spec.peers`;
+}
+
+export function addressesOfPort({ status }: NetworkPort): readonly string[] {
+  return [status?.ipv4Address, status?.ipv6Address].filter((address) => address !== undefined);
+}

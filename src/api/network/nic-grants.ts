@@ -1,0 +1,39 @@
+import type { InstanceDeviceNic } from '../generated/instance.ts';
+import type { Network } from '../generated/network.ts';
+import { namesInstance } from '../instance/host-access.ts';
+import type { ObjectName } from '../resource.ts';
+import { canonicalSubnet, containsSubnet } from '../../base/net/subnets.ts';
+
+interface Verdict {
+  readonly granted: {
+    readonly isUnfiltered: boolean;
+    readonly priority?: number;
+    readonly routes?: readonly string[];
+  };
+  /** In words that say what would have to be allowed. */
+  readonly denied: readonly string[];
+}
+
+/** Only who may change the Network can allow these: a tenant may write its own instances, and not its lists. */
+export function judgeNicWishes(
+  instance: ObjectName,
+  { ipv4Routes = [], ipv6Routes = [], priority = 0 }: InstanceDeviceNic,
+  { spec: { grants = [], unfilteredInstances = [] } }: Network,
+): Verdict {
+  const own = grants.filter(({ instances }) => namesInstance(instances, instance));
+  const subnets = own.flatMap(({ routes = [] }) => routes);
+  const asked = [...ipv4Routes, ...ipv6Routes];
+  const allowed = asked.filter((route) => subnets.some((subnet) => containsSubnet(subnet, route)));
+  const isTooHigh = priority > Math.max(0, ...own.map(({ maxPriority = 0 }) => maxPriority));
+  return {
+    granted: {
+      isUnfiltered: namesInstance(unfilteredInstances, instance),
+      ...(allowed.length === 0 ? {} : { routes: allowed.map(canonicalSubnet) }),
+      ...(priority === 0 || isTooHigh ? {} : { priority }),
+    },
+    denied: [
+      ...asked.filter((route) => !allowed.includes(route)).map((route) => `the route ${route}`),
+      ...(isTooHigh ? [`the priority ${priority}`] : []),
+    ],
+  };
+}

@@ -1,0 +1,81 @@
+import { decodeSecretText } from '../formats/secret-text.ts';
+import type { Cluster } from '../generated/cluster.ts';
+import type { Network } from '../generated/network.ts';
+
+/** In the system namespace: the key that signs for the OVN that Muster runs. */
+export const ovnAuthoritySecret = 'ovn-authority';
+/** In the system namespace: what lets the members into an OVN that somebody else runs. */
+export const ovnClientSecret = 'ovn-client';
+
+export const genevePort = 6081;
+
+export const ovnDatabases = {
+  northbound: { schema: 'OVN_Northbound', port: 6641, raftPort: 6643 },
+  southbound: { schema: 'OVN_Southbound', port: 6642, raftPort: 6644 },
+} as const;
+
+export type OvnDatabase = keyof typeof ovnDatabases;
+
+export interface OvnCredentials {
+  readonly caPem: string;
+  readonly certPem: string;
+  readonly keyPem: string;
+}
+
+export function isOvn({ spec }: Network): boolean {
+  return spec.type === 'ovn';
+}
+
+export function formatRemote(address: string, port: number): string {
+  return `ssl:${address.includes(':') ? `[${address}]` : address}:${port}`;
+}
+
+/** The servers of a database, as OVN's programs name them. */
+export function listRemotes({ spec, status }: Cluster, database: OvnDatabase): readonly string[] {
+  if (spec?.ovn !== undefined) return database === 'northbound' ? spec.ovn.northbound : spec.ovn.southbound;
+  const { port } = ovnDatabases[database];
+  return (status?.ovn?.databases ?? []).map(({ address }) => formatRemote(address, port));
+}
+
+export function parseClientSecret(data: Readonly<Record<string, string>> = {}): OvnCredentials {
+  const read = (key: string): string => {
+    const value = data[key];
+    if (value !== undefined) return decodeSecretText(value);
+    throw new Error(
+      `spec.ovn of the Cluster names ssl addresses, so the Secret ${ovnClientSecret} in muster-system needs ${key}`,
+    );
+  };
+  return { caPem: read('ca.crt'), certPem: read('tls.crt'), keyPem: read('tls.key') };
+}
+
+/** Begins the names of a network's rows. With the uid, so that clusters can share an OVN. */
+export function logicalName({
+  name,
+  uid = '',
+}: {
+  readonly name: string;
+  readonly uid?: string | undefined;
+}): string {
+  return `muster-${name}-${uid.slice(0, 8)}`;
+}
+
+export function logicalPortName(network: Parameters<typeof logicalName>[0], portName: string): string {
+  return `${logicalName(network)}-${portName}`;
+}
+
+/** By which the chassis and the northbound database mean the same uplink. */
+export function physicalName(uplink: string): string {
+  return `muster-${uplink}`;
+}
+
+export interface SigningKey {
+  readonly certPem: string;
+  readonly keyPem: string;
+}
+
+/** Certificates of OVN's own authority, which open nothing of the cluster. */
+export interface OvnSigner {
+  createKey(): { readonly keyPem: string; readonly publicKeyPem: string };
+  createAuthority(nowMs: number): Promise<SigningKey>;
+  sign(authority: SigningKey, name: string, publicKeyPem: string, nowMs: number): Promise<string>;
+}

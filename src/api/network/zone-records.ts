@@ -1,0 +1,95 @@
+import { createHash } from 'node:crypto';
+import { reverseNameOf } from '../../base/net/reverse-name.ts';
+import type { NetworkPort } from '../generated/network-port.ts';
+import type { NetworkZone } from '../generated/network-zone.ts';
+import { defaultNamespace } from '../names.ts';
+import { addressesOfPort } from './network.ts';
+
+/** In the system namespace. Each of its keys is the name of a TSIG key, `ZONE_PEER`. */
+export const zoneKeysSecret = 'zone-keys';
+
+const longestName = 253;
+
+export interface ZoneContent {
+  /** As a zone file has them, without the SOA. */
+  readonly lines: readonly string[];
+  readonly digest: string;
+}
+
+/** The controller counts the versions by it, and each member works out the same for itself. */
+export function buildZoneContent(
+  zone: NetworkZone,
+  zones: readonly NetworkZone[],
+  ports: readonly NetworkPort[],
+): ZoneContent {
+  const { nameservers, records = [] } = zone.spec;
+  const own = ports.filter((port) => isIn(zone, port));
+  const found = isReverse(zone) ? listPointers(zone, zones, own) : listAddresses(zone, own);
+  const lines = [
+    ...nameservers.map((server) => `@ NS ${server}.`),
+    ...records.map(({ name, ttlSeconds, type, value }) => `${name} ${ttlSeconds ?? ''} ${type} ${value}`),
+    ...new Set(found.toSorted()),
+  ];
+  return { lines, digest: createHash('sha256').update(lines.join('\n')).digest('hex').slice(0, 16) };
+}
+
+function listAddresses(zone: NetworkZone, ports: readonly NetworkPort[]): readonly string[] {
+  const nameOf = createNamer(zone);
+  return ports.flatMap((port) => {
+    const name = nameOf(port);
+    if (name === undefined) return [];
+    return addressesOfPort(port).map(
+      (address) => `${name}. ${address.includes(':') ? 'AAAA' : 'A'} ${address}`,
+    );
+  });
+}
+
+/** To its name in each forward zone that has it. */
+function listPointers(
+  zone: NetworkZone,
+  zones: readonly NetworkZone[],
+  ports: readonly NetworkPort[],
+): readonly string[] {
+  const isFree = createGuard(zone);
+  return zones
+    .filter((one) => !isReverse(one))
+    .flatMap((forward) => {
+      const nameOf = createNamer(forward);
+      return ports.flatMap((port) => {
+        const name = isIn(forward, port) ? nameOf(port) : undefined;
+        const pointers = addressesOfPort(port)
+          .map(reverseNameOf)
+          .filter((one) => one.endsWith(`.${zone.metadata.name}`) && isFree(one));
+        return name === undefined ? [] : pointers.map((pointer) => `${pointer}. PTR ${name}.`);
+      });
+    });
+}
+
+function createNamer(zone: NetworkZone): (port: NetworkPort) => string | undefined {
+  const isFree = createGuard(zone);
+  return ({ metadata: { namespace = defaultNamespace }, spec: { instance } }) => {
+    const name = [
+      instance,
+      ...(zone.spec.namespace === undefined ? [namespace] : []),
+      zone.metadata.name,
+    ].join('.');
+    return name.length <= longestName && isFree(name) ? name : undefined;
+  };
+}
+
+/** Tenants name their instances: none may add to what the zone's owner has written, or spoil the zone beside a CNAME. */
+function createGuard({ metadata, spec }: NetworkZone): (name: string) => boolean {
+  const taken = new Set([
+    ...spec.nameservers,
+    ...(spec.records ?? []).map(({ name }) => `${name}.${metadata.name}`),
+  ]);
+  return (name) => !taken.has(name);
+}
+
+function isIn({ spec: { namespace, networks = [] } }: NetworkZone, { metadata, spec }: NetworkPort): boolean {
+  return networks.includes(spec.network) && (namespace ?? metadata.namespace) === metadata.namespace;
+}
+
+function isReverse({ metadata }: NetworkZone): boolean {
+  return /\.(in-addr|ip6)\.arpa$/.test(metadata.name);
+}

@@ -1,0 +1,33 @@
+import type { ClusterPlacement } from '../generated/cluster.ts';
+import type { Member } from '../generated/member.ts';
+
+const mebibyte = 1024 * 1024;
+// musterd, its database and an ordinary system need some 250 MB; page cache and helpers grow with the host.
+const leastKeptBytes = 256 * mebibyte;
+const mostKeptBytes = 8 * 1024 * mebibyte;
+
+/** What is left for instances of a host's memory: its agent holds them to it, and placement counts with it. */
+export function allocatableMemoryBytes(hostBytes: number): number {
+  const keptBytes = Math.min(leastKeptBytes + hostBytes / 10, mostKeptBytes, hostBytes / 2);
+  return Math.floor((hostBytes - keptBytes) / mebibyte) * mebibyte;
+}
+
+/** What a member has for instances; 0 until it has said so. */
+export function allocatableOf(member: Member | undefined): Readonly<Record<'cpus' | 'memoryBytes', number>> {
+  const { cpus = 0, memoryBytes = 0 } = member?.status?.capacity ?? {};
+  return { cpus, memoryBytes: allocatableMemoryBytes(memoryBytes) };
+}
+
+/** By how much reservations exceed what may be booked. They fit unless this is positive. */
+export function excessOf(reserved: number, allocatable: number, percent: number): number {
+  return reserved - (allocatable * percent) / 100;
+}
+
+/** How far members may be booked, in percent of what they have for instances. */
+export function bookingSettings({
+  cpuPercent = 1_000,
+  memoryPercent = 100,
+  diskPercent = 100,
+}: ClusterPlacement = {}): Readonly<Record<'cpuPercent' | 'diskPercent' | 'memoryPercent', number>> {
+  return { cpuPercent, memoryPercent, diskPercent };
+}

@@ -1,0 +1,38 @@
+import { parseBytes, QuantityError } from '../formats/quantity.ts';
+import type { ExpandedInstance } from '../instance/expand-instance.ts';
+
+/** What an instance reserves on its member, running or not: its limits. Without a limit it reserves nothing. */
+export interface Demand {
+  readonly cpus: number;
+  readonly memoryBytes: number;
+  readonly pool: string;
+  readonly diskBytes: number;
+}
+
+// Sums of these have to stay exact, whatever somebody writes into a spec.
+const mostBytes = 2 ** 48;
+
+export function demandOf({ resources, devices }: Pick<ExpandedInstance, 'devices' | 'resources'>): Demand {
+  const { pool = '', size } = [...devices.values()].find(({ disk }) => disk?.path === '/')?.disk ?? {};
+  return {
+    cpus: resources.cpus ?? 0,
+    memoryBytes: readBytes(resources.memory),
+    pool,
+    diskBytes: readBytes(size),
+  };
+}
+
+export function readBytes(size: string | undefined): number {
+  try {
+    return size === undefined ? 0 : Math.min(parseBytes(size), mostBytes);
+  } catch (error) {
+    // The schema has checked its form: it is too large to count.
+    if (error instanceof QuantityError) return mostBytes;
+    throw error;
+  }
+}
+
+/** Rounded up, and an integer that V8 keeps without a box. */
+export function toMebibytes(bytes: number): number {
+  return Math.min(Math.ceil(bytes / 2 ** 20), 2 ** 30) | 0;
+}

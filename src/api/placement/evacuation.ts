@@ -1,0 +1,80 @@
+import { isTrue } from '../conditions.ts';
+import { instanceProfiles, memberSettings } from '../defaults.ts';
+import type { Instance, InstanceSpec, InstanceStatusEvacuation } from '../generated/instance.ts';
+import type { Member } from '../generated/member.ts';
+import type { Profile } from '../generated/profile.ts';
+
+export type EvacuationMode = NonNullable<InstanceSpec['evacuation']>;
+
+/** In the conditions of an instance that its member keeps stopped. */
+export const evacuatedReason = 'Evacuated';
+
+export function evacuationMode(
+  { spec }: Instance,
+  getProfile: (name: string) => Profile | undefined,
+): EvacuationMode {
+  const inherited = instanceProfiles(spec).map((name) => getProfile(name)?.spec.evacuation);
+  return spec.evacuation ?? inherited.findLast((mode) => mode !== undefined) ?? 'auto';
+}
+
+/** What an evacuation has noted about the instance's stay on its present member. */
+export function readStay({
+  status,
+}: Pick<Instance, 'status'>): Pick<InstanceStatusEvacuation, 'attempts' | 'hold' | 'message'> {
+  const { evacuation, epoch } = status ?? {};
+  return evacuation !== undefined && evacuation.epoch === epoch ? evacuation : {};
+}
+
+/** Whether its member has to keep it stopped. */
+export function isHeld(instance: Pick<Instance, 'status'>): boolean {
+  return readStay(instance).hold !== undefined;
+}
+
+/** Whether it keeps its memory when it is stopped. */
+export function isStopStateful(instance: Instance): boolean {
+  return instance.spec.statefulStop === true || readStay(instance).hold === 'Save';
+}
+
+/** Held, and no longer running. This stays true when its member is switched off. */
+export function isParked(instance: Instance): boolean {
+  const { pid, state } = instance.status ?? {};
+  return isHeld(instance) && pid === undefined && state !== 'Starting' && state !== 'Stopping';
+}
+
+/** No instance comes there by itself. */
+export function isCordoned({ spec }: Member): boolean {
+  const { scheduling, evacuated } = memberSettings(spec);
+  return scheduling === 'manual' || evacuated;
+}
+
+export interface QuorumVerdict {
+  readonly problem?: string;
+  /** The members whose votes a verdict without a problem counts on. */
+  readonly reliesOn: readonly string[];
+}
+
+/** From so many members with the role `control-plane` on, only they get database roles. */
+export const controlPlaneMin = 3;
+
+/**
+ * Whether the database keeps a majority when the member is switched off. Evacuated members hand their votes on, but
+ * offline voters keep theirs: so those that stay and can vote have to outnumber them.
+ */
+export function judgeQuorum(name: string, members: readonly Member[]): QuorumVerdict {
+  const isOnline = ({ status }: Member): boolean => isTrue(status, 'Online');
+  const isVoter = ({ status }: Member): boolean => status?.databaseRole === 'voter';
+  const isControlPlane = ({ spec }: Member): boolean => memberSettings(spec).roles.includes('control-plane');
+  const mayAllVote = members.filter(isControlPlane).length < controlPlaneMin;
+  const able = members
+    .filter(
+      (one) => isOnline(one) && one.spec.evacuated !== true && one.metadata.deletionTimestamp === undefined,
+    )
+    .filter((one) => mayAllVote || isVoter(one) || isControlPlane(one))
+    .map(({ metadata }) => metadata.name);
+  if (!able.includes(name)) return { reliesOn: [] };
+  const staying = able.filter((other) => other !== name);
+  const lost = members.filter((one) => isVoter(one) && !isOnline(one)).map(({ metadata }) => metadata.name);
+  if (staying.length > lost.length) return { reliesOn: staying.slice(0, lost.length + 1) };
+  const why = lost.length === 0 ? 'no other member can vote' : `voters are offline (${lost.join(', ')})`;
+  return { problem: `the database has no majority without ${name}: ${why}`, reliesOn: [] };
+}

@@ -1,0 +1,33 @@
+import { memberSettings } from '../defaults.ts';
+import { parseRate } from '../formats/quantity.ts';
+import type { Cluster } from '../generated/cluster.ts';
+import type { InstanceMigration } from '../generated/instance.ts';
+import type { Member } from '../generated/member.ts';
+
+/** What a live move has to keep to. */
+export interface LiveLimits {
+  /** Infinity for no limit. */
+  readonly bytesPerSecond: number;
+  readonly pauseMs: number;
+}
+
+export function readLiveLimits({
+  bandwidth,
+  maxPauseMilliseconds = 10_000,
+}: InstanceMigration = {}): LiveLimits {
+  return {
+    bytesPerSecond: bandwidth === undefined ? Infinity : parseRate(bandwidth),
+    pauseMs: maxPauseMilliseconds,
+  };
+}
+
+/** The processor of machines that boot on this member; undefined for its own. */
+export function findCpuBaseline(
+  cluster: Pick<Cluster, 'spec'> | undefined,
+  member: Pick<Member, 'spec'> | undefined,
+): string | undefined {
+  const groups = member === undefined ? [] : memberSettings(member.spec).groups;
+  return cluster?.spec?.cpuBaselines?.find(
+    ({ clusterGroup }) => clusterGroup === undefined || groups.includes(clusterGroup),
+  )?.model;
+}

@@ -1,0 +1,66 @@
+import type { Instance, InstanceStatusMove } from '../generated/instance.ts';
+import type { StorageVolume } from '../generated/storage-volume.ts';
+
+export type Move = InstanceStatusMove;
+export type CarriedVolume = NonNullable<Move['volumes']>[number];
+type MovePhase = NonNullable<Move['phase']>;
+
+/** Of the condition `Placed`: the spec names a member that the instance cannot go to. */
+export const cannotMoveReason = 'CannotMove';
+
+/** From here on the instance belongs to the target, and the move cannot be cancelled. */
+export function isHandedOver(move: Move | undefined): boolean {
+  return move?.phase === 'Starting';
+}
+
+/** Whether its member must neither run the instance nor change its disk, which another member or instance is taking over. */
+export function isHeldStill({ status }: Pick<Instance, 'status'>): boolean {
+  const phase = status?.move?.phase;
+  return (
+    phase === 'Stopping' || phase === 'Finishing' || phase === 'Copied' || status?.renamedTo !== undefined
+  );
+}
+
+/** The shared pool in which its move leaves the root disk, uncopied. */
+export function findKeptPool({ status }: Pick<Instance, 'status'>): string | undefined {
+  return status?.move?.pool === undefined ? status?.sharedPool : undefined;
+}
+
+export function toCarried({ metadata: { name, uid = '' }, status }: StorageVolume): CarriedVolume {
+  return { name, uid, epoch: status?.epoch ?? 0 };
+}
+
+/** Whether the move takes this very volume along, and the volume has not been handed over yet. */
+export function carries(move: Move | undefined, volume: StorageVolume | undefined): boolean {
+  const own = volume && toCarried(volume);
+  return move?.volumes?.some(({ uid, epoch }) => uid === own?.uid && epoch === own.epoch) ?? false;
+}
+
+/** The names of all volumes that the target gets after the instance, copied or not. */
+export function listComingVolumes(move: Move | undefined): readonly string[] {
+  return [...(move?.volumes ?? []).map(({ name }) => name), ...(move?.sharedVolumes ?? [])];
+}
+
+/** A volume that moves takes up its name and its room on both members. */
+export function isOnOrBoundFor({ status }: StorageVolume, member: string): boolean {
+  return status?.member === member || status?.move?.to === member;
+}
+
+const doings: Readonly<Record<MovePhase, string>> = {
+  Pending: 'waiting',
+  Copying: 'copying its disk',
+  Stopping: 'stopping it',
+  Finishing: 'copying the rest of its disk',
+  Copied: 'handing it over',
+  Starting: 'starting it there',
+  Failed: 'giving up',
+};
+
+/** For people: "moving to n2: copying its disk: 1.2 GiB received". */
+export function describeMove({ to, phase = 'Pending', message, live }: Move): string {
+  const doing =
+    live === true && (phase === 'Stopping' || phase === 'Finishing')
+      ? 'copying it while it runs'
+      : doings[phase];
+  return [`moving to ${to}`, doing, ...(message === undefined ? [] : [message])].join(': ');
+}

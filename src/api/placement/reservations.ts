@@ -1,0 +1,77 @@
+import type { Instance } from '../generated/instance.ts';
+import type { StorageVolume } from '../generated/storage-volume.ts';
+import type { ExpandedInstance } from '../instance/expand-instance.ts';
+import { demandOf, readBytes, type Demand } from './demand.ts';
+
+/** What an instance or a volume reserves, and where. */
+export interface Claim {
+  readonly demand: Demand;
+  /** What its status says. */
+  readonly member: string | undefined;
+  /** Where it is about to be. */
+  readonly target: string | undefined;
+}
+
+export interface Reserved {
+  cpus: number;
+  memoryBytes: number;
+  /** By pool. */
+  readonly diskBytes: Map<string, number>;
+}
+
+/** A limit that was lowered frees nothing while the instance runs with the former one. */
+export function claimOfInstance(
+  { status }: Instance,
+  expanded: Pick<ExpandedInstance, 'devices' | 'resources'>,
+): Claim {
+  const asked = demandOf(expanded);
+  const { cpus = 0, memoryBytes = 0 } = status?.runsWith ?? {};
+  const demand = {
+    ...asked,
+    cpus: Math.max(asked.cpus, cpus),
+    memoryBytes: Math.max(asked.memoryBytes, memoryBytes),
+  };
+  return { demand, member: status?.member, target: status?.move?.to };
+}
+
+export function claimOfVolume({ spec: { pool, size }, status }: StorageVolume): Claim {
+  const demand = { cpus: 0, memoryBytes: 0, pool, diskBytes: readBytes(size) };
+  return { demand, member: status?.member, target: status?.move?.to };
+}
+
+/** What moves takes room on both members. */
+export function listClaimed({ member, target }: Claim): readonly string[] {
+  return (target === member ? [member] : [member, target]).filter((name) => name !== undefined);
+}
+
+/** The sums of claims. Placement keeps them up to date; admission adds them up when a limit is raised. */
+export class Reservations {
+  readonly #byMember = new Map<string, Reserved>();
+  readonly #bytesByPool = new Map<string, number>();
+
+  /** Always the same object, which follows what is counted later. */
+  on(member: string): Readonly<Reserved> {
+    const known = this.#byMember.get(member);
+    if (known !== undefined) return known;
+    const reserved: Reserved = { cpus: 0, memoryBytes: 0, diskBytes: new Map() };
+    this.#byMember.set(member, reserved);
+    return reserved;
+  }
+
+  /** Each disk counts once: no move copies it. */
+  inSharedPool(pool: string): number {
+    return this.#bytesByPool.get(pool) ?? 0;
+  }
+
+  count(claim: Claim, change: -1 | 1): void {
+    const { cpus, memoryBytes, pool, diskBytes } = claim.demand;
+    const members = listClaimed(claim);
+    if (members.length > 0) this.#bytesByPool.set(pool, this.inSharedPool(pool) + change * diskBytes);
+    for (const member of members) {
+      const reserved: Reserved = this.on(member);
+      reserved.cpus += change * cpus;
+      reserved.memoryBytes += change * memoryBytes;
+      reserved.diskBytes.set(pool, (reserved.diskBytes.get(pool) ?? 0) + change * diskBytes);
+    }
+  }
+}

@@ -1,0 +1,63 @@
+import { isTrue } from '../conditions.ts';
+import type { CephCluster } from '../generated/ceph-cluster.ts';
+import type { CephDisk } from '../generated/ceph-disk.ts';
+import type { StoragePool } from '../generated/storage-pool.ts';
+
+/** Of the one CephCluster. */
+export const cephName = 'ceph';
+/** In `muster-system`, with the keys `mon` and `admin`. */
+export const cephKeysSecret = 'ceph-keys';
+export const defaultCopies = 3;
+
+/** A secret of cephx around 16 random bytes: its type (AES), a time that nobody reads, and its length. */
+export function encodeCephKey(random: Uint8Array): string {
+  return Buffer.from([1, 0, ...Array<number>(8).fill(0), random.length, 0, ...random]).toString('base64');
+}
+
+export function usesManagedCeph({ spec }: StoragePool): boolean {
+  return (spec.ceph ?? spec.cephfs)?.managed === true;
+}
+
+export function isCephReady(cluster: CephCluster | undefined): boolean {
+  return isTrue(cluster?.status, 'Ready');
+}
+
+/** What keeps a member from leaving. */
+export function listCephPartsOn(
+  member: string,
+  cluster: CephCluster | undefined,
+  disks: readonly CephDisk[],
+): readonly string[] {
+  const monitors = cluster?.status?.monitors ?? [];
+  const { monitors: counted = [] } = cluster?.status?.report ?? {};
+  // Until the keeper has told Ceph, it counts on a monitor that has lost its seat. Whose that was, nobody knows any more.
+  const unseated = counted.filter((name) => monitors.every((seat) => seat.name !== name));
+  return [
+    ...disks.filter(({ spec }) => spec.member === member).map(({ metadata }) => `disk ${metadata.name}`),
+    ...monitors.filter((seat) => seat.member === member).map(({ name }) => `monitor ${name}`),
+    ...unseated.map((name) => `monitor ${name}`),
+  ];
+}
+
+/** Why the data could not go to these disks alone; undefined when it could, as far as their number tells. */
+export function findLackOfPlaces(
+  cluster: CephCluster | undefined,
+  disks: readonly CephDisk[],
+): string | undefined {
+  const { copies = 0, failureDomain, osds = [] } = cluster?.status?.report ?? {};
+  const up = new Set(osds.filter(({ state }) => state === 'Up').map(({ uid }) => uid));
+  const staying = disks.filter(
+    ({ metadata }) => metadata.deletionTimestamp === undefined && up.has(metadata.uid ?? ''),
+  );
+  const isByMember = failureDomain === 'Member';
+  const places = new Set(staying.map(({ metadata, spec }) => (isByMember ? spec.member : metadata.name)))
+    .size;
+  if (places >= copies) return undefined;
+  const what = isByMember ? 'members with a disk' : 'disks';
+  return `Ceph keeps ${copies} copies on as many ${what}, and ${places} would be left; add one first, or lower spec.copies of the CephCluster`;
+}
+
+/** Of some voters, or monitors. */
+export function isMajority(some: number, all: number): boolean {
+  return some > all / 2;
+}

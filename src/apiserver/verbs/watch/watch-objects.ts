@@ -1,0 +1,138 @@
+import { randomInt } from 'node:crypto';
+import type { Writable } from 'node:stream';
+import { apiError } from '../../../api/api-error.ts';
+import { isConsensusError } from '../../../consensus/consensus-error.ts';
+import { openMessages } from '../../channels/open-messages.ts';
+import { commonHeaders } from '../../http/answer.ts';
+import { type Exchange, flushHead, sendHead } from '../../http/exchange.ts';
+import type { StoredEntry } from '../../../consensus/store/store.ts';
+import { asUpgrade } from '../../http/upgrade.ts';
+import type { KindRegistry } from '../../registry/kind-registry.ts';
+import { endWhenForbidden } from './end-when-forbidden.ts';
+import { collectionPrefix } from '../read/list-objects.ts';
+import { type WatchOptions, parseWatchOptions } from '../read/list-options.ts';
+import { type ReadDeps, reachRevision } from '../read/read-revision.ts';
+import type { ResourceContext, WrittenAnswer } from '../resource-context.ts';
+import { type Selection, parseSelection } from '../read/selection.ts';
+import { createWatchEncoder } from './watch-encoder.ts';
+import { WatchStream } from './watch-stream.ts';
+
+export interface WatchDeps extends ReadDeps {
+  readonly registry: KindRegistry;
+  /** Aborts at shut-down: watches end, so that clients go on elsewhere. */
+  readonly stopping: AbortSignal;
+}
+
+// Clients that set no limit are spread, so that they do not all come back in the same second.
+const defaultTimeoutSeconds = { from: 1800, to: 3600 };
+
+export async function watchObjects(deps: WatchDeps, context: ResourceContext): Promise<WrittenAnswer> {
+  const { exchange, kind, representation } = context;
+  const query = exchange.url.searchParams;
+  const options = parseWatchOptions(query);
+  const selection = parseSelection(query, kind);
+  const encoder = createWatchEncoder(kind, representation, { query, clock: deps.clock });
+  if (options.sendsInitialEvents) await reachRevision(deps, options.revision, exchange.signal);
+
+  const upgrade = asUpgrade(exchange.response);
+  const stream = new WatchStream({
+    response:
+      upgrade === undefined
+        ? beginAnswer(exchange)
+        : await openMessages({ request: upgrade.req, response: upgrade }, 'lines'),
+    encoder,
+    clock: deps.clock,
+    allowsBookmarks: options.allowsBookmarks,
+  });
+  // Whatever ends the watch, a fault on the way into it included, leaves no timer and no listener behind.
+  using undo = new DisposableStack();
+  undo.defer(endWith(exchange.signal, stream));
+  undo.defer(endWith(deps.stopping, stream));
+  undo.defer(deps.clock.after(timeoutMs(options), () => stream.finish()));
+  undo.defer(endWhenForbidden(deps.clock, context, () => stream.finish()));
+  undo.defer(
+    deps.registry.subscribe(() => {
+      const { group, version, plural } = kind.served;
+      if (deps.registry.find(group, version, plural) !== kind) stream.finish();
+    }),
+  );
+  undo.defer(feed(deps, { stream, options, selection, prefix: collectionPrefix(context), context }));
+  stream.startLive();
+  await stream.ended;
+  return { kind: 'written' };
+}
+
+function beginAnswer(exchange: Exchange): Writable {
+  sendHead(exchange.response, 200, { 'content-type': 'application/json', ...commonHeaders(exchange) });
+  // The client waits for the answer's head before it looks at its own time limit.
+  flushHead(exchange.response);
+  return exchange.response;
+}
+
+function timeoutMs({ timeoutSeconds }: WatchOptions): number {
+  return (timeoutSeconds ?? randomInt(defaultTimeoutSeconds.from, defaultTimeoutSeconds.to)) * 1000;
+}
+
+function endWith(signal: AbortSignal, stream: WatchStream): () => void {
+  const end = (): void => {
+    stream.finish();
+  };
+  signal.addEventListener('abort', end, { once: true });
+  if (signal.aborted) end();
+  return () => {
+    signal.removeEventListener('abort', end);
+  };
+}
+
+interface Feed {
+  readonly stream: WatchStream;
+  readonly options: WatchOptions;
+  readonly selection: Selection;
+  readonly prefix: string;
+  readonly context: ResourceContext;
+}
+
+/** Connects the store's changes with the stream; nothing happens between the snapshot and the first change. */
+function feed({ store }: ReadDeps, { stream, options, selection, prefix, context }: Feed): () => void {
+  const { codec } = context.kind;
+  const isWanted = (entry: StoredEntry | undefined): boolean =>
+    entry !== undefined && (selection.isEverything || selection.matches(codec.decode(entry)));
+  let from = options.revision ?? 0;
+  if (options.sendsInitialEvents) {
+    const { entries, revision } = store.range(prefix);
+    stream.pushInitial(entries.filter(isWanted));
+    if (options.allowsBookmarks) stream.pushBookmark(revision, true);
+    from = revision;
+  }
+  // Where nothing is ever written, as without a quorum, bookmarks still have to show that the watch is alive.
+  stream.reached(from);
+  try {
+    const handle = store.watch(
+      prefix,
+      from,
+      (revision, changes) => {
+        for (const change of changes) {
+          const isBefore = isWanted(change.previous);
+          const isAfter = isWanted(change.entry);
+          if (isBefore || isAfter) stream.pushChange(change, { isBefore, isAfter });
+        }
+        stream.reached(revision);
+      },
+      (error) => {
+        if (error.code === 'Compacted') stream.fail(expired(from, store.compactedRevision));
+        else stream.finish();
+      },
+    );
+    return () => {
+      handle.close();
+    };
+  } catch (error) {
+    if (!isConsensusError(error, 'Compacted')) throw error;
+    stream.fail(expired(from, store.compactedRevision));
+    return () => undefined;
+  }
+}
+
+function expired(from: number, oldest: number): ReturnType<typeof apiError>['status'] {
+  return apiError('Expired', `too old resource version: ${from} (${oldest})`).status;
+}

@@ -1,0 +1,119 @@
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import type { WriteDeps } from '../../admission/admission-rule.ts';
+import { decodeApplyBody } from '../../decode/decode-body.ts';
+import { parseMediaType } from '../../http/accept.ts';
+import { readBody } from '../../http/request-body.ts';
+import { applyToObject } from '../../managed-fields/apply-to-object.ts';
+import { typesOfKind } from '../../managed-fields/field-types.ts';
+import type { Tracking } from '../../managed-fields/track-write.ts';
+import { withFreshState } from '../../registry/fresh-state.ts';
+import { metadataOf } from '../../registry/metadata-of.ts';
+import type { ResourceKind } from '../../registry/resource-kind.ts';
+import { type ObjectPlace, storageKey } from '../../registry/storage-key.ts';
+import { fieldCause, invalidObject } from '../../schema/field-cause.ts';
+import { findForbiddenNulls } from '../../schema/forbidden-nulls.ts';
+import type { JsonObject } from '../../../base/json-object.ts';
+import { checkApplied } from './applied-configuration.ts';
+import { checkMayCreate, insert } from './create-object.ts';
+import { checkUidIsKept, findStored, placeOf } from '../object-place.ts';
+import { replaceObject } from './replace-object.ts';
+import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import { managerIdentity } from './track-update.ts';
+import { type WriteOptions, invalidOptions, parseWriteOptions } from './write-options.ts';
+
+export const applyPatchType = 'application/apply-patch+yaml';
+
+export function isApply(contentType: string | undefined): boolean {
+  return parseMediaType(contentType ?? '').type === applyPatchType;
+}
+
+interface Application {
+  readonly place: ObjectPlace;
+  readonly configuration: JsonObject;
+  readonly duplicateFields: readonly string[];
+  readonly options: ApplyOptions;
+}
+
+/**
+ * Server-side apply: PATCH with everything that one manager wants of the object, and nothing else. `readConfiguration`
+ * makes that of the body, or refuses it.
+ */
+export async function applyObject(
+  deps: WriteDeps,
+  context: ResourceContext,
+  readConfiguration = checkApplied,
+): Promise<ObjectAnswer> {
+  const { exchange, kind, info } = context;
+  const options = parseApplyOptions(exchange.url.searchParams);
+  const place = placeOf(context);
+  const { value, duplicateFields } = decodeApplyBody(await readBody(exchange));
+  const configuration = readConfiguration(context, place, value);
+  const application = { place, configuration, duplicateFields, options };
+  return withFreshState(deps.store, exchange.signal, () => {
+    const isNew = deps.store.get(storageKey(kind.prefix, place)) === undefined;
+    // A status cannot be made by itself.
+    return isNew && info.subresource === undefined
+      ? createApplied(deps, context, application)
+      : updateApplied(deps, context, application);
+  });
+}
+
+async function createApplied(
+  deps: WriteDeps,
+  context: ResourceContext,
+  application: Application,
+): Promise<ObjectAnswer> {
+  checkUidIsKept(context.kind, application.configuration, undefined);
+  checkMayCreate(deps, context);
+  return insert(deps, context, { ...application, ...mergeApplied(deps, context, application, {}) });
+}
+
+async function updateApplied(
+  deps: WriteDeps,
+  context: ResourceContext,
+  application: Application,
+): Promise<ObjectAnswer> {
+  const { entry, stored } = findStored(deps, context.kind, application.place);
+  checkUidIsKept(context.kind, application.configuration, metadataOf(stored).uid);
+  const merged = mergeApplied(deps, context, application, stored);
+  return replaceObject(deps, context, { ...application, ...merged, entry });
+}
+
+/** What is to be stored, and how it is to be remembered; throws the 409 with all conflicts. */
+function mergeApplied(
+  { clock, registry }: WriteDeps,
+  context: ResourceContext,
+  { configuration, options }: Application,
+  live: JsonObject,
+): { readonly input: JsonObject; readonly tracking: Tracking } {
+  const { kind } = context;
+  const self = managerIdentity(context, options.fieldManager, 'Apply');
+  const { object, managers } = applyToObject({
+    ...{ live, configuration, self, isForced: options.isForced },
+    ...{ time: formatTimestamp(clock.now()), findType: typesOfKind(registry, kind) },
+    applyDefaults: (merged) => completeMerged(kind, merged),
+  });
+  return { input: object, tracking: { kind: 'apply', self, managers } };
+}
+
+/** Defaulting would silently drop a null that the applier is about to own. */
+function completeMerged({ schema, served }: ResourceKind, merged: JsonObject): JsonObject {
+  const { metadata: _metadata, ...content } = merged;
+  const nulls = findForbiddenNulls(content, served.schema);
+  if (nulls.length > 0) throw invalidObject(served, metadataOf(merged).name, nulls);
+  return schema.applyDefaults(merged);
+}
+
+interface ApplyOptions extends WriteOptions {
+  readonly isForced: boolean;
+}
+
+function parseApplyOptions(query: URLSearchParams): ApplyOptions {
+  const options = parseWriteOptions(query, 'PatchOptions');
+  if (options.fieldManager === '') {
+    const cause = fieldCause.required('fieldManager', 'is required for apply patch');
+    throw invalidOptions('PatchOptions', cause);
+  }
+  const force = (query.get('force') ?? '').toLowerCase();
+  return { ...options, isForced: ['1', 't', 'true'].includes(force) };
+}

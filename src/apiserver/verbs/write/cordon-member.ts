@@ -1,0 +1,70 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isCordoned } from '../../../api/placement/evacuation.ts';
+import type { Member } from '../../../api/generated/member.ts';
+import { memberSettings } from '../../../api/defaults.ts';
+import { cordonAnnotation } from '../../../api/names.ts';
+import type { WriteDeps } from '../../admission/admission-rule.ts';
+import { decodePatchBody } from '../../decode/decode-body.ts';
+import { headerOf } from '../../http/exchange.ts';
+import { readBody } from '../../http/request-body.ts';
+import { withFreshState } from '../../registry/fresh-state.ts';
+import { forbiddenWrite } from '../../registry/refusals.ts';
+import { type JsonObject, valueAt } from '../../../base/json-object.ts';
+import { choosePatcher } from './choose-patcher.ts';
+import { findStored, placeOf } from '../object-place.ts';
+import { replaceObject } from './replace-object.ts';
+import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import { trackUpdate } from './track-update.ts';
+import { parseWriteOptions } from './write-options.ts';
+
+/** `kubectl cordon` and `uncordon` patch a Node; what they wish is written into the Member that it shows. */
+export async function cordonMember(
+  deps: WriteDeps,
+  context: ResourceContext,
+  members: ResourceContext,
+): Promise<ObjectAnswer> {
+  const { exchange, kind: nodes } = context;
+  const patcher = choosePatcher(headerOf(exchange.request, 'content-type') ?? '', { isStrategic: true });
+  const options = parseWriteOptions(exchange.url.searchParams, 'PatchOptions');
+  const place = placeOf(context);
+  const { value: patch, duplicateFields } = decodePatchBody(await readBody(exchange));
+  return withFreshState(deps.store, exchange.signal, async () => {
+    const { entry, stored: node } = findStored(deps, nodes, place);
+    const patched = patcher(node, patch);
+    const isWished = valueAt(patched, ['spec', 'unschedulable']) === true;
+    if (!isDeepStrictEqual(withCordon(node, isWished), withCordon(patched, isWished))) {
+      const problem = `a Node only shows the Member ${place.name}, which can be edited; here it can be cordoned and uncordoned`;
+      throw forbiddenWrite(nodes, place.name, problem);
+    }
+    const member = members.kind.codec.decode(entry) as unknown as Member; // as it was validated when it was stored
+    const input = (isCordoned(member) === isWished
+      ? member
+      : setCordon(member, isWished)) as unknown as JsonObject;
+    const tracking = trackUpdate(members, { input, options, isPatch: true });
+    const written = await replaceObject(deps, members, {
+      ...{ place, entry, input, duplicateFields, options, tracking },
+    });
+    return { ...written, object: nodes.served.view?.show(written.object) ?? written.object };
+  });
+}
+
+function withCordon(node: JsonObject, unschedulable: boolean): JsonObject {
+  return { ...node, spec: { ...(node['spec'] as JsonObject | undefined), unschedulable } };
+}
+
+/** A member that was for some instances only is so again afterwards, and not for all. */
+export function setCordon({ spec, metadata, ...rest }: Member, isWished: boolean): Member {
+  const { [cordonAnnotation]: before, ...annotations } = metadata.annotations ?? {};
+  const { scheduling } = memberSettings(spec);
+  if (isWished) {
+    const noted = scheduling === 'group' ? { ...annotations, [cordonAnnotation]: scheduling } : annotations;
+    return {
+      ...rest,
+      metadata: { ...metadata, annotations: noted },
+      spec: { ...spec, scheduling: 'manual' },
+    };
+  }
+  const { scheduling: _manual, evacuated: _evacuated, evacuation: _how, ...free } = spec;
+  const restored = before === 'group' ? { ...free, scheduling: before } : free;
+  return { ...rest, metadata: { ...metadata, annotations }, spec: restored } as Member;
+}

@@ -1,0 +1,120 @@
+import { apiError, isApiError } from '../../../api/api-error.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import type { WriteDeps } from '../../admission/admission-rule.ts';
+import { admitWrite } from '../../admission/admit.ts';
+import { checkRight } from '../../authz/authorizer.ts';
+import { attributesOf } from '../../authz/request-attributes.ts';
+import { readObject } from '../../decode/decode-body.ts';
+import { typesOfKind } from '../../managed-fields/field-types.ts';
+import { type Tracking, trackWrite } from '../../managed-fields/track-write.ts';
+import { commitWithinQuotas } from '../../quota/commit-within-quotas.ts';
+import { LostRace, withFreshState } from '../../registry/fresh-state.ts';
+import { metadataOf } from '../../registry/metadata-of.ts';
+import { withRevision } from '../../registry/object-codec.ts';
+import { checkEnvelope, prepareCreate, validateObject } from '../../registry/prepare-object.ts';
+import { alreadyExists, resourceDetails } from '../../registry/refusals.ts';
+import { storageKey } from '../../registry/storage-key.ts';
+import type { JsonObject } from '../../../base/json-object.ts';
+import { buildFirstProfile } from './first-profile.ts';
+import { checkNamespaceMatches, placeOfNew } from '../object-place.ts';
+import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import { restoreObject } from './restore-object.ts';
+import { trackUpdate } from './track-update.ts';
+import { type WriteOptions, parseWriteOptions, reportFindings } from './write-options.ts';
+
+const maxGenerateAttempts = 8;
+const longestName = 253; // it is logged before it is validated
+
+export async function createObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
+  const { exchange, kind, info } = context;
+  const options = parseWriteOptions(exchange.url.searchParams, 'CreateOptions');
+  const { value, duplicateFields } = await readObject(exchange, kind.served.kind);
+  const input = checkEnvelope(kind, value);
+  if (kind.served.namespaced && info.namespace === undefined) {
+    const message = `create needs a namespace in the path of ${kind.served.plural}`;
+    throw apiError('MethodNotAllowed', message, resourceDetails(kind.served));
+  }
+  checkNamespaceMatches(context, input);
+  if ((metadataOf(input).resourceVersion ?? '') !== '') {
+    throw apiError('BadRequest', 'resourceVersion should not be set on objects to be created');
+  }
+  return insert(deps, context, { input, duplicateFields, options });
+}
+
+/** A PUT or an apply that finds nothing creates: the right to update must not be a way around that. */
+export function checkMayCreate({ authorizer }: WriteDeps, { exchange, info, user }: ResourceContext): void {
+  checkRight(authorizer, user, attributesOf({ ...info, verb: 'create' }, exchange.url.searchParams));
+}
+
+interface NewObject {
+  readonly input: JsonObject;
+  readonly duplicateFields: readonly string[];
+  readonly options: WriteOptions;
+  /** How the write is remembered in managedFields; as an ordinary one unless something else is said. */
+  readonly tracking?: Tracking;
+}
+
+/** Stores the object; a generated name that is taken is replaced by another one. */
+export async function insert(
+  deps: WriteDeps,
+  context: ResourceContext,
+  draft: NewObject,
+): Promise<ObjectAnswer> {
+  const isNameGenerated = ((metadataOf(draft.input) as { name?: string }).name ?? '') === '';
+  const { signal } = context.exchange;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const object = await withFreshState(deps.store, signal, () => insertOnce(deps, context, draft));
+      return { kind: 'object', code: 201, object };
+    } catch (error) {
+      const isTaken = isNameGenerated && isApiError(error, 'AlreadyExists');
+      if (!isTaken || attempt >= maxGenerateAttempts) throw error;
+    }
+  }
+}
+
+async function insertOnce(
+  deps: WriteDeps,
+  context: ResourceContext,
+  { input, duplicateFields, options, tracking }: NewObject,
+): Promise<JsonObject> {
+  const { kind, exchange, user, term } = context;
+  const place = placeOfNew(context, input);
+  exchange.log.createdName = place.name.slice(0, longestName);
+  exchange.log.isDryRun = options.isDryRun;
+  const { object: created, unknownFields } = prepareCreate(kind, input, place, deps.clock.now());
+  const prepared = restoreObject(deps, context, place, { input, created });
+  reportFindings({ unknownFields, duplicateFields }, options.fieldValidation, {
+    ...kind.served,
+    warnings: exchange.warnings,
+  });
+  validateObject(kind, prepared, undefined, exchange.warnings);
+  const admission = { operation: 'create', kind, place, user, object: prepared } as const;
+  const { object: admitted, conditions } = admitWrite(admission, deps);
+  const object = trackWrite(tracking ?? trackUpdate(context, { input, options }), {
+    ...{ stored: undefined, object: admitted, isChanged: true },
+    ...{ time: formatTimestamp(deps.clock.now()), findType: typesOfKind(deps.registry, kind) },
+  });
+  const key = storageKey(kind.prefix, place);
+  const write = {
+    operation: { kind: 'put', key, value: kind.codec.encode(object) },
+    companions: buildFirstProfile(deps, kind, place),
+    conditions: [{ key, revision: 0 }, ...conditions],
+    ...{ isDryRun: options.isDryRun, term },
+  } as const;
+  deps.ownerLimits.check(context, { write, object });
+  const result = await commitWithinQuotas(deps, { write, kind, place, user, object }, exchange.signal);
+  switch (result.kind) {
+    // As it will be read: without the default of its status, kstatus would call a new object current.
+    case 'written':
+      return withRevision(kind.schema.applyDefaults(object), result.revision);
+    case 'dry-run':
+      return kind.schema.applyDefaults(object);
+    case 'conflict': {
+      const entry = deps.store.get(key);
+      const there = entry === undefined ? undefined : metadataOf(kind.codec.decode(entry));
+      const refusal = alreadyExists(kind, place.name, there?.deletionTimestamp !== undefined);
+      throw result.key === key ? refusal : new LostRace(refusal);
+    }
+  }
+}

@@ -1,0 +1,48 @@
+import { isApiError } from '../../../api/api-error.ts';
+import type { WriteDeps } from '../../admission/admission-rule.ts';
+import { metadataOf } from '../../registry/metadata-of.ts';
+import { resourceDetails } from '../../registry/refusals.ts';
+import type { ResourceKind } from '../../registry/resource-kind.ts';
+import type { JsonObject } from '../../../base/json-object.ts';
+import { readDeleteOptions } from './delete-options.ts';
+import { listObjects } from '../read/list-objects.ts';
+import { placeOf } from '../object-place.ts';
+import { removeObject } from './remove-object.ts';
+import type { ListAnswer, ObjectAnswer, PlainAnswer, ResourceContext } from '../resource-context.ts';
+
+export async function deleteObject(
+  deps: WriteDeps,
+  context: ResourceContext,
+): Promise<ObjectAnswer | PlainAnswer> {
+  const { exchange } = context;
+  const options = await readDeleteOptions(exchange);
+  exchange.log.isDryRun = options.isDryRun;
+  const removal = { ...context, place: placeOf(context), options };
+  const { object, isGone } = await removeObject(deps, removal, exchange.signal);
+  if (!isGone) return { kind: 'object', code: 200, object };
+  return { kind: 'plain', code: 200, body: successStatus(context.kind, object) };
+}
+
+function successStatus({ served }: ResourceKind, object: JsonObject): object {
+  const { name, uid } = metadataOf(object);
+  const { group, kind } = resourceDetails(served);
+  const details = { name, ...(group === '' ? {} : { group }), kind, uid };
+  return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details };
+}
+
+/** Deletes what a list with the same parameters shows; who has gone meanwhile is not missed. */
+export async function deleteCollection(deps: WriteDeps, context: ResourceContext): Promise<ListAnswer> {
+  const options = await readDeleteOptions(context.exchange);
+  context.exchange.log.isDryRun = options.isDryRun;
+  const list = await listObjects(deps, context);
+  for (const entry of list.entries) {
+    const { name, namespace } = metadataOf(context.kind.codec.decode(entry));
+    try {
+      const removal = { ...context, place: { name, namespace }, options };
+      await removeObject(deps, removal, context.exchange.signal);
+    } catch (error) {
+      if (!isApiError(error, 'NotFound')) throw error;
+    }
+  }
+  return list;
+}

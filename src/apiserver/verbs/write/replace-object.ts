@@ -1,0 +1,82 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { StoredEntry } from '../../../consensus/store/store.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import type { WriteDeps } from '../../admission/admission-rule.ts';
+import { admitWrite } from '../../admission/admit.ts';
+import { typesOfKind } from '../../managed-fields/field-types.ts';
+import { managedFieldsOf } from '../../managed-fields/managed-fields-of.ts';
+import { type Tracking, trackWrite } from '../../managed-fields/track-write.ts';
+import { commitWithinQuotas } from '../../quota/commit-within-quotas.ts';
+import { replaceStored } from '../../registry/commit-write.ts';
+import { LostRace } from '../../registry/fresh-state.ts';
+import { metadataOf } from '../../registry/metadata-of.ts';
+import { withRevision } from '../../registry/object-codec.ts';
+import { prepareUpdate, validateObject } from '../../registry/prepare-object.ts';
+import { conflict } from '../../registry/refusals.ts';
+import type { ObjectPlace } from '../../registry/storage-key.ts';
+import type { JsonObject } from '../../../base/json-object.ts';
+import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import { type WriteOptions, reportFindings } from './write-options.ts';
+
+interface Replacement {
+  readonly place: ObjectPlace;
+  readonly entry: StoredEntry;
+  readonly input: JsonObject;
+  readonly duplicateFields: readonly string[];
+  readonly options: WriteOptions;
+  readonly tracking: Tracking;
+}
+
+/**
+ * The common end of updates and patches: puts `input` in the place of `entry`, or answers the stored object when that
+ * would change nothing. Throws `LostRace` when the entry is no longer the newest.
+ */
+export async function replaceObject(
+  deps: WriteDeps,
+  context: ResourceContext,
+  { place, entry, input, duplicateFields, options, tracking }: Replacement,
+): Promise<ObjectAnswer> {
+  const { kind, exchange, user, term } = context;
+  const { subresource } = context.info;
+  exchange.log.isDryRun = options.isDryRun;
+  const stored = kind.codec.decode(entry);
+  checkPreconditions(context, input, stored);
+  const { object: prepared, unknownFields } = prepareUpdate(kind, input, stored, subresource);
+  reportFindings({ unknownFields, duplicateFields }, options.fieldValidation, {
+    ...kind.served,
+    warnings: exchange.warnings,
+  });
+  validateObject(kind, prepared, stored, exchange.warnings);
+  const admission = { kind, place, subresource, user, stored, object: prepared };
+  const { object: admitted, conditions } = admitWrite({ operation: 'update', ...admission }, deps);
+  const isChanged = !isDeepStrictEqual(withRevision(admitted, entry.revision), stored);
+  const object = trackWrite(tracking, {
+    ...{ stored, object: admitted, isChanged },
+    ...{ time: formatTimestamp(deps.clock.now()), findType: typesOfKind(deps.registry, kind) },
+  });
+  if (!isChanged && managedFieldsOf(object) === managedFieldsOf(stored)) {
+    return { kind: 'object', code: 200, object: stored };
+  }
+  const { isGone, ...replacement } = replaceStored(kind, entry.key, object);
+  const write = {
+    ...{ ...replacement, isDryRun: options.isDryRun, term },
+    conditions: [{ key: entry.key, revision: entry.revision }, ...conditions],
+  };
+  const charged = { write, kind, place, user, object, stored: { entry, object: stored } };
+  deps.ownerLimits.check(context, charged);
+  const result = await commitWithinQuotas(deps, charged, exchange.signal);
+  if (result.kind === 'conflict') throw new LostRace(conflict(kind, place.name));
+  const revision = result.kind === 'written' && !isGone ? result.revision : entry.revision;
+  return { kind: 'object', code: 200, object: withRevision(object, revision) };
+}
+
+function checkPreconditions({ kind }: ResourceContext, input: JsonObject, stored: JsonObject): void {
+  const { uid = '', resourceVersion = '' } = metadataOf(input);
+  const current = metadataOf(stored);
+  if (uid !== '' && uid !== current.uid) {
+    const problem = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.uid ?? ''}`;
+    throw conflict(kind, current.name, problem);
+  }
+  const hasPrecondition = resourceVersion !== '' && resourceVersion !== '0';
+  if (hasPrecondition && resourceVersion !== current.resourceVersion) throw conflict(kind, current.name);
+}

@@ -1,0 +1,39 @@
+import { apiError } from '../../../api/api-error.ts';
+import { restoreAnnotation } from '../../../api/names.ts';
+import type { WriteDeps } from '../../admission/admission-rule.ts';
+import { checkRight } from '../../authz/authorizer.ts';
+import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
+import { qualifiedResource, resourceDetails } from '../../registry/refusals.ts';
+import type { ObjectPlace } from '../../registry/storage-key.ts';
+import type { JsonObject } from '../../../base/json-object.ts';
+import type { ResourceContext } from '../resource-context.ts';
+
+const uidForm = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+/**
+ * An object that the cluster has lost comes back as itself: with the uid by which hosts know what is theirs, and the
+ * status that it had. That is more than any create may do, so it takes the verb `restore` in the whole cluster.
+ */
+export function restoreObject(
+  { authorizer }: WriteDeps,
+  { kind, user }: ResourceContext,
+  place: ObjectPlace,
+  { input, created }: { readonly input: JsonObject; readonly created: JsonObject },
+): JsonObject {
+  const { annotations = {}, ...metadata } = metadataOf(created);
+  const { [restoreAnnotation]: wish, ...kept } = annotations;
+  if (wish !== 'true') return created;
+  const { group, plural } = kind.served;
+  checkRight(authorizer, user, { verb: 'restore', group, resource: plural, name: place.name });
+  const { uid } = metadataOf(input);
+  if (uid === undefined || !uidForm.test(uid)) {
+    const problem = 'cannot be restored: metadata.uid has to be the uid that it had';
+    const message = `${qualifiedResource(kind.served)} "${place.name}" ${problem}`;
+    throw apiError('BadRequest', message, resourceDetails(kind.served, place.name));
+  }
+  const { status } = kind.schema.prune(input).object;
+  return {
+    ...withMetadata(created, { ...metadata, uid, annotations: kept }),
+    ...(status === undefined ? {} : { status }),
+  };
+}

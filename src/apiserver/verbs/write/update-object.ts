@@ -1,0 +1,56 @@
+import { apiError } from '../../../api/api-error.ts';
+import type { WriteDeps } from '../../admission/admission-rule.ts';
+import { readObject } from '../../decode/decode-body.ts';
+import { withFreshState } from '../../registry/fresh-state.ts';
+import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
+import { checkEnvelope } from '../../registry/prepare-object.ts';
+import { qualifiedResource, resourceDetails } from '../../registry/refusals.ts';
+import { storageKey } from '../../registry/storage-key.ts';
+import type { JsonObject } from '../../../base/json-object.ts';
+import type { ServedKind } from '../../schema/served-kind.ts';
+import { checkMayCreate, insert } from './create-object.ts';
+import { checkNameMatches, checkNamespaceMatches, findStored, placeOf } from '../object-place.ts';
+import { replaceObject } from './replace-object.ts';
+import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import { trackUpdate } from './track-update.ts';
+import { parseWriteOptions } from './write-options.ts';
+
+// Kind by kind as in Kubernetes. Custom resources need a resourceVersion, and are not created by a PUT.
+const needRevision = new Set(['events', 'leases', 'customresourcedefinitions']);
+const createdByUpdate = new Set(['clusterrolebindings', 'clusterroles', 'leases', 'rolebindings', 'roles']);
+
+export async function updateObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
+  const { exchange, kind } = context;
+  const options = parseWriteOptions(exchange.url.searchParams, 'UpdateOptions');
+  const place = placeOf(context);
+  const { value, duplicateFields } = await readObject(exchange, kind.served.kind);
+  const given = checkEnvelope(kind, value);
+  checkNameMatches(place, given);
+  checkNamespaceMatches(context, given);
+  const input = inNamespace(given, place.namespace);
+  const mayCreate = kind.served.builtIn && createdByUpdate.has(kind.served.plural);
+  return withFreshState(deps.store, exchange.signal, () => {
+    if (mayCreate && deps.store.get(storageKey(kind.prefix, place)) === undefined) {
+      checkMayCreate(deps, context);
+      return insert(deps, context, { input, duplicateFields, options });
+    }
+    const { entry } = findStored(deps, kind, place);
+    checkRevisionGiven(kind.served, place.name, metadataOf(input).resourceVersion);
+    const tracking = trackUpdate(context, { input, options });
+    return replaceObject(deps, context, { place, entry, input, duplicateFields, options, tracking });
+  });
+}
+
+/** The path says it as well: a body may leave it out. */
+function inNamespace(object: JsonObject, namespace: string | undefined): JsonObject {
+  return namespace === undefined ? object : withMetadata(object, { ...metadataOf(object), namespace });
+}
+
+/** All other built-in kinds may be overwritten without knowing what is there. */
+function checkRevisionGiven(served: ServedKind, name: string, revision = ''): void {
+  if ((served.builtIn && !needRevision.has(served.plural)) || !['', '0'].includes(revision)) return;
+  const problem = 'Invalid value: 0x0: must be specified for an update';
+  const cause = { reason: 'FieldValueInvalid', message: problem, field: 'metadata.resourceVersion' };
+  const message = `${qualifiedResource(served)} "${name}" is invalid: metadata.resourceVersion: ${problem}`;
+  throw apiError('Invalid', message, { ...resourceDetails(served, name), causes: [cause] });
+}

@@ -1,0 +1,134 @@
+import { describeWipe } from '../../../api/cluster/host-resources.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import { sayBytes } from '../../../api/formats/quantity.ts';
+import type { CephDisk } from '../../../api/generated/ceph-disk.ts';
+import { cephDisks } from '../../../api/generated/resources.ts';
+import { forceRemovalAnnotation } from '../../../api/names.ts';
+import { findLackOfPlaces } from '../../../api/storage/ceph.ts';
+import { formatTable } from '../../../base/format-table.ts';
+import { confirm } from '../../ask.ts';
+import { carryOutWish, type PlanFlags } from '../../cloud/carry-out.ts';
+import { follow, listUnready, type Awaited } from '../../cloud/follow.ts';
+import {
+  askMember,
+  describeDisks,
+  diskColumns,
+  findDisk,
+  readObjects,
+  takeSurvey,
+  type CloudObjects,
+} from '../../cloud/survey.ts';
+import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
+import { getMember } from '../../members/member-access.ts';
+import type { GlobalFlags, WaitFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+
+interface RemoveFlags extends GlobalFlags, WaitFlags {
+  readonly force?: true;
+  readonly yes?: true;
+}
+
+export async function listDisks(connection: ClusterConnection): Promise<void> {
+  const { hosts, cephDisks: osds } = await takeSurvey(connection);
+  console.log(formatTable(diskColumns, hosts.flatMap(describeDisks)));
+  const rows = osds.map(({ metadata, spec, status }) => {
+    const ready = findCondition(status, 'Ready');
+    return [
+      metadata.name,
+      spec.member,
+      spec.path,
+      String(status?.osd ?? '-'),
+      ready?.status === 'True' ? 'up' : (ready?.message ?? ''),
+    ];
+  });
+  if (rows.length > 0) console.log(`\n${formatTable(['CEPH DISK', 'MEMBER', 'PATH', 'OSD', 'STATE'], rows)}`);
+}
+
+export async function addDisk(
+  member: string,
+  path: string,
+  flags: PlanFlags & WaitFlags & { readonly wipe?: true },
+): Promise<void> {
+  const survey = await withCluster(flags.kubeconfig, takeSurvey);
+  if (survey.ceph === undefined)
+    throw new UsageError('this cluster runs no Ceph yet; "muster cloud init" sets one up');
+  const wish = { ceph: { disks: [{ member, path, wipe: flags.wipe === true }] } };
+  if (!(await carryOutWish(wish, { ...survey, freeProfile: undefined }, flags)) || flags.wait === false)
+    return;
+  const known = new Set(survey.cephDisks.map(({ metadata }) => metadata.uid));
+  await follow(flags.kubeconfig, (objects) =>
+    listUnready(objects.cephDisks.filter(({ metadata }) => !known.has(metadata.uid))),
+  );
+  console.error(`${path} of ${member} is part of Ceph, which moves data there by itself`);
+}
+
+export async function removeDisk(member: string, path: string, flags: RemoveFlags): Promise<void> {
+  const disk = await withCluster(flags.kubeconfig, (connection) => findCephDisk(connection, member, path));
+  const objects = await withCluster(flags.kubeconfig, readObjects);
+  const lack = findLackOfPlaces(
+    objects.ceph,
+    objects.cephDisks.filter(({ metadata }) => metadata.uid !== disk.metadata.uid),
+  );
+  if (flags.force !== true && lack !== undefined && disk.status?.osd !== undefined)
+    throw new UsageError(`${path} of ${member} stays: ${lack}`);
+  const consequence =
+    flags.force === true ? 'at once, and LOSE what no other disk has' : 'once its data is on other disks';
+  if (flags.yes !== true && !(await confirm(`Empty ${path} of ${member} ${consequence}?`, '--yes')))
+    throw new UsageError('nothing was removed');
+  await withCluster(flags.kubeconfig, async ({ clusterApi, signal }) => {
+    const patch = { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } };
+    if (flags.force === true) await clusterApi.mergePatch(cephDisks, disk.metadata, patch, {}, signal);
+    await clusterApi.delete(cephDisks, disk.metadata, {}, signal);
+  });
+  if (flags.wait === false) return;
+  await follow(flags.kubeconfig, (now) =>
+    listDraining(now, ({ metadata }) => metadata.uid === disk.metadata.uid),
+  );
+  console.error(`${path} of ${member} is out of Ceph`);
+}
+
+/** With what Ceph says of its data, which changes for as long as that moves. */
+export function listDraining(
+  { ceph, cephDisks: all }: CloudObjects,
+  isMeant: (disk: CephDisk) => boolean,
+): readonly Awaited[] {
+  const awaited = listUnready(all.filter(isMeant));
+  const { misplaced = 0 } = ceph?.status?.report ?? {};
+  return misplaced === 0
+    ? awaited
+    : awaited.map(({ message }) => ({ message: `${message}; ${misplaced} objects to go` }));
+}
+
+export async function wipeDisk(
+  member: string,
+  path: string,
+  flags: GlobalFlags & { readonly yes?: true },
+): Promise<void> {
+  const {
+    hosts: [host],
+  } = await withCluster(flags.kubeconfig, (connection) => takeSurvey(connection, member));
+  const disk = host && findDisk(host, path);
+  if (disk === undefined)
+    throw new UsageError(
+      `no member ${member} that is online has a disk ${path}; "muster cloud disk list" shows them`,
+    );
+  const question = `Destroy the ${disk.content ?? 'rest'} on ${path} of ${member} (${sayBytes(disk.sizeBytes)})?`;
+  if (flags.yes !== true && !(await confirm(question, '--yes'))) throw new UsageError('nothing was wiped');
+  await withCluster(flags.kubeconfig, (connection) => askMember(connection, member, describeWipe(disk)));
+  console.error(`${path} of ${member} is empty`);
+}
+
+/** By the name of its object, the path in that, or the number of its OSD: a disk that has died has no other. */
+async function findCephDisk(connection: ClusterConnection, member: string, word: string): Promise<CephDisk> {
+  const { clusterApi, signal } = connection;
+  const own = (await clusterApi.list(cephDisks, {}, signal)).items.filter(
+    ({ spec }) => spec.member === member,
+  );
+  if (own.length === 0) await getMember(clusterApi, member, signal);
+  const found = own.filter(({ metadata, spec, status }) =>
+    [metadata.name, spec.path, `osd.${String(status?.osd)}`].includes(word),
+  );
+  if (found[0] !== undefined && found.length === 1) return found[0];
+  const known = own.map(({ metadata, spec }) => `${metadata.name} (${spec.path})`).join(', ') || 'none';
+  throw new UsageError(`"${word}" does not name one disk of ${member} in Ceph; it has ${known}`);
+}

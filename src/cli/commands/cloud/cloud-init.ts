@@ -1,0 +1,135 @@
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { CephDisk } from '../../../api/generated/ceph-disk.ts';
+import { findUserProblem } from '../../../base/find-user-problem.ts';
+import { readSecret } from '../../../base/read-secret.ts';
+import { carryOutWish, type PlanFlags } from '../../cloud/carry-out.ts';
+import { follow, listParts, listUnready } from '../../cloud/follow.ts';
+import { findSelf, gatherMembers, type HostFlags } from '../../cloud/gather.ts';
+import { giveUpLost } from '../../cloud/give-up-lost.ts';
+import { interview } from '../../cloud/interview.ts';
+import { parseCloudPreseed, type CloudPreseed } from '../../cloud/preseed.ts';
+import { findNamed, takeSurvey, type Survey } from '../../cloud/survey.ts';
+import { wishOfPreseed } from '../../cloud/wish-of-preseed.ts';
+import type { CloudWish } from '../../cloud/wish.ts';
+import { withCluster } from '../../cluster-connection.ts';
+import { discoverToken } from '../../discovery/discover-token.ts';
+import { carryOut } from '../../init/carry-out.ts';
+import { findDaemon } from '../../init/daemon.ts';
+import { readHeldMember } from '../../init/read-held-member.ts';
+import { openTerminalAsker } from '../../init/terminal-asker.ts';
+import type { WaitFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+import { printMembers } from './cloud-status.ts';
+
+interface CloudFlags extends HostFlags, PlanFlags, WaitFlags {
+  readonly preseed?: string;
+  readonly expect?: number;
+  readonly anew?: true;
+}
+
+interface JoinFlags extends HostFlags {
+  readonly preseed?: string;
+  readonly initiatorAddress?: string;
+}
+
+const surveyMs = 120_000;
+
+export function initCloud(flags: CloudFlags): Promise<void> {
+  return growCloud(flags, true);
+}
+
+export function addToCloud(flags: CloudFlags): Promise<void> {
+  return growCloud(flags, false);
+}
+
+/** Each step looks at what is there, so that it goes on where an earlier run has ended. */
+async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
+  const preseed = await readPreseed(flags.preseed);
+  if (!process.stdin.isTTY && (preseed === undefined || (flags.yes ?? flags.dryRun) !== true))
+    throw new UsageError('nobody is there to ask: pass --preseed FILE and --yes');
+  // Who names a cluster means that one, and not this host.
+  const isElsewhere = flags.kubeconfig !== undefined || (process.env['KUBECONFIG'] ?? '') !== '';
+  const isHere = !isElsewhere && flags.dryRun !== true;
+  if (!isElsewhere && !isHere && readHeldMember(flags.dataDir) === undefined)
+    throw new UsageError(
+      'only members tell of their disks; without --dry-run the plan is shown too, and you are asked before a disk is touched',
+    );
+  const kubeconfig = isElsewhere
+    ? flags.kubeconfig
+    : isHere
+      ? await gatherMembers(flags, preseed, isInit)
+      : path.join(flags.dataDir, 'admin.kubeconfig');
+  const given = { ...flags, ...(kubeconfig === undefined ? {} : { kubeconfig }) };
+  if (flags.anew === true) await giveUpLost(given);
+  const survey = await withCluster(kubeconfig, takeSurvey, surveyMs);
+  const wish = preseed === undefined ? await ask(survey, isInit) : wishOfPreseed(preseed, survey);
+  if (!(await carryOutWish(wish, survey, given)) || flags.wait === false) return;
+  const present = new Set(survey.hosts.map(({ name }) => name));
+  // A disk that has failed earlier is no failure of this run.
+  const isAwaited = ({ metadata, spec }: CephDisk): boolean =>
+    present.has(spec.member) &&
+    metadata.deletionTimestamp === undefined &&
+    findNamed(survey.cephDisks, metadata.name)?.status?.osd === undefined;
+  await follow(kubeconfig, (objects) =>
+    listUnready(listParts({ ...objects, cephDisks: objects.cephDisks.filter(isAwaited) })),
+  );
+  await withCluster(kubeconfig, printMembers);
+  console.error('\nThe cloud is ready. Try: muster launch images:debian/13 first');
+}
+
+async function ask(survey: Survey, isInit: boolean): Promise<CloudWish> {
+  using asker = openTerminalAsker();
+  return await interview(asker, survey, isInit);
+}
+
+/** Makes this host a member. What becomes of its disks is decided where "muster cloud init" runs. */
+export async function joinCloud(flags: JoinFlags): Promise<void> {
+  const userProblem = findUserProblem('muster cloud join');
+  if (userProblem !== undefined) throw new UsageError(userProblem);
+  const { dataDir } = flags;
+  const preseed = await readPreseed(flags.preseed);
+  const tell = (line: string): void => {
+    console.error(line);
+  };
+  const deps = { daemon: findDaemon(), dataDir, tell, isPartOfMore: true } as const;
+  const held = readHeldMember(dataDir);
+  if (held !== undefined) {
+    tell(`This host is the member ${held.name} already, and joins no other cluster.`);
+    return carryOut(
+      { kind: 'bootstrap', name: held.name, address: held.address, clientAddresses: [], objects: [] },
+      deps,
+    );
+  }
+  const { name, address } = findSelf(flags, preseed);
+  if (preseed?.initiator === name)
+    throw new UsageError(
+      `${name} is the initiator of the preseed; here run "muster cloud init --preseed FILE"`,
+    );
+  const initiatorAddress = flags.initiatorAddress ?? preseed?.initiatorAddress;
+  const token = await discoverToken({
+    ...{
+      name,
+      address,
+      tell,
+      askPassphrase: readSecret,
+      passphrase: preseed?.passphrase,
+      initiatorCommand: 'muster cloud init',
+    },
+    ...{ lookupTimeout: preseed?.lookupTimeout ?? 300, sessionTimeout: preseed?.sessionTimeout ?? 3_600 },
+    ...(initiatorAddress === undefined ? {} : { initiatorAddress }),
+  });
+  await carryOut({ kind: 'join', by: { token }, address, memberConfig: [] }, deps);
+  tell('The rest is done where "muster cloud init" or "muster cloud add" runs.');
+}
+
+async function readPreseed(file: string | undefined): Promise<CloudPreseed | undefined> {
+  if (file === undefined) return undefined;
+  const content = file === '-' ? text(process.stdin) : readFile(file, 'utf8');
+  return parseCloudPreseed(
+    await content.catch((cause: unknown) => {
+      throw new UsageError(`cannot read the preseed ${file}`, { cause });
+    }),
+  );
+}

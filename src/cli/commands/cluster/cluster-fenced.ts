@@ -1,0 +1,34 @@
+import { members } from '../../../api/generated/resources.ts';
+import { findOutage } from '../../../api/healing/outage.ts';
+import { fencedAnnotation } from '../../../api/names.ts';
+import { confirm } from '../../ask.ts';
+import { withCluster } from '../../cluster-connection.ts';
+import { getMember } from '../../members/member-access.ts';
+import type { GlobalFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+
+/** A person's word that a host is off. It names the outage, and so does not count for the next one. */
+export async function declareFenced(
+  name: string,
+  flags: GlobalFlags & { readonly yes?: boolean },
+): Promise<void> {
+  const member = await withCluster(flags.kubeconfig, ({ clusterApi, signal }) =>
+    getMember(clusterApi, name, signal),
+  );
+  const outage = findOutage(member);
+  if (outage === undefined) {
+    throw new UsageError(
+      `member "${name}" is online; to move its instances away, use "muster cluster evacuate ${name}"`,
+    );
+  }
+  if (member.status?.healing === undefined) {
+    throw new UsageError('healing is off; turn it on with "muster cluster set cluster.healing_threshold=60"');
+  }
+  const question = `If ${name} still runs, its instances may run twice. Have you seen that its host is off?`;
+  if (flags.yes !== true && !(await confirm(question, '--yes'))) throw new UsageError('nothing was changed');
+  const patch = { metadata: { annotations: { [fencedAnnotation]: outage } } };
+  await withCluster(flags.kubeconfig, ({ clusterApi, signal }) =>
+    clusterApi.mergePatch(members, { name }, patch, {}, signal),
+  );
+  console.log(`Member ${name} counts as off. "muster cluster show ${name}" says how far its healing is.`);
+}

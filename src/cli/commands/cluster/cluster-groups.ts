@@ -1,0 +1,125 @@
+import { isApiError } from '../../../api/api-error.ts';
+import { memberSettings } from '../../../api/defaults.ts';
+import type { ClusterGroup } from '../../../api/generated/cluster-group.ts';
+import type { Member } from '../../../api/generated/member.ts';
+import { clusterGroups, members } from '../../../api/generated/resources.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { changeMember } from '../../members/member-access.ts';
+import { formatObject, formatObjects, type Column } from '../../output.ts';
+import type { OutputFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+import { splitList } from '../../words/split-list.ts';
+
+function groupColumns(all: readonly Member[]): readonly Column<ClusterGroup>[] {
+  const namesIn = (group: string): string =>
+    all
+      .filter(({ spec }) => memberSettings(spec).groups.includes(group))
+      .map(({ metadata }) => metadata.name)
+      .join(',');
+  return [
+    { title: 'NAME', cell: ({ metadata }) => metadata.name },
+    { title: 'DESCRIPTION', cell: ({ spec }) => spec?.description },
+    { title: 'MEMBERS', cell: ({ metadata }) => namesIn(metadata.name) },
+  ];
+}
+
+export async function listGroups(
+  { clusterApi, signal }: ClusterConnection,
+  flags: OutputFlags,
+): Promise<void> {
+  const { items: all } = await clusterApi.list(members, {}, signal);
+  const { items } = await clusterApi.list(clusterGroups, {}, signal);
+  process.stdout.write(formatObjects(items, groupColumns(all), flags.output));
+}
+
+export async function showGroup(
+  connection: ClusterConnection,
+  name: string,
+  flags: OutputFlags,
+): Promise<void> {
+  const group = await getGroup(connection, name);
+  const { items: all } = await connection.clusterApi.list(members, {}, connection.signal);
+  process.stdout.write(formatObject(group, groupColumns(all), flags.output));
+}
+
+export async function createGroup(
+  { clusterApi, signal }: ClusterConnection,
+  name: string,
+  { description }: { readonly description?: string },
+): Promise<void> {
+  const { apiVersion, kind } = clusterGroups;
+  const spec = description === undefined ? {} : { description };
+  try {
+    await clusterApi.create(clusterGroups, { apiVersion, kind, metadata: { name }, spec }, signal);
+  } catch (error) {
+    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`group "${name}" exists already`);
+    throw error;
+  }
+  console.error(`Group ${name} created.`);
+}
+
+export async function deleteGroup(connection: ClusterConnection, name: string): Promise<void> {
+  const { clusterApi, signal } = connection;
+  await getGroup(connection, name);
+  const { items: all } = await clusterApi.list(members, {}, signal);
+  const inIt = all.filter(({ spec }) => memberSettings(spec).groups.includes(name));
+  if (inIt.length > 0) {
+    const names = inIt.map(({ metadata }) => metadata.name).join(', ');
+    throw new UsageError(`group "${name}" still has the members ${names}; take them out of it first`);
+  }
+  await clusterApi.delete(clusterGroups, { name }, {}, signal);
+  console.error(`Group ${name} deleted.`);
+}
+
+export async function assignGroups(
+  connection: ClusterConnection,
+  member: string,
+  list: string,
+): Promise<void> {
+  const groups = splitList(list);
+  for (const group of groups) await getGroup(connection, group);
+  await changeGroups(connection, member, () => [...groups]);
+}
+
+export async function addToGroup(
+  connection: ClusterConnection,
+  member: string,
+  group: string,
+): Promise<void> {
+  await getGroup(connection, group);
+  await changeGroups(connection, member, (current) => {
+    if (!current.includes(group)) return [...current, group];
+    throw new UsageError(`member "${member}" is in group "${group}" already`);
+  });
+}
+
+export async function removeFromGroup(
+  connection: ClusterConnection,
+  member: string,
+  group: string,
+): Promise<void> {
+  await changeGroups(connection, member, (current) => {
+    if (!current.includes(group)) throw new UsageError(`member "${member}" is not in group "${group}"`);
+    if (current.length > 1) return current.filter((name) => name !== group);
+    throw new UsageError(
+      `group "${group}" is the only one of member "${member}", and a member needs one; add it to another first`,
+    );
+  });
+}
+
+async function changeGroups(
+  { clusterApi, signal }: ClusterConnection,
+  member: string,
+  edit: (current: readonly string[]) => string[],
+): Promise<void> {
+  const change = ({ spec }: Member) => ({ groups: edit(memberSettings(spec).groups) });
+  await changeMember(clusterApi, member, change, signal);
+}
+
+async function getGroup({ clusterApi, signal }: ClusterConnection, name: string): Promise<ClusterGroup> {
+  const group = await clusterApi.get(clusterGroups, { name }, signal);
+  if (group !== undefined) return group;
+  const { items } = await clusterApi.list(clusterGroups, {}, signal);
+  const names = items.map(({ metadata }) => metadata.name).join(', ');
+  throw new UsageError(`group "${name}" does not exist; the groups are ${names}`);
+}

@@ -1,0 +1,59 @@
+import { clusters, members } from '../../../api/generated/resources.ts';
+import { clusterName } from '../../../api/names.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { formatObject, formatObjects, type Column } from '../../output.ts';
+import type { OutputFlags } from '../../program/flags.ts';
+import { getMember } from '../../members/member-access.ts';
+import { exchangeCondition } from '../../../api/cluster/authority.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import { needsRebootCondition } from '../../../api/cluster/upgrade.ts';
+import type { Cluster } from '../../../api/generated/cluster.ts';
+import type { Member } from '../../../api/generated/member.ts';
+import { memberSettings } from '../../../api/defaults.ts';
+
+export async function listMembers(
+  { clusterApi, signal }: ClusterConnection,
+  flags: OutputFlags,
+): Promise<void> {
+  const { items } = await clusterApi.list(members, {}, signal);
+  process.stdout.write(formatObjects(items, memberColumns, flags.output));
+}
+
+/** Without a name, the cluster as a whole: above all its conditions, what is missing and what goes on. */
+export async function showMember(
+  { clusterApi, signal }: ClusterConnection,
+  name: string | undefined,
+  { output }: OutputFlags,
+): Promise<void> {
+  if (name !== undefined) {
+    const member = await getMember(clusterApi, name, signal);
+    process.stdout.write(formatObject(member, memberColumns, output));
+    return;
+  }
+  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
+  if (cluster === undefined) throw new Error('the cluster has no Cluster object yet; try again');
+  process.stdout.write(formatObject(cluster, clusterColumns, output));
+}
+
+/** What `lxc cluster list` shows, in its order. */
+export const memberColumns: readonly Column<Member>[] = [
+  { title: 'NAME', cell: ({ metadata }) => metadata.name },
+  { title: 'URL', cell: ({ spec, status }) => `https://${status?.address ?? spec.address}` },
+  { title: 'ROLES', cell: ({ status }) => status?.roles?.join(',') },
+  { title: 'ARCHITECTURE', cell: ({ status }) => status?.architecture },
+  { title: 'FAILURE DOMAIN', cell: ({ spec }) => memberSettings(spec).failureDomain },
+  { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
+  { title: 'STATE', cell: ({ status }) => status?.state ?? 'Unknown' },
+  {
+    title: 'MESSAGE',
+    cell: ({ status }) =>
+      `${status?.message ?? ''}${isTrue(status, needsRebootCondition) ? '; needs a reboot' : ''}`,
+  },
+];
+
+const clusterColumns: readonly Column<Cluster>[] = [
+  { title: 'LEADER', cell: ({ status }) => status?.leader },
+  { title: 'MEMBERS', cell: ({ status }) => status?.memberCount?.toString() },
+  { title: 'VOTERS', cell: ({ status }) => status?.voterCount?.toString() },
+  { title: 'AUTHORITY', cell: ({ status }) => findCondition(status, exchangeCondition)?.reason },
+];

@@ -1,0 +1,131 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isApiError } from '../../../api/api-error.ts';
+import { listImagesOnlyOn, listVolumesOnlyOn } from '../../../api/cluster/only-on-member.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import {
+  cephDisks,
+  images,
+  instances,
+  members,
+  storagePools,
+  storageVolumes,
+} from '../../../api/generated/resources.ts';
+import { healableCondition } from '../../../api/healing/run-lease.ts';
+import { forceRemovalAnnotation } from '../../../api/names.ts';
+import { keyOf } from '../../../api/resource.ts';
+import { confirm } from '../../ask.ts';
+import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
+import { getMember } from '../../members/member-access.ts';
+import type { GlobalFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+import { compromisedConsequence, removeCompromised } from './remove-compromised.ts';
+
+interface RemoveFlags extends GlobalFlags {
+  readonly force?: boolean;
+  readonly compromised?: boolean;
+  readonly yes?: boolean;
+}
+
+const patienceMs = 60_000;
+const lookEveryMs = 300;
+
+/** Refuses while something would be lost, and lists it; with force, says what is lost and asks. */
+export async function removeMember(name: string, flags: RemoveFlags): Promise<void> {
+  const { compromised = false, yes = false } = flags;
+  const force = compromised || flags.force === true;
+  await withCluster(flags.kubeconfig, async (connection) => {
+    const { clusterApi, signal } = connection;
+    await getMember(clusterApi, name, signal);
+    const losses = [...(await findLosses(connection, name)), ...(await findCephDisks(connection, name))];
+    if (!force && losses.length > 0) {
+      throw new UsageError(
+        `member "${name}" still has ${losses.join('; ')}. Move or delete them first, or pass --force to lose them`,
+      );
+    }
+    if (force) {
+      const lost = losses.length === 0 ? 'nothing that only it has' : losses.join('; ');
+      console.error(
+        `Forced removal of ${name}: this loses ${lost}. Its host keeps what it has until "musterd reset --yes" there.`,
+      );
+      if (compromised) console.error(compromisedConsequence);
+      if (!yes && !(await confirm(`Remove ${name} by force?`, '--yes'))) {
+        throw new UsageError('nothing was removed');
+      }
+    }
+    if (compromised) {
+      await removeCompromised(connection, name, flags);
+      return;
+    }
+    if (force) {
+      const patch = { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } };
+      await clusterApi.mergePatch(members, { name }, patch, {}, signal);
+    }
+    await clusterApi.delete(members, { name }, {}, signal);
+    await waitUntilGone(flags, name);
+    console.error(`Member ${name} removed`);
+    if (!force) console.error(`Its host makes itself clean, and can join again with a new token.`);
+    console.error(
+      "It had the key of the cluster's authority, as every member has. If somebody else may have its disk, or a copy " +
+        'of it, exchange the key: "muster cluster rotate-authority --now"',
+    );
+  });
+}
+
+export async function findLosses({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
+  const placed = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
+  const stored = await clusterApi.list(images, {}, signal);
+  const volumes = await clusterApi.list(storageVolumes, {}, signal);
+  const pools = await clusterApi.list(storagePools, {}, signal);
+  const healable = placed.items.filter(({ status }) => isTrue(status, healableCondition)).map(keyOf);
+  const advice = ` (if its host is off, "muster cluster fenced ${name}" saves ${healable.join(', ')})`;
+  return [
+    ...describe('the instances', placed.items.map(keyOf), healable.length > 0 ? advice : ''),
+    ...describe('the volumes', listVolumesOnlyOn(name, volumes.items, pools.items)),
+    ...describe('the only copies of the images', listImagesOnlyOn(name, stored.items)),
+  ];
+}
+
+async function findCephDisks({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
+  const { items } = await clusterApi.list(cephDisks, {}, signal).catch((error: unknown) => {
+    // A cluster of an earlier release.
+    if (isApiError(error, 'NotFound')) return { items: [] };
+    throw error;
+  });
+  const own = items.filter(
+    ({ metadata, spec }) => spec.member === name && metadata.deletionTimestamp === undefined,
+  );
+  return describe(
+    "its copies of Ceph's data on",
+    own.map(keyOf),
+    ` ("muster cloud remove ${name}" sees to them)`,
+  );
+}
+
+function describe(what: string, names: readonly string[], advice = ''): string[] {
+  return names.length === 0 ? [] : [`${what} ${names.join(', ')}${advice}`];
+}
+
+/** Each look may go to another member: the one that was asked first may be the one that leaves. */
+async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise<void> {
+  const endMs = performance.now() + patienceMs;
+  const told = new Set<string>();
+  for (;;) {
+    const member = await withCluster(kubeconfig, ({ clusterApi, signal }) =>
+      clusterApi.get(members, { name }, signal),
+    ).catch((error: unknown) => {
+      // Who leads hands over first, and until the next one leads nobody can say.
+      if (isApiError(error, 'ServiceUnavailable')) return 'unknown' as const;
+      throw error;
+    });
+    if (member === undefined) return;
+    const message = member === 'unknown' ? undefined : findCondition(member.status, 'Removed')?.message;
+    if (message !== undefined && !told.has(message)) console.error(`Waiting: ${message}`);
+    if (message !== undefined) told.add(message);
+    if (performance.now() > endMs) {
+      throw new Error(
+        `member ${name} is not out after ${patienceMs / 1_000} s; "kubectl describe member ${name}" says why`,
+      );
+    }
+    await sleep(lookEveryMs);
+  }
+}

@@ -1,0 +1,49 @@
+import { isIP } from 'node:net';
+import { clusters } from '../../../api/generated/resources.ts';
+import { clusterName } from '../../../api/names.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { UsageError } from '../../usage-error.ts';
+
+interface VirtualAddressFlags {
+  readonly interface?: string;
+  readonly port?: string;
+  readonly routerId?: string;
+}
+
+export async function setVirtualAddress(
+  connection: ClusterConnection,
+  address: string,
+  flags: VirtualAddressFlags,
+): Promise<void> {
+  if (isIP(address) === 0) throw new UsageError(`"${address}" is not an IPv4 or IPv6 address`);
+  await change(connection, {
+    address,
+    // What is not said gets its default again.
+    interface: flags.interface ?? null,
+    port: flags.port === undefined ? null : readNumber('--port', flags.port, 65_535),
+    routerID: flags.routerId === undefined ? null : readNumber('--router-id', flags.routerId, 255),
+  });
+  console.error(`The members that can hold ${address} say how it stands in their condition VirtualAddress.`);
+}
+
+export async function unsetVirtualAddress(connection: ClusterConnection): Promise<void> {
+  await change(connection, null);
+}
+
+export async function printVirtualAddress({ clusterApi, signal }: ClusterConnection): Promise<void> {
+  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
+  console.log(cluster?.spec?.virtualAddress?.address ?? '');
+}
+
+async function change(
+  { clusterApi, signal }: ClusterConnection,
+  virtualAddress: object | null,
+): Promise<void> {
+  await clusterApi.mergePatch(clusters, { name: clusterName }, { spec: { virtualAddress } }, {}, signal);
+}
+
+function readNumber(flag: string, text: string, most: number): number {
+  const value = Number(text);
+  if (Number.isInteger(value) && value >= 1 && value <= most) return value;
+  throw new UsageError(`${flag} is a number from 1 to ${most}, not "${text}"`);
+}

@@ -1,0 +1,99 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ExchangeView } from '../../../api/cluster/authority.ts';
+import { isApiError } from '../../../api/api-error.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import { members } from '../../../api/generated/resources.ts';
+import { compromisedAnnotation } from '../../../api/names.ts';
+import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
+import type { GlobalFlags } from '../../program/flags.ts';
+import { askExchange, explainLogin, isStranger, waitUntilSettled } from './rotate-authority.ts';
+
+const patienceMs = 60_000;
+// The kubeconfig of a member's host is renewed by that member, which may be a moment behind the one that is asked.
+const strangerMs = 10_000;
+const lookEveryMs = 300;
+
+export const compromisedConsequence =
+  'At the same time the cluster gets new keys, and everything ends that those of before vouch for: logins of ' +
+  '"muster auth add", copies of an admin.kubeconfig, tokens of ServiceAccounts, join tokens, the trust password.';
+
+const afterwards = [
+  'What is left for people to do:',
+  '  logins:        "muster auth add NAME --renew" for each; admin.kubeconfig on the hosts of the members is renewed already',
+  '  tokens:        issue those of ServiceAccounts anew; make join tokens and the trust password again',
+  '  Secrets:       whoever has the disk has read them all: exchange what is in them, also the key of a certificate of your own',
+  '  links:         whoever has the disk has their keys: delete each in the other cluster, and make it again',
+  '  ACME:          revoke the certificate, and delete the Secrets acme-account and acme-certificate',
+  '  backups:       take another; those of before would restore the former keys',
+  '  look through:  "muster cluster list", "muster auth list", and who is bound to cluster-admin',
+].join('\n');
+
+/** Removes the member, and waits until nothing counts any more that was on its disk. */
+export async function removeCompromised(
+  connection: ClusterConnection,
+  name: string,
+  flags: GlobalFlags,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const before = await askExchange(connection);
+  const patch = { metadata: { annotations: { [compromisedAnnotation]: 'true' } } };
+  await clusterApi.mergePatch(members, { name }, patch, {}, signal);
+  await clusterApi.delete(members, { name }, {}, signal);
+  const view = await waitForExchange(name, before?.id, flags);
+  console.error(`Member ${name} removed; the cluster gets new keys`);
+  const endMs = performance.now() + strangerMs;
+  // Its login may be a moment behind the member that is asked: only a lasting refusal is one.
+  while (!(await isSettled(view, flags, endMs))) await sleep(lookEveryMs);
+  console.error(afterwards);
+}
+
+async function isSettled(view: ExchangeView, flags: GlobalFlags, endMs: number): Promise<boolean> {
+  try {
+    await waitUntilSettled(view, flags, true);
+    return true;
+  } catch (error) {
+    if (performance.now() > endMs) throw error;
+    return false;
+  }
+}
+
+/** Each look is made with what the kubeconfig says then: its login is one of those that end. */
+async function waitForExchange(
+  name: string,
+  formerId: string | undefined,
+  flags: GlobalFlags,
+): Promise<ExchangeView> {
+  const endMs = performance.now() + patienceMs;
+  const told = new Set<string>();
+  let strangeSinceMs: number | undefined;
+  for (;;) {
+    try {
+      const { view, message } = await withCluster(flags.kubeconfig, (connection) => look(connection, name));
+      if (view !== undefined && view.id !== formerId) return view;
+      if (message !== undefined && !told.has(message)) console.error(`Waiting: ${message}`);
+      told.add(message ?? '');
+      strangeSinceMs = undefined;
+    } catch (error) {
+      if (!isApiError(error)) throw error;
+      if (isStranger(error.message) || isApiError(error, 'Unauthorized')) {
+        strangeSinceMs ??= performance.now();
+        if (performance.now() - strangeSinceMs > strangerMs) throw explainLogin(error);
+      }
+    }
+    if (performance.now() > endMs) {
+      throw new Error(
+        `member ${name} is not out after ${patienceMs / 1_000} s; "kubectl describe member ${name}" says why`,
+      );
+    }
+    await sleep(lookEveryMs);
+  }
+}
+
+async function look(
+  connection: ClusterConnection,
+  name: string,
+): Promise<{ readonly view: ExchangeView | undefined; readonly message: string | undefined }> {
+  const view = await askExchange(connection);
+  const member = await connection.clusterApi.get(members, { name }, connection.signal);
+  return { view, message: findCondition(member?.status, 'Removed')?.message };
+}

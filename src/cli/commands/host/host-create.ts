@@ -1,0 +1,152 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { findNameProblem } from '../../../api/cluster/member-name.ts';
+import { members } from '../../../api/generated/resources.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
+import { bringUp, type BringUpDeps } from '../../hosts/bring-up.ts';
+import { beginFounding, createFoundingGoal, endFounding, readFounding } from '../../hosts/founding.ts';
+import { createRecord, listRecords, type HostRecord } from '../../hosts/host-record.ts';
+import type { HostSource, HostState } from '../../hosts/host-source.ts';
+import { createJoinGoal } from '../../hosts/join-goal.ts';
+import { maasMachineAnnotation, storeMaasServer } from '../../hosts/maas/maas-server.ts';
+import { findMaasServer, requireSamePlace, withSource, type SourceFlags } from '../../hosts/open-source.ts';
+import { readInstallation, type InstallFlags, type Installation } from '../../hosts/read-installation.ts';
+import { getMember } from '../../members/member-access.ts';
+import { longestMs } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+import { refreshKubeconfig } from '../kubeconfig-refresh.ts';
+
+interface CreateFlags extends SourceFlags, InstallFlags {
+  /** Where the kubeconfig of the cluster goes that the hosts found. */
+  readonly newCluster?: string;
+  readonly timeout: number;
+  readonly keepFailed?: true;
+}
+
+interface Making extends BringUpDeps {
+  readonly installation: Installation;
+}
+
+/** Makes hosts that join the cluster, or found one. Run again, it goes on with what is there. */
+export async function createHosts(given: readonly string[], flags: CreateFlags): Promise<void> {
+  const names = [...new Set(given)];
+  const problem = names.map(findNameProblem).find(Boolean);
+  if (problem !== undefined) throw new UsageError(problem);
+  const installation = await readInstallation(flags);
+  const { newCluster } = flags;
+  await withSource(flags, async (source) => {
+    const making = {
+      ...{ source, installation, clock: systemClock, tell: console.error },
+      ...{ endMs: systemClock.now() + flags.timeout * 1_000, keepsFailed: flags.keepFailed === true },
+    };
+    if (newCluster !== undefined) await foundCluster(newCluster, names[0] ?? '', making, flags);
+    const failed = await withCluster(
+      newCluster ?? flags.kubeconfig,
+      (connection) => joinAll(connection, names, making),
+      longestMs,
+    );
+    if (newCluster !== undefined) await refreshKubeconfig({ kubeconfig: newCluster });
+    if (failed.length > 0)
+      throw new Error(`of ${names.length} hosts these have not joined: ${failed.join(', ')}`);
+  });
+  if (newCluster !== undefined)
+    console.error(`The cluster is there: muster --kubeconfig ${newCluster} cluster list`);
+}
+
+async function foundCluster(
+  kubeconfig: string,
+  name: string,
+  making: Making,
+  flags: CreateFlags,
+): Promise<void> {
+  const begun = await readFounding(kubeconfig);
+  if (begun === undefined && existsSync(kubeconfig)) return requireFounded(kubeconfig, name);
+  const founding = begun ?? (await beginFounding(kubeconfig, buildRecord(name, making.source)));
+  const { host } = founding;
+  if (host.name !== name)
+    throw new UsageError(`the cluster of ${kubeconfig} is being founded by ${host.name}; name that first`);
+  requireSamePlace(host, making.source);
+  if (
+    (await bringUp(host, createFoundingGoal(kubeconfig, founding, making.installation), making)) === undefined
+  )
+    throw new Error(`${name} has not founded the cluster`);
+  await withCluster(kubeconfig, async (connection) => {
+    // It has to be able to give its hosts back.
+    if (flags.from === 'maas')
+      await storeMaasServer(connection.clusterApi, await findMaasServer(flags), connection.signal);
+    if (!(await listRecords(connection)).some(({ claim }) => claim === host.claim))
+      await createRecord(connection, host);
+  });
+  await endFounding(kubeconfig);
+}
+
+/** A kubeconfig that is there is that of an earlier run, or a mistake. */
+async function requireFounded(kubeconfig: string, name: string): Promise<void> {
+  const refuse = (cause?: unknown): never => {
+    throw new UsageError(
+      `${kubeconfig} is there already, and of no cluster that has the host ${name}; take another file`,
+      { cause },
+    );
+  };
+  const records = await withCluster(kubeconfig, listRecords).catch(refuse);
+  if (!records.some((record) => record.name === name)) refuse();
+}
+
+/** Answers the names of those that have not got there. */
+async function joinAll(
+  connection: ClusterConnection,
+  names: readonly string[],
+  making: Making,
+): Promise<readonly string[]> {
+  const hosts = await claimNames(connection, names, making.source);
+  const outcomes = await Promise.all(
+    hosts.map(async (host) => {
+      const state = await bringUp(host, createJoinGoal(connection, host, making.installation), making);
+      if (state === undefined) return [host.name];
+      making.tell(`${host.name}: a member at ${await describeMember(connection, host, state)}`);
+      return [];
+    }),
+  );
+  return outcomes.flat();
+}
+
+/** Refuses before it writes anything. */
+async function claimNames(
+  connection: ClusterConnection,
+  names: readonly string[],
+  source: HostSource,
+): Promise<readonly HostRecord[]> {
+  const { clusterApi, signal } = connection;
+  const known = new Map((await listRecords(connection)).map((record) => [record.name, record]));
+  for (const name of names) {
+    const record = known.get(name);
+    if (record !== undefined) requireSamePlace(record, source);
+    else if ((await clusterApi.get(members, { name }, signal)) !== undefined)
+      throw new UsageError(
+        `the cluster has a member ${name} that was not made in this way; take another name`,
+      );
+  }
+  const hosts = names.map((name) => known.get(name) ?? buildRecord(name, source));
+  for (const host of hosts) if (!known.has(host.name)) await createRecord(connection, host);
+  return hosts;
+}
+
+function buildRecord(name: string, { where }: HostSource): HostRecord {
+  return { name, claim: randomUUID(), ...where };
+}
+
+/** Writes into the Member what the source knows, but over no choice of a person. Answers its address. */
+async function describeMember(
+  { clusterApi, signal }: ClusterConnection,
+  { name }: HostRecord,
+  { failureDomain, maasMachine }: HostState,
+): Promise<string> {
+  const { spec } = await getMember(clusterApi, name, signal);
+  const patch = {
+    ...(maasMachine !== undefined && { metadata: { annotations: { [maasMachineAnnotation]: maasMachine } } }),
+    ...((spec.failureDomain ?? 'default') === 'default' && { spec: { failureDomain } }),
+  };
+  await clusterApi.mergePatch(members, { name }, patch, {}, signal);
+  return spec.address;
+}

@@ -1,0 +1,120 @@
+import { existsSync } from 'node:fs';
+import { clientAddressOf } from '../../../api/cluster/client-address.ts';
+import { members } from '../../../api/generated/resources.ts';
+import { confirm } from '../../ask.ts';
+import { readAccess, withCluster } from '../../cluster-connection.ts';
+import { endFounding, readFounding } from '../../hosts/founding.ts';
+import { listRecords, type HostRecord } from '../../hosts/host-record.ts';
+import { forgetHost } from '../../hosts/join-goal.ts';
+import { withSourceOf, type PlaceFlags } from '../../hosts/open-source.ts';
+import { findKubeconfigFiles } from '../../kubeconfig-files.ts';
+import { UsageError } from '../../usage-error.ts';
+import { removeMember } from '../cluster/cluster-remove.ts';
+import { refreshKubeconfig } from '../kubeconfig-refresh.ts';
+
+interface DeleteFlags extends PlaceFlags {
+  readonly newCluster?: string;
+  readonly force?: true;
+  readonly yes?: true;
+}
+
+/** Takes the members out of the cluster, one after the other, and gives their hosts back. */
+export async function deleteHosts(given: readonly string[], flags: DeleteFlags): Promise<void> {
+  const names = [...new Set(given)];
+  const { newCluster } = flags;
+  if (newCluster !== undefined && !existsSync(newCluster)) return abandonFounding(newCluster, names, flags);
+  const kubeconfig = newCluster ?? flags.kubeconfig;
+  const records = await withCluster(kubeconfig, listRecords);
+  const hosts = names.map((name) => records.find((record) => record.name === name) ?? refuse(name));
+  const joined = await listMembers(kubeconfig);
+  const isEnd = joined.every((name) => names.includes(name));
+  if (isEnd && flags.force !== true)
+    throw new UsageError(
+      'that would be the end of the cluster, with all that it holds; pass --force for that',
+    );
+  const orphan = isEnd ? records.find(({ name }) => !names.includes(name)) : undefined;
+  if (orphan !== undefined)
+    throw new UsageError(`only this cluster knows of the host ${orphan.name}; name that too`);
+  await requireConsent(names, flags);
+  // Or it might lead to none of those that are left.
+  const isOutdated = await namesOneOf(kubeconfig, names);
+  const own = kubeconfig === undefined ? {} : { kubeconfig };
+  if (isOutdated) await refreshKubeconfig(own);
+  // The last member keeps the records of all others.
+  for (const host of hosts.toSorted(
+    (a, b) => Number(joined.includes(a.name)) - Number(joined.includes(b.name)),
+  ))
+    await deleteHost(host, kubeconfig, flags);
+  if (isOutdated && !isEnd) await refreshKubeconfig(own);
+}
+
+async function deleteHost(
+  host: HostRecord,
+  kubeconfig: string | undefined,
+  flags: DeleteFlags,
+): Promise<void> {
+  const { name } = host;
+  const joined = await listMembers(kubeconfig);
+  const isLast = joined.length === 1 && joined.includes(name);
+  if (joined.includes(name) && !isLast) {
+    // Before the member goes: a source that is not there would leave half of it done.
+    await withSourceOf(host, flags, (source) => source.observe(host));
+    await removeMember(name, {
+      ...(kubeconfig !== undefined && { kubeconfig }),
+      force: flags.force === true,
+      yes: true,
+    });
+  }
+  await withSourceOf(host, flags, (source) => source.remove(host));
+  if (!isLast) await withCluster(kubeconfig, (connection) => forgetHost(connection, host));
+  console.error(
+    `Host ${name} is ${host.source === 'maas' ? 'released' : 'deleted'}${isLast ? ', and its cluster with it' : ''}`,
+  );
+}
+
+/** There is no cluster yet that could be asked. */
+async function abandonFounding(
+  kubeconfig: string,
+  names: readonly string[],
+  flags: DeleteFlags,
+): Promise<void> {
+  const { host } = (await readFounding(kubeconfig)) ?? {};
+  if (host === undefined) throw new UsageError(`no cluster is being founded for ${kubeconfig}`);
+  // The others are only made once it is there.
+  if (!names.includes(host.name))
+    throw new UsageError(`so far the cluster of ${kubeconfig} has only the host ${host.name}`);
+  await requireConsent([host.name], flags);
+  await withSourceOf(host, flags, (source) => source.remove(host));
+  await endFounding(kubeconfig);
+  console.error(`Nothing is left of host ${host.name}`);
+}
+
+function listMembers(kubeconfig: string | undefined): Promise<readonly string[]> {
+  return withCluster(kubeconfig, async ({ clusterApi, signal }) =>
+    (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => metadata.name),
+  );
+}
+
+/** Whether the kubeconfig leads to one of these members. */
+function namesOneOf(kubeconfig: string | undefined, names: readonly string[]): Promise<boolean> {
+  const { endpoints } = readAccess(findKubeconfigFiles(kubeconfig, process.env));
+  return withCluster(kubeconfig, async ({ clusterApi, signal }) =>
+    (await clusterApi.list(members, {}, signal)).items
+      .filter(({ metadata }) => names.includes(metadata.name))
+      .some((member) => endpoints.some(({ server }) => server === `https://${clientAddressOf(member)}`)),
+  );
+}
+
+async function requireConsent(names: readonly string[], { yes }: DeleteFlags): Promise<void> {
+  if (
+    yes !== true &&
+    !(await confirm(`Delete ${names.join(', ')}, with all that is on their disks?`, '--yes'))
+  )
+    throw new UsageError('nothing was deleted');
+}
+
+function refuse(name: string): never {
+  throw new UsageError(
+    `"muster host create" has made no host ${name} for this cluster; another member is taken out by "muster cluster remove"`,
+  );
+}

@@ -1,0 +1,41 @@
+import { systemClock } from '../../../base/clock.ts';
+import { buildDebianImage } from '../../images/build-debian.ts';
+import { UsageError } from '../../usage-error.ts';
+
+interface BuildFlags {
+  readonly package: readonly string[];
+  readonly mirror?: string;
+  readonly vm?: boolean;
+}
+
+const suites: ReadonlyMap<string, string> = new Map([
+  ['12', 'bookworm'],
+  ['13', 'trixie'],
+]);
+
+/** `muster image build debian/13`: makes a file here, and needs no cluster. */
+export async function buildImage(
+  system: string,
+  given: string | undefined,
+  flags: BuildFlags,
+): Promise<void> {
+  const [, release] = /^debian\/([a-z0-9]+)$/.exec(system) ?? [];
+  if (release === undefined)
+    throw new UsageError(`"${system}" cannot be built: say debian/12, debian/13 or debian/SUITE`);
+  const isMachine = flags.vm === true;
+  const file = given ?? `debian-${release}.${isMachine ? 'qcow2' : 'tar.gz'}`;
+  const image = {
+    suite: suites.get(release) ?? release,
+    packages: flags.package,
+    mirror: flags.mirror,
+    isMachine,
+    nowMs: systemClock.now(),
+  };
+  // Hundreds of megabytes have to be removed before this ends.
+  const stop = new AbortController();
+  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => stop.abort());
+  await buildDebianImage(image, file, console.error, stop.signal);
+  console.error(
+    `${file} is built; "muster image import ${isMachine ? '--vm ' : ''}${file}" brings it into the cluster`,
+  );
+}

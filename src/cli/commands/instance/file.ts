@@ -1,0 +1,247 @@
+import { createReadStream, createWriteStream } from 'node:fs';
+import { chmod, stat } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import path from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer, json } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { instances } from '../../../api/generated/resources.ts';
+import { isApiError } from '../../../api/api-error.ts';
+import { resourcePath } from '../../../api/resource.ts';
+import { formatTable } from '../../../base/format-table.ts';
+import { makeFolder } from '../../../base/make-folder.ts';
+import { openEditor } from '../../../base/open-editor.ts';
+import { sendContent, type ContentExchange } from '../../../runtime/send-content.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { checkPulledTree } from '../../instances/check-pulled-tree.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import { startTar } from '../../instances/local-tar.ts';
+import { parseRemotePath, type RemotePath } from '../../instances/remote-path.ts';
+import { UsageError } from '../../usage-error.ts';
+
+interface FileFlags {
+  readonly recursive?: boolean;
+  readonly createDirs?: boolean;
+  readonly uid?: string;
+  readonly gid?: string;
+  readonly mode?: string;
+}
+
+export async function pushFiles(
+  connection: ClusterConnection,
+  files: readonly string[],
+  flags: FileFlags,
+): Promise<void> {
+  const [sources, target] = splitLast(files);
+  const remote = parseRemotePath(target);
+  const isInto = remote.isDirectory || sources.length > 1;
+  for (const source of sources) {
+    if (source !== '-' && (await stat(source)).isDirectory())
+      await pushTree(connection, source, remote, flags);
+    else await pushFile(connection, source, isInto ? below(remote, source) : remote, flags);
+  }
+}
+
+async function pushFile(
+  connection: ClusterConnection,
+  source: string,
+  remote: RemotePath,
+  flags: FileFlags,
+): Promise<void> {
+  const isStdin = source === '-';
+  const found = isStdin ? { mode: 0o644, uid: 0, gid: 0 } : await stat(source);
+  const query = {
+    mode: flags.mode ?? (found.mode & 0o7777).toString(8),
+    user: flags.uid ?? `${found.uid}`,
+    group: flags.gid ?? `${found.gid}`,
+    ...(flags.createDirs === true ? { parents: 'true' } : {}),
+  };
+  const body = isStdin ? process.stdin : createReadStream(source);
+  try {
+    (await ask(connection, remote, 'PUT', query, body)).resume();
+  } catch (error) {
+    throw explainPush(error, remote, flags);
+  }
+}
+
+function explainPush(error: unknown, { instance, path: place }: RemotePath, flags: FileFlags): unknown {
+  if (isApiError(error, 'BadRequest') && error.message.endsWith('on a directory'))
+    return new UsageError(
+      `${place} is a directory; write ${instance}${path.posix.join(place, 'NAME')}, or end it with a slash`,
+    );
+  if (flags.createDirs === true || !isApiError(error, 'NotFound')) return error;
+  return new Error(`${error.message}; --create-dirs makes the folders that are missing`);
+}
+
+async function pushTree(
+  connection: ClusterConnection,
+  source: string,
+  remote: RemotePath,
+  flags: FileFlags,
+): Promise<void> {
+  if (flags.recursive !== true)
+    throw new UsageError(`${source} is a directory; --recursive pushes it with all in it`);
+  const full = path.resolve(source);
+  const tar = startTar(['--create', `--directory=${path.dirname(full)}`, '--', path.basename(full)]);
+  tar.stdin.end();
+  const owner = flags.uid === undefined ? {} : { user: flags.uid, group: flags.gid ?? flags.uid };
+  (await ask(connection, remote, 'PUT', { archive: 'true', ...owner }, tar.stdout)).resume();
+  await tar.ended;
+}
+
+export async function pullFiles(
+  connection: ClusterConnection,
+  files: readonly string[],
+  flags: FileFlags,
+): Promise<void> {
+  const [sources, target] = splitLast(files);
+  const isDirectory = await isLocalDirectory(target);
+  if (sources.length > 1 && !isDirectory) throw new UsageError(`${target} is no directory for several files`);
+  for (const source of sources) {
+    const remote = parseRemotePath(source);
+    if (flags.recursive === true) await pullTree(connection, remote, target, flags);
+    else
+      await pullFile(
+        connection,
+        remote,
+        isDirectory ? path.join(target, path.basename(remote.path)) : target,
+        flags,
+      );
+  }
+}
+
+async function pullFile(
+  connection: ClusterConnection,
+  remote: RemotePath,
+  target: string,
+  flags: FileFlags,
+): Promise<void> {
+  const answer = await ask(connection, remote, 'GET', {});
+  if (answer.headers['muster-file-type'] === 'directory') {
+    answer.destroy();
+    throw new UsageError(`${remote.path} is a directory; --recursive pulls it with all in it`);
+  }
+  if (target === '-') {
+    await pipeline(answer, process.stdout, { end: false });
+    return;
+  }
+  if (flags.createDirs === true) await makeFolder(path.dirname(target));
+  await pipeline(answer, createWriteStream(target));
+  await chmod(target, parseInt(String(answer.headers['muster-file-mode']), 8) & 0o777);
+}
+
+async function pullTree(
+  connection: ClusterConnection,
+  remote: RemotePath,
+  target: string,
+  flags: FileFlags,
+): Promise<void> {
+  if (flags.createDirs === true) await makeFolder(target);
+  if (!(await isLocalDirectory(target)))
+    throw new UsageError(`there is no directory ${target}; --create-dirs makes it`);
+  const answer = await ask(connection, remote, 'GET', { archive: 'true' });
+  // Pulled by root, a setuid program of the instance would run as root here.
+  const tar = startTar(['--extract', '--no-same-owner', '--no-same-permissions', `--directory=${target}`]);
+  tar.stdout.resume();
+  const checked = Readable.from(checkPulledTree(answer, path.posix.basename(remote.path) || '.'));
+  await Promise.all([pipeline(checked, tar.stdin), tar.ended]);
+}
+
+/** In the editor of the person, and back where it was changed. */
+export async function editFile(connection: ClusterConnection, target: string): Promise<void> {
+  const remote = parseRemotePath(target);
+  const answer = await ask(connection, remote, 'GET', {});
+  const [user = '0', group = '0'] = String(answer.headers['muster-file-owner']).split(':');
+  const mode = String(answer.headers['muster-file-mode']);
+  const content = await buffer(answer);
+  const before = content.toString();
+  if (!Buffer.from(before).equals(content)) throw new UsageError(`${remote.path} is no text`);
+  const after = await openEditor(before, process.env);
+  if (after === before) return;
+  (await ask(connection, remote, 'PUT', { mode, user, group }, Readable.from([after]))).resume();
+}
+
+export async function deleteFiles(
+  connection: ClusterConnection,
+  targets: readonly string[],
+  flags: FileFlags,
+): Promise<void> {
+  for (const target of targets) {
+    const query = flags.recursive === true ? { recursive: 'true' } : {};
+    (await ask(connection, parseRemotePath(target), 'DELETE', query)).resume();
+  }
+}
+
+interface ListedEntry {
+  readonly name: string;
+  readonly type: string;
+  readonly mode: number;
+  readonly user: number;
+  readonly group: number;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+}
+
+export async function listFiles(connection: ClusterConnection, target: string): Promise<void> {
+  const remote = parseRemotePath(target.includes('/') ? target : `${target}/`);
+  const answer = await ask(connection, remote, 'GET', {});
+  if (answer.headers['muster-file-type'] !== 'directory') {
+    answer.destroy();
+    console.log(remote.path);
+    return;
+  }
+  const { entries } = (await json(answer)) as { readonly entries: readonly ListedEntry[] }; // as the API has them
+  const rows = entries
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(({ name, type, mode, user, group, sizeBytes, modifiedMs }) => [
+      ...[type, mode.toString(8).padStart(4, '0'), `${user}:${group}`, `${sizeBytes}`],
+      ...[new Date(modifiedMs).toISOString().slice(0, 16).replace('T', ' '), printable(name)],
+    ]);
+  console.log(formatTable(['TYPE', 'MODE', 'OWNER', 'BYTES', 'CHANGED', 'NAME'], rows));
+}
+
+function splitLast(files: readonly string[]): [sources: readonly string[], target: string] {
+  const target = files.at(-1);
+  if (target === undefined || files.length < 2) throw new UsageError('say what to copy, and then where to');
+  return [files.slice(0, -1), target];
+}
+
+/** Whoever made the file chose its name, and a terminal obeys what it is shown. */
+function printable(name: string): string {
+  return name.replace(/[\u0000-\u001f\u007f-\u009f]/g, '?');
+}
+
+function below(remote: RemotePath, source: string): RemotePath {
+  if (source === '-') throw new UsageError('standard input needs the name of a file to become');
+  return { ...remote, path: path.posix.join(remote.path, path.basename(source)), isDirectory: false };
+}
+
+async function isLocalDirectory(target: string): Promise<boolean> {
+  return stat(target).then(
+    (found) => found.isDirectory(),
+    () => target.endsWith('/'),
+  );
+}
+
+async function ask(
+  connection: ClusterConnection,
+  { instance, path: place }: RemotePath,
+  method: ContentExchange['method'],
+  query: Readonly<Record<string, string>>,
+  body?: Readable,
+): Promise<IncomingMessage> {
+  const { endpoint, namespace, signal } = connection;
+  const parameters = new URLSearchParams({ path: place, ...query });
+  const whole = `${resourcePath(instances, { name: instance, namespace })}/files?${parameters.toString()}`;
+  try {
+    return await sendContent(
+      endpoint,
+      { method, path: whole, ...(body === undefined ? {} : { body }) },
+      signal,
+    );
+  } catch (error) {
+    // Of the instance or of the file: the one that there is not is named.
+    if (isApiError(error, 'NotFound')) await getInstance(connection, instance);
+    throw error;
+  }
+}

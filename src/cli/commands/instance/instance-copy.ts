@@ -1,0 +1,113 @@
+import { randomBytes } from 'node:crypto';
+import { findCondition } from '../../../api/conditions.ts';
+import { images, instances } from '../../../api/generated/resources.ts';
+import { gitRepositoryLabel } from '../../../api/cluster/git.ts';
+import { parseRemoteWord } from '../../../api/image/remote-word.ts';
+import { parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
+import { systemClock } from '../../../base/clock.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { requireRemoteImage } from '../../images/fetch-image.ts';
+import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { requireExisting } from '../../instances/require-existing.ts';
+import { getSnapshot } from '../../instances/snapshot-access.ts';
+import { waitForInstance } from '../../instances/wait-for-instance.ts';
+import { withoutHistory, withoutIdentity } from '../../../api/instance/without-history.ts';
+import type { WaitFlags } from '../../program/flags.ts';
+import { namesLink, transferInstance, type TransferFlags } from '../../replication/transfer.ts';
+import { warnOfGit } from '../../instances/warn-of-git.ts';
+import { UsageError } from '../../usage-error.ts';
+import { removeSnapshot, takeOne } from './instance-snapshots.ts';
+
+const { apiVersion, kind } = instances;
+
+/** As LXD, the new one does not run yet: two of the same may not be wanted at the same time. */
+export async function copyInstance(
+  connection: ClusterConnection,
+  source: string,
+  name: string,
+  flags: PlaceFlags & TransferFlags,
+): Promise<void> {
+  if (namesLink(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
+  if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
+  const { clusterApi, namespace, signal } = connection;
+  const word = parseSnapshotWord(source);
+  const instance = await getInstance(connection, word?.instance ?? source);
+  if ((await clusterApi.get(instances, { namespace, name }, signal)) !== undefined)
+    throw new UsageError(`instance "${name}" exists already`);
+  const place = await choosePlace(connection, instance, flags);
+  const snapshot =
+    word === undefined
+      ? await takeOne(connection, instance, `copy-${randomBytes(3).toString('hex')}`, '1d')
+      : await getSnapshot(connection, instance, word.snapshot);
+  const from = { kind: 'Snapshot', name: snapshot.metadata.name } as const;
+  const spec = { ...withoutIdentity(instance.spec), ...place, running: false, from };
+  const created = await clusterApi.create(
+    instances,
+    { apiVersion, kind, metadata: { namespace, name }, spec },
+    signal,
+  );
+  // The snapshot expires by itself.
+  if (flags.wait === false) return;
+  await waitForInstance(connection, created, { judge: judgeProgress, done: 'is made' });
+  if (word === undefined) await removeSnapshot(connection, snapshot);
+  console.error(`${name} has the disk of ${source}; "muster start ${name}" starts it`);
+}
+
+/** One write: the cluster does the rest, also when this program ends before. */
+export async function renameInstance(
+  connection: ClusterConnection,
+  from: string,
+  name: string,
+  { wait }: WaitFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  if (parseSnapshotWord(from) !== undefined) throw new UsageError('a snapshot cannot be renamed');
+  const former = await getInstance(connection, from);
+  const { labels: allLabels = {}, annotations: all = {}, ownerReferences: [owner] = [] } = former.metadata;
+  if (owner !== undefined)
+    throw new UsageError(`${from} belongs to ${owner.kind} ${owner.name}, which knows it by this name`);
+  // That one describes the object under its former name.
+  const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
+  const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
+  warnOfGit(former, 'gone');
+  const spec = { ...withoutHistory(former.spec), renamedFrom: from };
+  const created = await clusterApi.create(
+    instances,
+    { apiVersion, kind, metadata: { namespace, name, labels, annotations }, spec },
+    signal,
+  );
+  if (wait === false) return;
+  const renamed = await waitForInstance(connection, created, { judge: judgeProgress, done: 'has its name' });
+  if (renamed === undefined) throw new Error(`${name} was deleted meanwhile`);
+  const left = await waitForInstance(connection, former, { judge: judgeProgress, done: 'is deleted' });
+  // It is not healed while it names the former one.
+  if (left === undefined && findCondition(former.status, 'Healable') !== undefined)
+    await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
+  console.error(`${from} is now called ${name}`);
+}
+
+/** `[IMAGE] INSTANCE`. What runs is rebuilt only by force, as it is deleted. */
+export async function rebuildInstance(
+  connection: ClusterConnection,
+  first: string,
+  second: string | undefined,
+  { force, wait }: WaitFlags & { readonly force?: boolean },
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const name = second ?? first;
+  const { spec, status } = await getInstance(connection, name);
+  if (status?.pid !== undefined && force !== true)
+    throw new UsageError(`${name} runs; stop it first, or pass --force`);
+  const word = second === undefined ? spec.image : first;
+  if (word === undefined) throw new UsageError(`${name} was made without an image; name one before it`);
+  const remote = parseRemoteWord(word);
+  const image = remote === undefined ? word : await requireRemoteImage(connection, remote);
+  await requireExisting(connection, namespace, [['image', images, [image]]]);
+  const wish = { spec: { image, rebuild: new Date(systemClock.now()).toISOString() } };
+  const changed = await clusterApi.mergePatch(instances, { namespace, name }, wish, {}, signal);
+  if (wait === false) return;
+  await waitForInstance(connection, changed, { judge: judgeProgress, done: 'is rebuilt' });
+  console.error(`${name} has a new root disk from image ${image}`);
+}

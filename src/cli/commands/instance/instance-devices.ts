@@ -1,0 +1,87 @@
+import { expandInstance } from '../../../api/instance/expand-instance.ts';
+import type { ProfileDevice } from '../../../api/generated/profile.ts';
+import { profiles } from '../../../api/generated/resources.ts';
+import { isRecord } from '../../../base/is-record.ts';
+import { formatYaml } from '../../yaml.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { translateDevice, translateUnset } from '../../lxd/translate-device.ts';
+import { openConfigured, type Configured } from '../../instances/configured.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import { readKeyValues } from '../../words/key-values.ts';
+import { UsageError } from '../../usage-error.ts';
+
+/** What it says itself; the devices of an instance's profiles are theirs. */
+export function printDevices({ spec }: Configured): void {
+  process.stdout.write(formatYaml(spec.devices ?? {}));
+}
+
+/** In the words of `lxc config device add`. */
+export async function addDevice(
+  { name, command, spec, change }: Configured,
+  device: string,
+  type: string,
+  settings: readonly string[],
+): Promise<void> {
+  const added = readDevice(device, type, settings);
+  if (spec.devices?.[device] !== undefined)
+    throw new UsageError(`${name} has a device ${device}; "${command} device remove" takes it away`);
+  await change({ devices: { [device]: added } });
+}
+
+export async function changeDevice(
+  owner: Configured,
+  device: string,
+  settings: readonly string[],
+): Promise<void> {
+  const remedy = `an instance changes one of a profile by "muster config device override"`;
+  const { type } = requireDevice(owner, device, remedy);
+  await owner.change({ devices: { [device]: readDevice(device, type, settings) } });
+}
+
+export async function unsetDeviceKey(owner: Configured, device: string, key: string): Promise<void> {
+  const { type } = requireDevice(
+    owner,
+    device,
+    'one of a profile is changed by "muster profile device unset"',
+  );
+  await owner.change({ devices: { [device]: translateUnset(type, key, device) } });
+}
+
+export async function removeDevice(owner: Configured, device: string): Promise<void> {
+  const remedy = `one of a profile is left out by "${owner.command} device add ${owner.name} ${device} none"`;
+  requireDevice(owner, device, remedy);
+  await owner.change({ devices: { [device]: null } });
+}
+
+/** A device replaces its namesake as a whole, so the instance gets a copy of the profile's, with the changes. */
+export async function overrideDevice(
+  connection: ClusterConnection,
+  name: string,
+  device: string,
+  settings: readonly string[],
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const { items } = await clusterApi.list(profiles, { namespace }, signal);
+  const expansion = expandInstance(await getInstance(connection, name), (profile) =>
+    items.find(({ metadata }) => metadata.name === profile),
+  );
+  const inherited = expansion.kind === 'expanded' ? expansion.instance.devices.get(device) : undefined;
+  if (inherited === undefined)
+    throw new UsageError(`no profile gives ${name} a device ${device}; "muster config device add" makes one`);
+  const copy: Record<string, unknown> = { ...inherited };
+  for (const [part, fields] of Object.entries(readDevice(device, inherited.type, settings))) {
+    if (isRecord(fields)) copy[part] = Object.assign({}, copy[part], fields);
+  }
+  const instance = await openConfigured(connection, 'instance', name);
+  await instance.change({ devices: { [device]: copy } });
+}
+
+function readDevice(device: string, type: string, settings: readonly string[]): object {
+  return translateDevice({ ...Object.fromEntries(readKeyValues(settings)), type }, device);
+}
+
+function requireDevice({ name, spec }: Configured, device: string, remedy: string): ProfileDevice {
+  const found = spec.devices?.[device];
+  if (found === undefined) throw new UsageError(`${name} itself has no device ${device}; ${remedy}`);
+  return found;
+}

@@ -1,0 +1,51 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import { instances, profiles } from '../../../api/generated/resources.ts';
+import { expandInstance } from '../../../api/instance/expand-instance.ts';
+import { resourcePath } from '../../../api/resource.ts';
+import type { DiskSpace } from '../../../api/storage/disk-space.ts';
+import { requestOnce } from '../../../runtime/request.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { describeInstance } from '../../instances/describe-instance.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import { instanceColumns } from '../../instances/instance-columns.ts';
+import { listIfAllowed } from '../../instances/require-existing.ts';
+import { describeSnapshots, listSnapshots } from '../../instances/snapshot-access.ts';
+import { formatObject } from '../../output.ts';
+import type { OutputFlags } from '../../program/flags.ts';
+
+const stateMs = 5_000;
+
+export async function printInstance(
+  connection: ClusterConnection,
+  name: string,
+  { output }: OutputFlags,
+): Promise<void> {
+  const instance = await getInstance(connection, name);
+  if (output !== 'table') {
+    process.stdout.write(formatObject(instance, instanceColumns(undefined, false), output));
+    return;
+  }
+  const known = await listIfAllowed(connection, profiles, connection.namespace);
+  const expansion = expandInstance(instance, (profile) =>
+    known?.find(({ metadata }) => metadata.name === profile),
+  );
+  const resources = expansion.kind === 'expanded' ? expansion.instance.resources : instance.spec.resources;
+  // An earlier release has none, and somebody may not be allowed to see them.
+  const snapshots = await listSnapshots(connection, instance).catch(() => []);
+  const space = await findSpace(connection, instance);
+  process.stdout.write(describeInstance(instance, resources, space) + describeSnapshots(snapshots));
+}
+
+/** Its member may be away, and the rest is worth showing all the same. */
+async function findSpace(
+  { endpoint, signal }: ClusterConnection,
+  { metadata, spec, status }: Instance,
+): Promise<DiskSpace | undefined> {
+  if (spec.type === 'virtual-machine' || !['Frozen', 'Running'].includes(status?.state ?? ''))
+    return undefined;
+  const request = { method: 'GET', path: `${resourcePath(instances, metadata)}/state` } as const;
+  const state = await requestOnce<{ space?: DiskSpace }>(endpoint, request, stateMs, signal).catch(
+    () => undefined,
+  );
+  return state?.space;
+}

@@ -1,0 +1,176 @@
+import { randomBytes } from 'node:crypto';
+import { imageType, wantsRunning } from '../../../api/defaults.ts';
+import { expandInstance } from '../../../api/instance/expand-instance.ts';
+import type { Instance, InstanceDevice } from '../../../api/generated/instance.ts';
+import {
+  clusterGroups,
+  images,
+  instances,
+  members,
+  networks,
+  profiles,
+  storagePools,
+  storageVolumes,
+} from '../../../api/generated/resources.ts';
+import { isApiError } from '../../../api/api-error.ts';
+import { parseRemoteWord } from '../../../api/image/remote-word.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { readMount } from '../../instances/docker-words.ts';
+import { buildLaunchSpec, namedProfiles, type LaunchWishes } from '../../instances/launch-spec.ts';
+import {
+  listIfAllowed,
+  requireExisting,
+  requireNamespace,
+  type Named,
+} from '../../instances/require-existing.ts';
+import { requireRootPool } from '../../instances/require-root-pool.ts';
+import { requireRemoteImage } from '../../images/fetch-image.ts';
+import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { waitForInstance } from '../../instances/wait-for-instance.ts';
+import type { WaitFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+
+/** Without a name, the first word of the command has taken its place. */
+export async function launchWithWords(
+  connection: ClusterConnection,
+  image: string,
+  first: string | undefined,
+  rest: readonly string[],
+  wishes: LaunchWishes & WaitFlags,
+): Promise<void> {
+  const words = first === undefined ? [] : [first, ...rest];
+  const [name, more] = words.slice(0, words.length - (wishes.args?.length ?? 0));
+  if (more !== undefined) throw new UsageError(`"${more}" is one word too many; a command comes after --`);
+  await launchInstance(connection, image, name, wishes);
+}
+
+/** Makes an instance and waits until it runs. */
+async function launchInstance(
+  connection: ClusterConnection,
+  word: string,
+  given: string | undefined,
+  wishes: LaunchWishes & WaitFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  await requireNamespace(connection, namespace);
+  const image = await findImage(connection, word, given, wishes);
+  await requireExisting(connection, namespace, namedIn(image, wishes));
+  const devices = await readProfileDevices(connection, image, wishes);
+  const vm = await isMachine(connection, image, wishes);
+  const spec = buildLaunchSpec(image, { ...wishes, vm }, (device) => devices.get(device));
+  const all = new Map([...devices, ...Object.entries(spec.devices ?? {})]);
+  await requireExisting(connection, namespace, namedByDevices([...all.values()]));
+  const pool = all.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
+  await requireRootPool(connection, pool);
+  if (pool !== undefined) await makeVolumes(connection, pool, wishes);
+  const name = image === undefined ? word : (given ?? makeName(image));
+  const { apiVersion, kind } = instances;
+  const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };
+  const created = await clusterApi.create(instances, wanted, signal);
+  console.error(`${wishes.start === false ? 'Making' : 'Launching'} ${name}`);
+  if (wishes.wait !== false) await awaitLaunch(connection, created);
+}
+
+/** Those of `--volume` that are not there yet, as Docker does. */
+async function makeVolumes(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  pool: string,
+  { volume = [] }: LaunchWishes,
+): Promise<void> {
+  const { apiVersion, kind } = storageVolumes;
+  for (const name of volume.flatMap((text) => readMount(text)?.[1].disk?.volume ?? [])) {
+    try {
+      await clusterApi.create(
+        storageVolumes,
+        { apiVersion, kind, metadata: { namespace, name }, spec: { pool } },
+        signal,
+      );
+      console.error(`Made volume ${name} in pool ${pool}`);
+    } catch (error) {
+      if (!isApiError(error, 'AlreadyExists')) throw error;
+    }
+  }
+}
+
+async function awaitLaunch(connection: ClusterConnection, created: Instance): Promise<void> {
+  const { name } = created.metadata;
+  const done = wantsRunning(created.spec) ? 'runs' : 'is made';
+  const launched = await waitForInstance(connection, created, { judge: judgeProgress, done });
+  if (launched === undefined) throw new Error(`${name} was deleted meanwhile`);
+  const { status } = launched;
+  const address = status?.addresses?.[0]?.address;
+  console.error(`${name} ${done} on ${status?.member ?? ''}${address === undefined ? '' : ` at ${address}`}`);
+}
+
+async function findImage(
+  connection: ClusterConnection,
+  word: string,
+  given: string | undefined,
+  { empty, vm }: LaunchWishes,
+): Promise<string | undefined> {
+  if (empty === true && (vm !== true || given !== undefined))
+    throw new UsageError('--empty needs --vm, and a name without an image');
+  if (empty === true) return undefined;
+  const remote = parseRemoteWord(word);
+  return remote === undefined ? word : requireRemoteImage(connection, { ...remote, vm });
+}
+
+/** The image decides, as in LXD: the type of an instance cannot be mended afterwards. */
+async function isMachine(
+  connection: ClusterConnection,
+  name: string | undefined,
+  { vm = false }: LaunchWishes,
+): Promise<boolean> {
+  const known = await listIfAllowed(connection, images, connection.namespace);
+  const image = known?.find(({ metadata }) => metadata.name === name);
+  if (image === undefined) return vm;
+  if (imageType(image) === 'virtual-machine') return true;
+  if (!vm) return false;
+  throw new UsageError(
+    `image "${image.metadata.name}" is for containers; leave out --vm, or take another of "muster image list"`,
+  );
+}
+
+function namedIn(image: string | undefined, { profile, target }: LaunchWishes): readonly Named[] {
+  const group = target?.startsWith('@') === true ? [target.slice(1)] : [];
+  const member = target === undefined || group.length > 0 ? [] : [target];
+  return [
+    ['image', images, image === undefined ? [] : [image]],
+    ['profile', profiles, profile],
+    ['member', members, member],
+    ['group', clusterGroups, group],
+  ];
+}
+
+/** By whichever flag, or by a profile. */
+function namedByDevices(devices: readonly InstanceDevice[]): readonly Named[] {
+  return [
+    ['storage pool', storagePools, devices.flatMap(({ disk }) => disk?.pool ?? [])],
+    ['network', networks, devices.flatMap(({ nic }) => nic?.network ?? [])],
+  ];
+}
+
+async function readProfileDevices(
+  connection: ClusterConnection,
+  image: string | undefined,
+  wishes: LaunchWishes,
+): Promise<ReadonlyMap<string, InstanceDevice>> {
+  const items = await listIfAllowed(connection, profiles, connection.namespace);
+  const named = namedProfiles(wishes);
+  const { apiVersion, kind } = instances;
+  const spec = { image, ...(named === undefined ? {} : { profiles: [...named] }) };
+  const expansion = expandInstance({ apiVersion, kind, metadata: { name: '' }, spec }, (name) =>
+    items?.find(({ metadata }) => metadata.name === name),
+  );
+  return expansion.kind === 'expanded' ? expansion.instance.devices : new Map();
+}
+
+/** LXD makes up a name, too, where nobody gives one. */
+function makeName(image: string): string {
+  const stem = image
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '-')
+    .replace(/^[^a-z]+/, '')
+    .slice(0, 40);
+  return `${stem || 'instance'}-${randomBytes(3).toString('hex')}`;
+}

@@ -1,0 +1,122 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findCondition } from '../../../api/conditions.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { instances } from '../../../api/generated/resources.ts';
+import { describeMove, isHandedOver } from '../../../api/placement/move.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { waitForInstance } from '../../instances/wait-for-instance.ts';
+import { openProgressLine } from '../../progress-line.ts';
+import { namesLink, transferInstance, type TransferFlags } from '../../replication/transfer.ts';
+import { UsageError } from '../../usage-error.ts';
+import { renameInstance } from './instance-copy.ts';
+
+interface MoveFlags extends PlaceFlags, Pick<TransferFlags, 'instanceOnly' | 'live' | 'wait'> {
+  readonly cancel?: boolean;
+}
+
+const lookEveryMs = 200;
+
+/** Names the member or group in the instance's spec; the cluster does the rest. With a second name it is LXD's word for a rename. */
+export async function moveInstance(
+  connection: ClusterConnection,
+  name: string,
+  newName: string | undefined,
+  flags: MoveFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const { target, cancel, wait } = flags;
+  if (namesLink(name, newName) && cancel !== true)
+    return transferInstance(connection, 'Move', [name, newName ?? ''], flags);
+  checkFlags(newName, flags);
+  if (newName !== undefined) return renameInstance(connection, name, newName, flags);
+  const instance = await getInstance(connection, name);
+  if (target === undefined) return cancelMove(connection, instance);
+  if (isAt(instance, target) && instance.status?.move === undefined)
+    throw new UsageError(
+      target.startsWith('@')
+        ? `${name} was placed in ${target} already; name a member to move it`
+        : `${name} is on member ${target} already`,
+    );
+  const { placement, ...rest } = await choosePlace(connection, instance, flags);
+  // A member in the spec would count before the group.
+  const spec = { ...rest, placement: { member: null, ...placement } };
+  await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
+  if (wait === false) return;
+  const member = await waitForHandOver(connection, name, target);
+  await waitForInstance(connection, instance, { judge: judgeProgress, done: 'has moved' });
+  console.error(`${name} is on member ${member}`);
+}
+
+function checkFlags(newName: string | undefined, flags: MoveFlags): void {
+  const { target, storage, cancel } = flags;
+  if (flags.instanceOnly === true || flags.live === true)
+    throw new UsageError(
+      'within a cluster the snapshots go along, and migration.stateful says whether it moves live',
+    );
+  if (
+    [newName, target, cancel].filter((given) => given !== undefined).length !== 1 ||
+    (storage !== undefined && target === undefined)
+  ) {
+    throw new UsageError(
+      'say one of: --target MEMBER or @GROUP (with --storage POOL if you like), --cancel, or a new name',
+    );
+  }
+}
+
+/** In the words of `--target`. */
+function readWish({ spec }: Instance): string | undefined {
+  const { member, clusterGroup } = spec.placement ?? {};
+  return member ?? (clusterGroup && `@${clusterGroup}`);
+}
+
+function isAt({ status }: Instance, target: string): boolean {
+  return target.startsWith('@') ? status?.clusterGroup === target.slice(1) : status?.member === target;
+}
+
+async function cancelMove(connection: ClusterConnection, instance: Instance): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const {
+    metadata: { name },
+    status: { member, move, clusterGroup = null } = {},
+  } = instance;
+  if (isHandedOver(move))
+    throw new UsageError(
+      `${name} is handed over already; "muster move ${name} --target ${move?.from ?? ''}" brings it back`,
+    );
+  const wish = readWish(instance);
+  if (wish === undefined || isAt(instance, wish))
+    throw new UsageError(`nobody has asked ${name} to move by its spec`);
+  // Should the hand-over come first, this brings it back. A group that it never reached would bind its next move.
+  const placement = { member, ...(wish.startsWith('@') ? { clusterGroup } : {}) };
+  await clusterApi.mergePatch(instances, { namespace, name }, { spec: { placement } }, {}, signal);
+  await waitForInstance(connection, instance, { judge: judgeProgress, done: 'stays' });
+  console.error(`${name} stays on member ${member ?? ''}, which spec.placement.member now names`);
+}
+
+/** For as long as it takes: the members give up by themselves when nothing advances. */
+async function waitForHandOver(connection: ClusterConnection, name: string, target: string): Promise<string> {
+  using line = openProgressLine();
+  for (;;) {
+    const instance = await getInstance(connection, name);
+    const { member = '', move } = instance.status ?? {};
+    if (readWish(instance) !== target) throw new Error(`the move of ${name} was cancelled`);
+    if (isAt(instance, target)) return member;
+    const hindrance = findHindrance(instance);
+    if (hindrance !== undefined)
+      throw new Error(
+        `${name}: ${hindrance}; it moves once that is mended, "muster move ${name} --cancel" gives up`,
+      );
+    if (move !== undefined) line.show(`${name}: ${describeMove(move)}`);
+    await sleep(lookEveryMs, undefined, { signal: connection.signal });
+  }
+}
+
+function findHindrance({ metadata, status }: Instance): string | undefined {
+  if (status?.move !== undefined) return status.move.phase === 'Pending' ? status.move.message : undefined;
+  const resolved = findCondition(status, 'Resolved');
+  const said = resolved?.status === 'False' ? resolved : findCondition(status, 'Placed');
+  return said?.observedGeneration === metadata.generation ? said?.message : undefined;
+}

@@ -1,0 +1,140 @@
+import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { isTrue } from '../../../api/conditions.ts';
+import { wantsRunning } from '../../../api/defaults.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { images, instances, snapshots } from '../../../api/generated/resources.ts';
+import type { Snapshot } from '../../../api/generated/snapshot.ts';
+import {
+  chooseName,
+  nameSnapshot,
+  parseSnapshotWord,
+  shortNameOf,
+} from '../../../api/storage/snapshot-names.ts';
+import { systemClock } from '../../../base/clock.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { waitForImage } from '../../images/fetch-image.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { getSnapshot, listSnapshots, explainSnapshot } from '../../instances/snapshot-access.ts';
+import { waitForInstance } from '../../instances/wait-for-instance.ts';
+import { takeSnapshotOf } from '../../instances/take-snapshot.ts';
+import { UsageError } from '../../usage-error.ts';
+
+interface SnapshotFlags {
+  readonly expiry?: string;
+  readonly stateful?: boolean;
+}
+
+export async function takeSnapshot(
+  connection: ClusterConnection,
+  name: string,
+  given: string | undefined,
+  { expiry, stateful }: SnapshotFlags,
+): Promise<void> {
+  const instance = await getInstance(connection, name);
+  if (stateful === true) requireMemory(instance);
+  const snapshot = given ?? chooseName(await listSnapshots(connection, instance));
+  const taken = await takeOne(connection, instance, snapshot, expiry, stateful);
+  console.error(`${name}/${shortNameOf(taken)} keeps ${name} as it is now`);
+}
+
+/** The object would stay, and be taken whenever the machine runs again. */
+function requireMemory({ metadata: { name }, spec }: Instance): void {
+  if (spec.type !== 'virtual-machine')
+    throw new UsageError(`${name} is a container, whose memory cannot be kept; leave out --stateful`);
+  if (!wantsRunning(spec)) throw new UsageError(`${name} does not run; start it, or leave out --stateful`);
+}
+
+/** The instance is stopped and started again by its member, also when this program ends before. */
+export async function restoreSnapshot(
+  connection: ClusterConnection,
+  name: string,
+  snapshot: string,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const found = await getSnapshot(connection, await getInstance(connection, name), snapshot);
+  if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
+  // The time makes it another wish than the last one for the same snapshot.
+  const restore = { snapshot: found.metadata.name, request: new Date(systemClock.now()).toISOString() };
+  const changed = await clusterApi.mergePatch(
+    instances,
+    { name, namespace },
+    { spec: { restore } },
+    {},
+    signal,
+  );
+  await waitForInstance(connection, changed, {
+    judge: (seen) => {
+      const progress = judgeProgress(seen);
+      const isRestored = isDeepStrictEqual(seen.status?.restored, restore);
+      if (progress.kind === 'waiting' || isRestored) return progress;
+      const message = 'its member has not begun yet';
+      return { kind: 'waiting', isStalled: false, isMemberOffline: false, message };
+    },
+    done: 'is restored',
+  });
+  console.error(`${name} is as it was when ${name}/${snapshot} was taken`);
+}
+
+interface PublishFlags {
+  readonly alias?: string;
+}
+
+/** Makes an image of an instance as it is now, also while it runs, or of a snapshot. */
+export async function publishInstance(
+  connection: ClusterConnection,
+  source: string,
+  { alias }: PublishFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const word = parseSnapshotWord(source);
+  const instance = await getInstance(connection, word?.instance ?? source);
+  const name = alias ?? source.replaceAll('/', '-');
+  const snapshot =
+    word === undefined
+      ? await takeOne(connection, instance, `publish-${randomBytes(3).toString('hex')}`, '1d')
+      : await getSnapshot(connection, instance, word.snapshot);
+  const { apiVersion, kind } = images;
+  const spec = { source: { snapshot: snapshot.metadata.name }, type: instance.spec.type };
+  try {
+    const metadata = { name, namespace };
+    const image = await clusterApi.create(images, { apiVersion, kind, metadata, spec }, signal);
+    await waitForImage(connection, image);
+  } finally {
+    if (word === undefined) await removeSnapshot(connection, snapshot);
+  }
+  console.error(`image "${name}" is made`);
+}
+
+export async function deleteSnapshot(
+  connection: ClusterConnection,
+  instance: Instance,
+  snapshot: string,
+): Promise<void> {
+  await removeSnapshot(connection, await getSnapshot(connection, instance, snapshot));
+}
+
+export async function removeSnapshot(
+  { clusterApi, signal }: ClusterConnection,
+  { metadata }: Snapshot,
+): Promise<void> {
+  const { name, namespace = '', uid } = metadata;
+  await clusterApi.delete(snapshots, { namespace, name }, uid === undefined ? {} : { uid }, signal);
+}
+
+/** Waits until it is taken. */
+export async function takeOne(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  { metadata: { name, namespace = '' }, status }: Instance,
+  snapshot: string,
+  expiry: string | undefined,
+  stateful?: boolean,
+): Promise<Snapshot> {
+  // The object would stay, and keep some later moment under a name that was meant for this one.
+  if (status?.imageDigest === undefined)
+    throw new UsageError(`${name} has no disk yet; "muster info ${name}" says what it waits for`);
+  const of = { kind: 'Instance', name } as const;
+  const order = { of, name: nameSnapshot({ instance: name, snapshot }), expiry, stateful };
+  return takeSnapshotOf({ ...connection, namespace }, order);
+}

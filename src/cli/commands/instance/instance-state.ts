@@ -1,0 +1,141 @@
+import { wantsRunning } from '../../../api/defaults.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { instances } from '../../../api/generated/resources.ts';
+import { parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { freeze, restartEach, setRunning, type StateFlags } from '../../instances/set-running.ts';
+import { waitForInstance } from '../../instances/wait-for-instance.ts';
+import { deleteSnapshot } from './instance-snapshots.ts';
+import { warnOfGit } from '../../instances/warn-of-git.ts';
+import { UsageError } from '../../usage-error.ts';
+
+interface ChoiceFlags extends StateFlags {
+  readonly all?: boolean;
+}
+
+export async function startInstances(
+  connection: ClusterConnection,
+  names: readonly string[],
+  flags: ChoiceFlags,
+): Promise<void> {
+  const found = await chooseInstances(
+    connection,
+    names,
+    flags,
+    ({ spec }) => !wantsRunning(spec) || spec.frozen === true,
+  );
+  await Promise.all(found.map((instance) => setRunning(connection, instance, true, flags)));
+}
+
+export async function freezeInstances(
+  connection: ClusterConnection,
+  names: readonly string[],
+  flags: StateFlags,
+): Promise<void> {
+  const found = await getInstances(connection, names);
+  refuseStopped(found);
+  await Promise.all(found.map((instance) => freeze(connection, instance, flags)));
+}
+
+export async function unfreezeInstances(
+  connection: ClusterConnection,
+  names: readonly string[],
+  flags: StateFlags,
+): Promise<void> {
+  const found = await getInstances(connection, names);
+  refuseStopped(found);
+  await Promise.all(found.map((instance) => setRunning(connection, instance, true, flags)));
+}
+
+export async function stopInstances(
+  connection: ClusterConnection,
+  names: readonly string[],
+  flags: ChoiceFlags,
+): Promise<void> {
+  const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) || isUp(one));
+  await Promise.all(found.map((instance) => setRunning(connection, instance, false, flags)));
+}
+
+export async function restartInstances(
+  connection: ClusterConnection,
+  names: readonly string[],
+  flags: ChoiceFlags,
+): Promise<void> {
+  const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) && isUp(one));
+  refuseStopped(found);
+  await untilInterrupted((interrupted) => restartEach(connection, found, interrupted, flags));
+}
+
+const gone = { judge: judgeProgress, done: 'is deleted' };
+
+/** What runs is deleted only by force, as LXD does it: a name is soon mistyped. */
+export async function deleteInstances(
+  connection: ClusterConnection,
+  words: readonly string[],
+  { force, wait }: StateFlags,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  for (const { instance, snapshot } of words.map(parseSnapshotWord).filter((word) => word !== undefined)) {
+    await deleteSnapshot(connection, await getInstance(connection, instance), snapshot);
+  }
+  const names = words.filter((word) => parseSnapshotWord(word) === undefined);
+  const found = await getInstances(connection, names);
+  const running = found.find((instance) => wantsRunning(instance.spec) && isUp(instance));
+  if (running !== undefined && force !== true) {
+    throw new UsageError(`${running.metadata.name} runs; stop it first, or pass --force`);
+  }
+  for (const instance of found) {
+    const { name, namespace = '', uid } = instance.metadata;
+    warnOfGit(instance, 'gone');
+    await clusterApi.delete(instances, { namespace, name }, uid === undefined ? {} : { uid }, signal);
+  }
+  if (wait === false) return;
+  await Promise.all(found.map((instance) => waitForInstance(connection, instance, gone)));
+}
+
+function refuseStopped(found: readonly Instance[]): void {
+  const stopped = found.find(({ spec }) => !wantsRunning(spec));
+  if (stopped === undefined) return;
+  const { name } = stopped.metadata;
+  throw new UsageError(`${name} does not run; "muster start ${name}" starts it`);
+}
+
+function isUp({ status }: Instance): boolean {
+  return ['Frozen', 'Running'].includes(status?.state ?? '');
+}
+
+async function chooseInstances(
+  connection: ClusterConnection,
+  names: readonly string[],
+  { all = false }: ChoiceFlags,
+  isConcerned: (instance: Instance) => boolean,
+): Promise<readonly Instance[]> {
+  const hasNames = names.length > 0;
+  if (all === hasNames) throw new UsageError('either name instances or pass --all');
+  if (hasNames) return getInstances(connection, names);
+  const { clusterApi, namespace, signal } = connection;
+  const { items } = await clusterApi.list(instances, { namespace }, signal);
+  return items.filter((one) => one.metadata.deletionTimestamp === undefined && isConcerned(one));
+}
+
+/** All of them have to be there before anything happens to one. */
+function getInstances(connection: ClusterConnection, names: readonly string[]): Promise<readonly Instance[]> {
+  return Promise.all([...new Set(names)].map((name) => getInstance(connection, name)));
+}
+
+/** Ctrl-C and the like do not end the program before `run` has left things as they should be; the second one does. */
+async function untilInterrupted(run: (interrupted: AbortSignal) => Promise<void>): Promise<void> {
+  const ended = new AbortController();
+  const interrupt = (): void => {
+    ended.abort(new Error('interrupted; what has been stopped is started again by its member'));
+  };
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+  for (const signal of signals) process.once(signal, interrupt);
+  try {
+    await run(ended.signal);
+  } finally {
+    for (const signal of signals) process.off(signal, interrupt);
+  }
+}

@@ -1,0 +1,51 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import { instances, profiles } from '../../../api/generated/resources.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { expandSpec } from '../../instances/expand-spec.ts';
+import { instanceColumns } from '../../instances/instance-columns.ts';
+import { parseFilter } from '../../instances/parse-filter.ts';
+import { formatObjects } from '../../output.ts';
+import type { OutputFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+
+interface ListFlags extends OutputFlags {
+  readonly allNamespaces?: boolean;
+  readonly columns?: string;
+  readonly selector?: string;
+}
+
+/** A word is a filter or the beginning of a name, as `lxc list` has it. */
+export async function listInstances(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  words: readonly string[],
+  { output, selector, columns: letters, allNamespaces: isEverywhere = false }: ListFlags,
+): Promise<void> {
+  const filters = words.filter((word) => word.includes('=')).map(parseFilter);
+  const names = words.filter((word) => !word.includes('='));
+  const link = names.find((name) => name.includes(':'))?.split(':')[0];
+  if (link !== undefined)
+    throw new UsageError(`the instances of a linked cluster are listed by "muster --cluster ${link} list"`);
+  const columns = instanceColumns(letters, isEverywhere);
+  const scope = isEverywhere ? {} : { namespace };
+  const { items } = await clusterApi.list(
+    instances,
+    selector === undefined ? scope : { ...scope, labelSelector: selector },
+    signal,
+  );
+  const shared = filters.length === 0 ? [] : (await clusterApi.list(profiles, scope, signal)).items;
+  const chosen = choose(items, names).filter((one) =>
+    filters.every((holds) => holds({ ...one, spec: expandSpec(one, shared) ?? one.spec })),
+  );
+  if (chosen.length === 0 && (output === 'table' || output === 'wide')) {
+    const named = names.length === 0 ? 'instance' : `instance whose name begins with ${names.join(' or ')}`;
+    const what = filters.length === 0 && selector === undefined ? named : 'such instance';
+    console.error(`There is no ${what}${isEverywhere ? '' : ` in namespace ${namespace}`}.`);
+    return;
+  }
+  process.stdout.write(formatObjects(chosen, columns, output));
+}
+
+function choose(items: readonly Instance[], words: readonly string[]): readonly Instance[] {
+  if (words.length === 0) return items;
+  return items.filter(({ metadata }) => words.some((word) => metadata.name.startsWith(word)));
+}

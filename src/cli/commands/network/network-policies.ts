@@ -1,0 +1,211 @@
+import { isApiError } from '../../../api/api-error.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import type { NetworkACL } from '../../../api/generated/network-acl.ts';
+import type { NetworkAddressSet } from '../../../api/generated/network-address-set.ts';
+import type { NetworkForward } from '../../../api/generated/network-forward.ts';
+import { networkACLs, networkAddressSets, networkForwards } from '../../../api/generated/resources.ts';
+import { acceptedCondition } from '../../../api/policy/forwards.ts';
+import type { Resource } from '../../../api/resource.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { formatObject, formatObjects, type Column } from '../../output.ts';
+import type { OutputFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+import { waitUntil, waitUntilReady } from '../../wait-until-ready.ts';
+import { nameKnown } from '../../words/name-known.ts';
+import {
+  parseAction,
+  parseDirection,
+  parseForwardPort,
+  parseRule,
+  parseSelector,
+  parseTarget,
+} from './policy-words.ts';
+
+type Policy = NetworkACL | NetworkAddressSet | NetworkForward;
+
+const triesMax = 10;
+
+/** What the three kinds have in common. */
+function openKind<T extends Policy>(resource: Resource<T>, own: readonly Column<T>[] = []) {
+  const columns: readonly Column<T>[] = [
+    { title: 'NAME', cell: ({ metadata }) => metadata.name },
+    ...own,
+    { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+    { title: 'MESSAGE', cell: ({ status }) => findCondition(status, 'Ready')?.message },
+  ];
+  const listAll = async ({ clusterApi, namespace, signal }: ClusterConnection) =>
+    (await clusterApi.list(resource, { namespace }, signal)).items;
+  const get = async (connection: ClusterConnection, name: string): Promise<T> => {
+    const all = await listAll(connection);
+    const found = all.find(({ metadata }) => metadata.name === name);
+    if (found !== undefined) return found;
+    const known =
+      all.length === 0
+        ? 'there is none'
+        : nameKnown(
+            name,
+            all.map(({ metadata }) => metadata.name),
+          );
+    throw new UsageError(
+      `${resource.kind} "${name}" does not exist in namespace ${connection.namespace}; ${known}`,
+    );
+  };
+  return {
+    list: async (connection: ClusterConnection, { output }: OutputFlags): Promise<void> => {
+      process.stdout.write(formatObjects(await listAll(connection), columns, output));
+    },
+    show: async (connection: ClusterConnection, name: string): Promise<void> => {
+      process.stdout.write(formatObject(await get(connection, name), columns, 'yaml'));
+    },
+    delete: async (connection: ClusterConnection, name: string): Promise<void> => {
+      const { metadata } = await get(connection, name);
+      await connection.clusterApi.delete(resource, metadata, {}, connection.signal);
+    },
+    create({ clusterApi, namespace, signal }: ClusterConnection, name: string, spec: T['spec']): Promise<T> {
+      const { apiVersion, kind } = resource;
+      return clusterApi.create(
+        resource,
+        { apiVersion, kind, metadata: { name, namespace }, spec } as T,
+        signal,
+      ); // all that a kind needs
+    },
+    /** Lists are written whole, so the write is for the version that was read. */
+    async change(
+      connection: ClusterConnection,
+      name: string,
+      edit: (spec: T['spec']) => object,
+    ): Promise<void> {
+      const { clusterApi, signal } = connection;
+      for (let tries = 1; ; tries += 1) {
+        const { metadata, spec } = await get(connection, name);
+        const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: edit(spec) };
+        try {
+          await waitUntilReady(
+            connection,
+            resource,
+            await clusterApi.mergePatch(resource, metadata, patch, {}, signal),
+          );
+          return;
+        } catch (error) {
+          if (!isApiError(error, 'Conflict') || tries === triesMax) throw error;
+        }
+      }
+    },
+  };
+}
+
+export const kinds = {
+  acl: openKind(networkACLs, [{ title: 'PRIORITY', cell: ({ spec }) => spec.priority?.toString() }]),
+  'address-set': openKind(networkAddressSets),
+  forward: openKind(networkForwards, [
+    { title: 'NETWORK', cell: ({ spec }) => spec.network },
+    { title: 'LISTEN ADDRESS', cell: ({ spec }) => spec.listenAddress },
+  ]),
+};
+
+interface AclFlags {
+  readonly selector?: string;
+  readonly ingress?: string;
+  readonly egress?: string;
+}
+
+export async function createAcl(connection: ClusterConnection, name: string, flags: AclFlags): Promise<void> {
+  const [ingress, egress] = [flags.ingress, flags.egress].map((word) =>
+    word === undefined ? undefined : { defaultAction: parseAction(word) },
+  );
+  const instanceSelector = flags.selector === undefined ? undefined : parseSelector(flags.selector);
+  await kinds.acl.create(connection, name, { instanceSelector, ingress, egress });
+}
+
+export function addRule(
+  connection: ClusterConnection,
+  name: string,
+  word: string,
+  settings: readonly string[],
+  { position }: { readonly position?: string },
+): Promise<void> {
+  const direction = parseDirection(word);
+  const rule = parseRule(direction, settings);
+  return kinds.acl.change(connection, name, (spec) => {
+    const rules: readonly object[] = spec[direction]?.rules ?? [];
+    const index = position === undefined ? rules.length : parsePosition(position, rules.length + 1);
+    return { [direction]: { rules: rules.toSpliced(index, 0, rule) } };
+  });
+}
+
+export function removeRule(
+  connection: ClusterConnection,
+  name: string,
+  word: string,
+  position: string,
+): Promise<void> {
+  const direction = parseDirection(word);
+  return kinds.acl.change(connection, name, (spec) => {
+    const rules: readonly object[] = spec[direction]?.rules ?? [];
+    return { [direction]: { rules: rules.toSpliced(parsePosition(position, rules.length), 1) } };
+  });
+}
+
+export async function createAddressSet(
+  connection: ClusterConnection,
+  name: string,
+  addresses: string[],
+): Promise<void> {
+  await waitUntilReady(
+    connection,
+    networkAddressSets,
+    await kinds['address-set'].create(connection, name, { addresses }),
+  );
+}
+
+export function addAddresses(
+  connection: ClusterConnection,
+  name: string,
+  added: readonly string[],
+): Promise<void> {
+  return kinds['address-set'].change(connection, name, ({ addresses = [] }) => ({
+    addresses: [...new Set([...addresses, ...added])],
+  }));
+}
+
+export function removeAddresses(
+  connection: ClusterConnection,
+  name: string,
+  removed: readonly string[],
+): Promise<void> {
+  return kinds['address-set'].change(connection, name, ({ addresses = [] }) => {
+    const stranger = removed.find((one) => !addresses.includes(one));
+    if (stranger !== undefined) throw new UsageError(`address set ${name} has no entry ${stranger}`);
+    return { addresses: addresses.filter((one) => !removed.includes(one)) };
+  });
+}
+
+export async function createForward(
+  connection: ClusterConnection,
+  ...[name, network, listenAddress, words, { port = [] }]: [
+    string,
+    string,
+    string,
+    readonly string[],
+    { readonly port?: readonly string[] },
+  ]
+): Promise<void> {
+  const ports = port.length === 0 ? undefined : port.map(parseForwardPort);
+  const created = await kinds.forward.create(connection, name, {
+    network,
+    listenAddress,
+    ports,
+    targets: words.map(parseTarget),
+  });
+  const { status } = await waitUntil(connection, networkForwards, created, (seen) =>
+    isTrue(seen.status, acceptedCondition),
+  );
+  console.error(`Forward ${name} has ${listenAddress}: ${findCondition(status, 'Ready')?.message ?? ''}`);
+}
+
+function parsePosition(text: string, most: number): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text) - 1;
+  throw new UsageError(
+    most === 0 ? 'it has no rule in that direction' : `a position is 1 to ${most}, not "${text}"`,
+  );
+}

@@ -1,0 +1,79 @@
+import type { Network } from '../../../api/generated/network.ts';
+import { list, networkKeys, readKey, setByPath } from '../../lxd/key-tables.ts';
+import { UsageError } from '../../usage-error.ts';
+import { nameKnown } from '../../words/name-known.ts';
+
+// Not for a preseed: that brings no ACLs, and a network that names a missing one passes nothing.
+const keys: typeof networkKeys.keys = { ...networkKeys.keys, 'security.acls': list('acls') };
+
+/** LXD's keys for what has another shape here. */
+const otherWays: readonly (readonly [RegExp, string])[] = [
+  [/^tunnel\./, 'bridge.mode=vxlan or gre joins all members, and no tunnel leads elsewhere'],
+  [/^fan\./, 'bridge.mode=fan needs at most ipv4.address'],
+  [/^bgp\.peers\./, '"kubectl edit network NAME" sets spec.bgp'],
+  [/^ipv[46]\.routes$/, 'a card has routes, within spec.grants of the Network'],
+  [/^dns\.zone\./, 'a NetworkZone names its networks'],
+];
+
+/** The spec with LXD's keys set; one without a value gets its default. `target` is the member whose own settings are meant. */
+export function withSettings(
+  spec: Network['spec'],
+  values: ReadonlyMap<string, string | undefined>,
+  target: string | undefined,
+): Network['spec'] {
+  const { members = [], ...shared } = structuredClone(spec);
+  const draft = { ...shared, member: members.find(({ name }) => name === target) ?? { name: target ?? '' } };
+  const settings = [...values].map(([key, text]) => ({
+    key,
+    ...readSetting(key, text === '' ? undefined : text, target),
+  }));
+  checkTarget(settings, target);
+  for (const { path, value } of settings) setByPath(draft, path, value);
+  const { member, ...changed } = draft;
+  const isSaid = Object.values(member).filter((value: unknown) => value !== undefined).length > 1;
+  const parts = [...members.filter(({ name }) => name !== target), ...(isSaid ? [member] : [])];
+  return { ...changed, members: parts.length === 0 ? undefined : parts };
+}
+
+/** As `withSettings` takes it; empty where the default holds. */
+export function formatSetting(spec: Network['spec'], key: string, target: string | undefined): string {
+  const { path } = readSetting(key, undefined, target);
+  if (target === undefined) checkTarget([{ key, path }], target);
+  const member = { parent: spec.parent, ...spec.members?.find(({ name }) => name === target) };
+  const value = path.reduce<unknown>(
+    (within, field) => (within as Record<string, unknown> | undefined)?.[field], // the paths lead through objects
+    { ...spec, member },
+  );
+  return [value].flat().join(',');
+}
+
+function checkTarget(
+  settings: readonly { readonly key: string; readonly path: readonly string[] }[],
+  target: string | undefined,
+): void {
+  const own = settings.find(({ path }) => path[0] === 'member');
+  if (own !== undefined && target === undefined)
+    throw new UsageError(`${own.key} is what one member has: name it with --target MEMBER`);
+  if (own === undefined && target !== undefined)
+    throw new UsageError(`${settings[0]?.key ?? 'a network'} is the same on all members: leave --target out`);
+}
+
+function readSetting(
+  key: string,
+  text: string | undefined,
+  target: string | undefined,
+): { readonly path: readonly string[]; readonly value: unknown } {
+  // The one setting of a member that has a default for all.
+  if (key === 'parent' && target === undefined) return { path: [key], value: text };
+  if (key.startsWith('user.')) return { path: ['config', key], value: text };
+  const rule = Object.hasOwn(keys, key) ? keys[key] : undefined;
+  if (rule === undefined) {
+    const way = otherWays.find(([pattern]) => pattern.test(key))?.[1];
+    throw new UsageError(
+      `a network has no setting "${key}"; ${way ?? nameKnown(key, Object.keys(keys).toSorted())}`,
+    );
+  }
+  const read = text === undefined ? { path: rule.path, value: undefined } : readKey(rule, text);
+  if (read === undefined) throw new UsageError(`${key}: "${text ?? ''}" is not ${rule.expects}`);
+  return read;
+}

@@ -1,0 +1,102 @@
+import { isIP } from 'node:net';
+import { namespaces } from '../../../api/builtin.ts';
+import * as kinds from '../../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../../api/meta.ts';
+import type { Packet } from '../../../api/policy/judge-packet.ts';
+import { keyOf, type Resource } from '../../../api/resource.ts';
+import { tracePacket } from '../../../api/trace/trace-packet.ts';
+import { listTraceCards, type TraceCard, type TraceWorld } from '../../../api/trace/trace-world.ts';
+import { formatTable } from '../../../base/format-table.ts';
+import { canonicalIp } from '../../../base/net/canonical-ip.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { UsageError } from '../../usage-error.ts';
+
+/** Ends with 1 unless it arrives by every way. */
+export async function traceNetwork(
+  connection: ClusterConnection,
+  from: string,
+  to: string,
+  port: string | undefined,
+  { ipv6 = false }: { readonly ipv6?: boolean },
+): Promise<void> {
+  const service = parseService(port);
+  const world = await readWorld(connection);
+  const family = [from, to].map((word) => isIP(word)).find((one) => one !== 0) ?? (ipv6 ? 6 : 4);
+  const endsOf = (word: string) => findEnds(world, word, connection.namespace, family);
+  const receivers = endsOf(to);
+  const pairs = endsOf(from).flatMap((sender) => receivers.map((receiver) => ({ sender, receiver })));
+  // Of several cards, those that share a network.
+  const near = pairs.filter(({ sender, receiver }) => sender.card?.network === receiver.card?.network);
+  const traces = [...near, ...pairs].slice(0, 1).flatMap(({ sender, receiver }) => {
+    const packet = { ...service, source: sender.address, destination: receiver.address };
+    return tracePacket(world, packet, { from: sender.card, to: receiver.card });
+  });
+  const ends = traces.map((steps) => steps.at(-1)?.end ?? 'arrived');
+  const verdicts = {
+    arrived: 'It arrives.',
+    dropped: 'It is dropped.',
+    rejected: 'It is rejected.',
+    unreachable: 'It does not get there.',
+  };
+  const texts = traces.map((steps, index) => {
+    const table = formatTable(
+      ['WHERE', 'WHAT'],
+      steps.map(({ place, what }) => [place, what]),
+    );
+    const end = ends[index] ?? 'arrived';
+    const leaves = end === 'arrived' && steps.at(-1)?.place === 'outside';
+    return `${table.trimEnd()}\n${leaves ? 'Nothing of Muster stops it.' : verdicts[end]}`;
+  });
+  console.log(texts.join('\n\n'));
+  if (ends.some((end) => end !== 'arrived')) process.exitCode = 1;
+}
+
+function parseService(word: string | undefined): Pick<Packet, 'port' | 'protocol'> {
+  if (word === undefined) return { protocol: 'ping' };
+  const [, port, protocol = 'tcp'] = /^([1-9]\d{0,4})(?:\/(tcp|udp))?$/.exec(word) ?? [];
+  if (!(Number(port) <= 65_535))
+    throw new UsageError(`"${word}" is no port: write 443 or 53/udp, or nothing for a ping`);
+  return { protocol: protocol === 'udp' ? 'udp' : 'tcp', port: Number(port) };
+}
+
+function findEnds(
+  { cards }: TraceWorld,
+  word: string,
+  namespace: string,
+  family: number,
+): readonly { readonly card?: TraceCard; readonly address: string }[] {
+  if (isIP(word) === family) return [{ address: canonicalIp(word) }];
+  if (isIP(word) !== 0) throw new UsageError('the two addresses are of different families');
+  const key = word.includes('/') ? word : `${namespace}/${word}`;
+  const own = cards.filter((card) => `${card.namespace}/${card.instance}` === key);
+  if (own.length === 0)
+    throw new UsageError(
+      `"${word}" is neither an address nor an instance that has a member and a network card`,
+    );
+  const ends = own.flatMap((card) =>
+    card.addresses.filter((one) => isIP(one) === family).map((address) => ({ card, address })),
+  );
+  if (ends.length === 0)
+    throw new UsageError(`${key} has no IPv${family} address; does it run, and has its network one?`);
+  return ends;
+}
+
+async function readWorld({ clusterApi, signal }: ClusterConnection): Promise<TraceWorld> {
+  const list = async <T extends KubernetesObject>(resource: Resource<T>) =>
+    (await clusterApi.list(resource, {}, signal)).items;
+  const [instances, profiles, networks, ports, acls, sets, forwards, spaces] = await Promise.all([
+    list(kinds.instances),
+    list(kinds.profiles),
+    list(kinds.networks),
+    list(kinds.networkPorts),
+    list(kinds.networkACLs),
+    list(kinds.networkAddressSets),
+    list(kinds.networkForwards),
+    list(namespaces),
+  ]);
+  return {
+    ...{ acls, forwards, networks, cards: listTraceCards({ instances, networks, ports, profiles }) },
+    getAddressSet: (namespace, name) => sets.find((set) => keyOf(set) === `${namespace}/${name}`),
+    getNamespaceLabels: (name) => spaces.find(({ metadata }) => metadata.name === name)?.metadata.labels,
+  };
+}

@@ -1,0 +1,237 @@
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import type { Network } from '../../../api/generated/network.ts';
+import { instances, members, networks, profiles } from '../../../api/generated/resources.ts';
+import { keyOf } from '../../../api/resource.ts';
+import { mergeDiff } from '../../../runtime/commit.ts';
+import { describeError } from '../../../base/describe-error.ts';
+import { isApiError } from '../../../api/api-error.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { openConfigured } from '../../instances/configured.ts';
+import { expandSpec } from '../../instances/expand-spec.ts';
+import { findHindrance } from '../../instances/find-hindrance.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import { requireExisting } from '../../instances/require-existing.ts';
+import { readKeyValues } from '../../words/key-values.ts';
+import { nameKnown } from '../../words/name-known.ts';
+import { formatObject, formatObjects, type Column } from '../../output.ts';
+import type { OutputFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+import { waitUntilReady } from '../../wait-until-ready.ts';
+import { formatSetting, withSettings } from './network-settings.ts';
+
+interface TargetFlags {
+  readonly target?: string;
+}
+
+const columns: readonly Column<Network>[] = [
+  { title: 'NAME', cell: ({ metadata }) => metadata.name },
+  { title: 'TYPE', cell: ({ spec }) => spec.type },
+  { title: 'MODE', cell: ({ spec }) => (spec.type === 'bridge' ? (spec.bridge?.mode ?? 'standard') : '') },
+  { title: 'IPV4', cell: ({ status }) => status?.ipv4Address },
+  { title: 'IPV6', cell: ({ status }) => status?.ipv6Address },
+  { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+  { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
+  { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
+];
+const usersShown = 5;
+const triesMax = 10;
+
+export async function listNetworks(
+  { clusterApi, signal }: ClusterConnection,
+  { output }: OutputFlags,
+): Promise<void> {
+  process.stdout.write(formatObjects((await clusterApi.list(networks, {}, signal)).items, columns, output));
+}
+
+export async function showNetwork(connection: ClusterConnection, name: string): Promise<void> {
+  process.stdout.write(formatObject(await getNetwork(connection, name), columns, 'yaml'));
+}
+
+export async function getNetwork({ clusterApi, signal }: ClusterConnection, name: string): Promise<Network> {
+  const found = await clusterApi.get(networks, { name }, signal);
+  if (found !== undefined) return found;
+  const names = (await clusterApi.list(networks, {}, signal)).items.map(({ metadata }) => metadata.name);
+  const known = names.length === 0 ? '"muster network create" makes one' : nameKnown(name, names);
+  throw new UsageError(`network "${name}" does not exist; ${known}`);
+}
+
+export async function createNetwork(
+  connection: ClusterConnection,
+  name: string,
+  words: readonly string[],
+  { target, type }: Pick<Network['spec'], 'type'> & TargetFlags,
+): Promise<void> {
+  const { apiVersion, kind } = networks;
+  const spec = withSettings({ type }, readKeyValues(words), target);
+  await requireTarget(connection, target);
+  const created = await connection.clusterApi
+    .create(networks, { apiVersion, kind, metadata: { name }, spec }, connection.signal)
+    .catch((error: unknown) => {
+      if (!isApiError(error, 'AlreadyExists')) throw error;
+      throw new UsageError(
+        `network "${name}" exists already; "muster network set" changes it, with --target for one member`,
+      );
+    });
+  const { status } = await untilWorks(connection, created, `"muster network delete ${name}" gives up`);
+  const subnets = [status?.ipv4Address, status?.ipv6Address].filter((subnet) => subnet !== undefined);
+  console.error([`Network ${name} is there on every member that is online`, ...subnets].join(', '));
+}
+
+function requireTarget(connection: ClusterConnection, target: string | undefined): Promise<void> {
+  return requireExisting(connection, '', [['member', members, target === undefined ? [] : [target]]]);
+}
+
+/** What was written stays when it does not work, and a peer that does not answer keeps no network from being ready. */
+async function untilWorks(connection: ClusterConnection, written: Network, wayOut: string): Promise<Network> {
+  const { name } = written.metadata;
+  const network = await waitUntilReady(connection, networks, written).catch((error: unknown) => {
+    connection.signal.throwIfAborted();
+    throw new Error(`${describeError(error)}; it goes on once that is mended, ${wayOut}`);
+  });
+  const peered = findCondition(network.status, 'Peered');
+  if (peered?.reason === 'Pending') console.error(`Network ${name} waits for a peer: ${peered.message}`);
+  return network;
+}
+
+export async function printSetting(
+  connection: ClusterConnection,
+  name: string,
+  key: string,
+  { target }: TargetFlags,
+): Promise<void> {
+  await requireTarget(connection, target);
+  console.log(formatSetting((await getNetwork(connection, name)).spec, key, target));
+}
+
+export async function setNetwork(
+  connection: ClusterConnection,
+  name: string,
+  words: readonly string[],
+  flags: TargetFlags,
+): Promise<void> {
+  await requireTarget(connection, flags.target);
+  await change(connection, name, (spec) => withSettings(spec, readKeyValues(words), flags.target));
+}
+
+export function unsetNetwork(
+  connection: ClusterConnection,
+  name: string,
+  key: string,
+  flags: TargetFlags,
+): Promise<void> {
+  return change(connection, name, (spec) => withSettings(spec, new Map([[key, undefined]]), flags.target));
+}
+
+/** The list of members is written whole, so the write is for the version that was read. */
+async function change(
+  connection: ClusterConnection,
+  name: string,
+  edit: (spec: Network['spec']) => Network['spec'],
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  for (let tries = 1; ; tries += 1) {
+    const {
+      metadata: { resourceVersion },
+      spec,
+      status: before,
+    } = await getNetwork(connection, name);
+    const patch = { metadata: { resourceVersion }, spec: mergeDiff(spec, edit(spec)) };
+    try {
+      const changed = await clusterApi.mergePatch(networks, { name }, patch, {}, signal);
+      const { status } = await untilWorks(connection, changed, 'and the change stays until you take it back');
+      const hasLeftSubnet = (['ipv4Address', 'ipv6Address'] as const).some(
+        (field) => before?.[field] !== undefined && before[field] !== status?.[field],
+      );
+      if (hasLeftSubnet && isTrue(status, 'InUse'))
+        console.error(
+          `What runs on ${name} still has addresses of the former subnet, and is cut off: restart it`,
+        );
+      return;
+    } catch (error) {
+      if (!isApiError(error, 'Conflict') || tries === triesMax) throw error;
+    }
+  }
+}
+
+export async function attachNetwork(
+  connection: ClusterConnection,
+  network: string,
+  name: string,
+  device: string | undefined,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  await requireExisting(connection, namespace, [['network', networks, [network]]]);
+  const taken = new Set(Object.keys(await readDevices(connection, name)));
+  const chosen =
+    device ??
+    Array.from({ length: taken.size + 1 }, (_, index) => `eth${index}`).find((one) => !taken.has(one)) ??
+    '';
+  if (taken.has(chosen))
+    throw new UsageError(`${name} has a device ${chosen} already; leave the name out for a free one`);
+  const spec = { devices: { [chosen]: { type: 'nic', nic: { network } } } };
+  const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
+  const hindrance = await findHindrance(connection, changed);
+  console.error(
+    hindrance === undefined
+      ? `${name} has the card ${chosen} on ${network}; what runs inside has to bring it into use`
+      : `${name} is to get the card ${chosen} on ${network}, but: ${hindrance}`,
+  );
+}
+
+export async function detachNetwork(
+  connection: ClusterConnection,
+  network: string,
+  name: string,
+  device: string | undefined,
+): Promise<void> {
+  const instance = await openConfigured(connection, 'instance', name);
+  const cards = Object.entries(instance.spec.devices ?? {})
+    .filter(([one, { nic }]) => nic?.network === network && (device ?? one) === one)
+    .map(([one]) => one);
+  const [card] = cards;
+  if (card === undefined) {
+    const remedy = `one of a profile is left out by "muster config device add ${name} DEVICE none"`;
+    throw new UsageError(`${name} itself has no such card on ${network}; ${remedy}`);
+  }
+  if (cards.length > 1)
+    throw new UsageError(`${name} has the cards ${cards.join(', ')} on ${network}: name one`);
+  await instance.change({ devices: { [card]: null } });
+}
+
+async function readDevices(connection: ClusterConnection, name: string): Promise<object> {
+  const { clusterApi, namespace, signal } = connection;
+  const instance = await getInstance(connection, name);
+  const { items } = await clusterApi.list(profiles, { namespace }, signal);
+  return (expandSpec(instance, items) ?? instance.spec).devices ?? {};
+}
+
+export async function deleteNetwork(connection: ClusterConnection, name: string): Promise<void> {
+  const { clusterApi, signal } = connection;
+  await getNetwork(connection, name);
+  // The API would accept the deletion, which cannot be taken back; and the condition InUse lags.
+  const lists = await Promise.all([
+    clusterApi.list(instances, {}, signal),
+    clusterApi.list(profiles, {}, signal),
+    clusterApi.list(networks, {}, signal),
+  ]);
+  const routed = lists[2].items.find(
+    ({ metadata, spec }) => !metadata.deletionTimestamp && spec.ovn?.uplink === name,
+  );
+  if (routed !== undefined)
+    throw new UsageError(
+      `network "${name}" is the uplink of ${routed.metadata.name}; give that another, or delete it first`,
+    );
+  const users = [...lists[0].items, ...lists[1].items]
+    .filter(
+      ({ metadata, spec }) =>
+        !metadata.deletionTimestamp &&
+        Object.values(spec.devices ?? {}).some(({ nic }) => nic?.network === name),
+    )
+    .map((user) => `${user.kind} ${keyOf(user)}`);
+  if (users.length > 0) {
+    const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
+    throw new UsageError(`network "${name}" is used by ${some}; detach or delete them first`);
+  }
+  await clusterApi.delete(networks, { name }, {}, signal);
+  console.error(`Network ${name} is deleted as soon as nothing uses it`);
+}

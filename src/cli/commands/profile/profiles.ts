@@ -1,0 +1,138 @@
+import { instanceProfiles } from '../../../api/defaults.ts';
+import type { Profile, ProfileSpec } from '../../../api/generated/profile.ts';
+import { instances, profiles } from '../../../api/generated/resources.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { getProfile, openConfigured, type Configured } from '../../instances/configured.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import {
+  configChangeFor,
+  configPatchFor,
+  readConfigKey,
+  requireProfileKeys,
+} from '../../instances/instance-config.ts';
+import { requireExisting } from '../../instances/require-existing.ts';
+import { formatObjects, type Column } from '../../output.ts';
+import type { OutputFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+import { readKeyValues } from '../../words/key-values.ts';
+import { formatYaml } from '../../yaml.ts';
+
+const columns: readonly Column<Profile>[] = [
+  { title: 'NAME', cell: ({ metadata }) => metadata.name },
+  { title: 'USED BY', cell: ({ status }) => `${status?.usedByCount ?? 0}` },
+  { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
+];
+
+export async function listProfiles(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  { output }: OutputFlags,
+): Promise<void> {
+  const { items } = await clusterApi.list(profiles, { namespace }, signal);
+  process.stdout.write(formatObjects(items, columns, output));
+}
+
+export function showProfile({ spec }: Configured): void {
+  process.stdout.write(formatYaml(spec));
+}
+
+export async function createProfile(
+  connection: ClusterConnection,
+  name: string,
+  settings: readonly string[],
+): Promise<void> {
+  const values = readKeyValues(settings);
+  requireProfileKeys(values.keys());
+  await create(connection, name, configChangeFor(values));
+}
+
+export async function copyProfile(
+  connection: ClusterConnection,
+  source: string,
+  name: string,
+): Promise<void> {
+  await create(connection, name, (await getProfile(connection, source)).spec);
+}
+
+/** The API would accept the deletion and hold it back; a person would rather hear who is in the way. */
+export async function deleteProfile(connection: ClusterConnection, name: string): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  await getProfile(connection, name);
+  const { items } = await clusterApi.list(instances, { namespace }, signal);
+  const users = items.filter(({ spec }) => instanceProfiles(spec).includes(name));
+  if (users.length > 0) {
+    const names = users.map(({ metadata }) => metadata.name).join(', ');
+    throw new UsageError(
+      `profile "${name}" is used by ${names}; "muster profile remove" takes it from an instance`,
+    );
+  }
+  await clusterApi.delete(profiles, { namespace, name }, {}, signal);
+}
+
+export function printProfileKey({ spec }: Configured, key: string): void {
+  console.log(readConfigKey(spec, key));
+}
+
+export async function setProfileKeys({ change }: Configured, settings: readonly string[]): Promise<void> {
+  const values = readKeyValues(settings);
+  requireProfileKeys(values.keys());
+  await change(configPatchFor(values));
+}
+
+export async function unsetProfileKey({ change }: Configured, key: string): Promise<void> {
+  requireProfileKeys([key]);
+  await change(configChangeFor([[key, undefined]]));
+}
+
+export async function addProfile(
+  connection: ClusterConnection,
+  name: string,
+  profile: string,
+): Promise<void> {
+  const current = instanceProfiles((await getInstance(connection, name)).spec);
+  await assign(connection, name, [...current.filter((other) => other !== profile), profile]);
+}
+
+export async function removeProfile(
+  connection: ClusterConnection,
+  name: string,
+  profile: string,
+): Promise<void> {
+  const current = instanceProfiles((await getInstance(connection, name)).spec);
+  if (!current.includes(profile))
+    throw new UsageError(
+      `${name} does not use profile "${profile}"; it has: ${current.join(', ') || 'none'}`,
+    );
+  await assign(
+    connection,
+    name,
+    current.filter((other) => other !== profile),
+  );
+}
+
+export async function assignProfiles(
+  connection: ClusterConnection,
+  name: string,
+  list: string,
+): Promise<void> {
+  await assign(
+    connection,
+    name,
+    list.split(',').filter((profile) => profile !== ''),
+  );
+}
+
+async function assign(connection: ClusterConnection, name: string, wanted: readonly string[]): Promise<void> {
+  await requireExisting(connection, connection.namespace, [['profile', profiles, wanted]]);
+  const instance = await openConfigured(connection, 'instance', name);
+  await instance.change({ profiles: wanted });
+}
+
+async function create(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  name: string,
+  spec: ProfileSpec,
+): Promise<void> {
+  const { apiVersion, kind } = profiles;
+  await clusterApi.create(profiles, { apiVersion, kind, metadata: { namespace, name }, spec }, signal);
+  console.error(`Profile ${name} created.`);
+}

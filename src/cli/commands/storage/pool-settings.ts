@@ -1,0 +1,69 @@
+import { UsageError } from '../../usage-error.ts';
+
+type Key = readonly [field: string, read?: (value: string, key: string) => unknown];
+
+/** LXD's keys of a pool, and the fields of the spec that they are here. The API says which driver has which. */
+const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
+  ['size', ['size']],
+  ['volume.size', ['volumeSize']],
+  ['ceph.cluster_name', ['ceph.configFile', locateCephConfig]],
+  ['ceph.user.name', ['ceph.user']],
+  ['ceph.osd.pool_name', ['ceph.osdPool']],
+  ['ceph.osd.pg_num', ['ceph.placementGroups', readCount]],
+  ['ceph.osd.pool_size', ['ceph.replicas', readCount]],
+  ['ceph.osd.data_pool_name', ['ceph.dataPool']],
+  ['ceph.osd.force_reuse', ['takeOver', readSwitch]],
+  ['cephfs.cluster_name', ['cephfs.configFile', locateCephConfig]],
+  ['cephfs.user.name', ['cephfs.user']],
+  ['cephfs.path', ['cephfs', readCephfsPath]],
+  ['lvm.use_thinpool', ['lvm.provisioning', (value, key) => (readSwitch(value, key) ? 'Thin' : 'Thick')]],
+  ['lvm.thinpool_name', ['lvm.thinPool']],
+  ['lvm.thinpool_metadata_size', ['lvm.metadataSize']],
+  ['lvm.vg.force_reuse', ['takeOver', readSwitch]],
+  ['zfs.pool_name', ['zfs.poolName']],
+  ['volume.zfs.block_mode', ['zfs.blockMode', readSwitch]],
+  ['volume.zfs.blocksize', ['zfs.recordSize']],
+  ['source.take_over', ['takeOver', readSwitch]],
+]);
+
+export function isPoolSetting(key: string): boolean {
+  return keys.has(key);
+}
+
+/** A part of a StoragePool's spec. */
+export function readPoolSettings(settings: Readonly<Record<string, string>>): object {
+  const plain: Record<string, unknown> = {};
+  const groups: Record<string, object> = {};
+  for (const [key, text] of Object.entries(settings)) {
+    const [field, read] = keys.get(key) ?? [];
+    if (field === undefined)
+      throw new UsageError(
+        `a storage pool has no setting "${key}"; there are ${[...keys.keys(), 'source'].join(', ')}`,
+      );
+    const value = read === undefined ? text : read(text, key);
+    const [outer = '', inner] = field.split('.');
+    if (typeof value === 'object') groups[outer] = { ...groups[outer], ...value };
+    else if (inner === undefined) plain[outer] = value;
+    else groups[outer] = { ...groups[outer], [inner]: value };
+  }
+  return { ...plain, ...groups };
+}
+
+function locateCephConfig(cluster: string): string {
+  return `/etc/ceph/${cluster}.conf`;
+}
+
+function readCephfsPath(value: string): object {
+  const [fileSystem, ...folders] = value.split('/');
+  return folders.length === 0 ? { fileSystem } : { fileSystem, path: `/${folders.join('/')}` };
+}
+
+function readCount(value: string, key: string): number {
+  if (!/^\d+$/.test(value)) throw new UsageError(`${key} is a whole number, not "${value}"`);
+  return Number(value);
+}
+
+function readSwitch(value: string, key: string): boolean {
+  if (value !== 'true' && value !== 'false') throw new UsageError(`${key} is true or false, not "${value}"`);
+  return value === 'true';
+}

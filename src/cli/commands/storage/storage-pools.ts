@@ -1,0 +1,128 @@
+import { findCondition } from '../../../api/conditions.ts';
+import { instances, profiles, storagePools, storageVolumes } from '../../../api/generated/resources.ts';
+import type { StoragePool } from '../../../api/generated/storage-pool.ts';
+import { formatTable } from '../../../base/format-table.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { expandSpec } from '../../instances/expand-spec.ts';
+import { formatObjects, type Column } from '../../output.ts';
+import type { OutputFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+import { waitUntilMade } from '../../wait-until-ready.ts';
+import { readKeyValues } from '../../words/key-values.ts';
+import { readPoolSettings } from './pool-settings.ts';
+
+const columns: readonly Column<StoragePool>[] = [
+  { title: 'NAME', cell: ({ metadata }) => metadata.name },
+  { title: 'DRIVER', cell: ({ spec }) => spec.driver },
+  { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+  { title: 'HEALTHY', cell: ({ status }) => findCondition(status, 'Healthy')?.status },
+  { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
+  { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
+];
+const usersShown = 5;
+const gibibyte = 1024 ** 3;
+
+export async function listPools(
+  { clusterApi, signal }: ClusterConnection,
+  { output }: OutputFlags,
+): Promise<void> {
+  const { items } = await clusterApi.list(storagePools, {}, signal);
+  process.stdout.write(formatObjects(items, columns, output));
+}
+
+async function getPool({ clusterApi, signal }: ClusterConnection, name: string): Promise<StoragePool> {
+  const pool = await clusterApi.get(storagePools, { name }, signal);
+  if (pool !== undefined) return pool;
+  throw new UsageError(`there is no storage pool "${name}"; "muster storage list" shows them`);
+}
+
+/** What each member has of it. */
+export async function printPool(connection: ClusterConnection, name: string): Promise<void> {
+  const pool = await getPool(connection, name);
+  const inGibibytes = (bytes: number | undefined): string =>
+    bytes === undefined ? '' : `${(bytes / gibibyte).toFixed(2)}GiB`;
+  const rows = (pool.status?.members ?? []).map((part) => [
+    ...[part.name, part.state, inGibibytes(part.usedBytes), inGibibytes(part.totalBytes)],
+    ...[
+      part.source ?? '',
+      [part, ...(part.warnings ?? [])].flatMap(({ message }) => message ?? []).join('. '),
+    ],
+  ]);
+  console.log(`${name}: ${pool.spec.driver}\n`);
+  console.log(formatTable(['MEMBER', 'STATE', 'USED', 'TOTAL', 'SOURCE', 'MESSAGE'], rows));
+}
+
+/** In LXD's words; with `--target`, the source is that member's alone. */
+export async function createPool(
+  connection: ClusterConnection,
+  name: string,
+  driver: string,
+  words: readonly string[],
+  { target }: { readonly target?: string },
+): Promise<void> {
+  const { source, ...others } = Object.fromEntries(readKeyValues(words));
+  const settings = readPoolSettings(others);
+  if ((source === undefined) !== (target === undefined))
+    throw new UsageError('source=... is what one member has: name it with --target MEMBER');
+  const { apiVersion, kind } = storagePools;
+  const members = target === undefined ? {} : { members: [{ name: target, source }] };
+  const spec = {
+    driver: driver as StoragePool['spec']['driver'],
+    ...settings,
+    ...members,
+  }; // the API refuses others
+  const pool = { apiVersion, kind, metadata: { name }, spec };
+  const created = await connection.clusterApi.create(storagePools, pool, connection.signal);
+  await waitUntilMade(connection, storagePools, created, `muster storage delete ${name}`);
+  console.error(`Storage pool ${name} is there on every member that is online`);
+}
+
+/** The API says which settings can be changed. */
+export async function changePool(
+  connection: ClusterConnection,
+  name: string,
+  words: readonly string[],
+): Promise<void> {
+  const { source, ...others } = Object.fromEntries(readKeyValues(words));
+  if (source !== undefined)
+    throw new UsageError(`a source is one member's: see spec.members in "kubectl edit storagepool ${name}"`);
+  const spec = readPoolSettings(others);
+  await getPool(connection, name);
+  await connection.clusterApi.mergePatch(storagePools, { name }, { spec }, {}, connection.signal);
+  console.error(
+    `Storage pool ${name} is changed; "muster storage info ${name}" says what each member has made of it`,
+  );
+}
+
+export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {
+  const { clusterApi, signal } = connection;
+  await getPool(connection, name);
+  // The API would accept the deletion, which cannot be taken back.
+  const users = await listUsers(connection, name);
+  if (users.length > 0) {
+    const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
+    throw new UsageError(`storage pool "${name}" is used by ${some}; move or delete them first`);
+  }
+  await clusterApi.delete(storagePools, { name }, {}, signal);
+  console.error(`Storage pool ${name} is deleted as soon as nothing uses it`);
+}
+
+/** From the specs, because the condition InUse lags, and counts what is being deleted. */
+async function listUsers(
+  { clusterApi, signal }: ClusterConnection,
+  pool: string,
+): Promise<readonly string[]> {
+  const [{ items }, shared, volumes] = await Promise.all([
+    clusterApi.list(instances, {}, signal),
+    clusterApi.list(profiles, {}, signal),
+    clusterApi.list(storageVolumes, {}, signal),
+  ]);
+  const rooted = items.filter((instance) => {
+    const own = shared.items.filter(({ metadata }) => metadata.namespace === instance.metadata.namespace);
+    const { devices = {} } = expandSpec(instance, own) ?? instance.spec;
+    return Object.values(devices).some(({ disk }) => disk?.pool === pool);
+  });
+  return [...rooted, ...volumes.items.filter(({ spec }) => spec.pool === pool)]
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .map(({ kind, metadata }) => `${kind} ${metadata.namespace ?? ''}/${metadata.name}`);
+}

@@ -1,0 +1,264 @@
+import { isDeepStrictEqual } from 'node:util';
+import { findCondition } from '../../../api/conditions.ts';
+import { instances, profiles, storageVolumes } from '../../../api/generated/resources.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
+import { nameInPool } from '../../../api/storage/name-in-pool.ts';
+import { chooseName } from '../../../api/storage/snapshot-names.ts';
+import { nameVolumeSnapshot } from '../../../api/storage/snapshot-source.ts';
+import { systemClock } from '../../../base/clock.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { expandSpec } from '../../instances/expand-spec.ts';
+import { tellHindrance } from '../../instances/find-hindrance.ts';
+import { getInstance } from '../../instances/instance-access.ts';
+import { describeSnapshots, getSnapshot, listSnapshots } from '../../instances/snapshot-access.ts';
+import { formatObjects, type Column } from '../../output.ts';
+import type { OutputFlags } from '../../program/flags.ts';
+import { takeSnapshotOf } from '../../instances/take-snapshot.ts';
+import { UsageError } from '../../usage-error.ts';
+import {
+  getVolume,
+  getVolumeFor,
+  makeVolume,
+  requireMade,
+  requirePlace,
+  waitForVolume,
+  type TargetFlags,
+} from '../../volume-access.ts';
+import { waitUntilReady } from '../../wait-until-ready.ts';
+import { removeSnapshot } from '../instance/instance-snapshots.ts';
+import { readVolumePatch, readVolumeSettings } from './volume-settings.ts';
+
+const columns: readonly Column<StorageVolume>[] = [
+  { title: 'POOL', cell: ({ spec }) => spec.pool },
+  { title: 'NAME', cell: nameInPool },
+  { title: 'SIZE', cell: ({ spec }) => spec.size },
+  { title: 'MEMBER', cell: ({ status }) => status?.member },
+  { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
+  { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+  { title: 'CONTENT', cell: ({ spec }) => spec.contentType ?? 'filesystem' },
+  { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
+];
+
+export async function listVolumes(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  pool: string | undefined,
+  { output }: OutputFlags,
+): Promise<void> {
+  const { items } = await clusterApi.list(storageVolumes, { namespace }, signal);
+  const chosen = items.filter(({ spec }) => pool === undefined || spec.pool === pool);
+  process.stdout.write(formatObjects(chosen, columns, output));
+}
+
+export async function printVolume(
+  connection: ClusterConnection,
+  pool: string,
+  name: string,
+  flags: TargetFlags,
+): Promise<void> {
+  const volume = await getVolume(connection, pool, name, flags);
+  const { spec, status } = volume;
+  const ready = findCondition(status, 'Ready');
+  const lines = Object.entries({
+    Name: nameInPool(volume),
+    Pool: spec.pool,
+    Member: status?.member,
+    Waiting: ready?.status === 'False' ? ready.message : undefined,
+    Content: spec.contentType ?? 'filesystem',
+    Size: spec.size,
+    'Used by': (await listUsers(connection, volume)).join(', ') || 'none',
+    Schedule: spec.snapshots?.schedule,
+    Description: spec.description,
+  }).map(([title, value]) => (value === undefined ? '' : `${title}: ${value}\n`));
+  process.stdout.write(lines.join('') + describeSnapshots(await listSnapshots(connection, volume)));
+}
+
+export async function createVolume(
+  connection: ClusterConnection,
+  pool: string,
+  name: string,
+  words: readonly string[],
+  { target, type }: TargetFlags & { readonly type?: 'block' | 'filesystem' },
+): Promise<void> {
+  const { size = type === 'block' ? '10GiB' : undefined, ...settings } = readVolumeSettings(words);
+  await requirePlace(connection, pool, target);
+  const spec = {
+    ...{ pool, size, ...settings, contentType: type },
+    ...(target === undefined ? {} : { member: target }),
+  };
+  const created = await makeVolume(connection, name, spec);
+  if (target !== undefined) await waitForVolume(connection, created);
+  const where = target ?? 'the member of the first instance that uses it';
+  console.error(`Volume ${name} is made on ${where}`);
+}
+
+export async function changeVolume(
+  connection: ClusterConnection,
+  pool: string,
+  volume: string,
+  words: readonly string[],
+  flags: TargetFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const spec = readVolumePatch(words);
+  const { name } = (await getVolume(connection, pool, volume, flags)).metadata;
+  const changed = await clusterApi.mergePatch(storageVolumes, { namespace, name }, { spec }, {}, signal);
+  if (changed.status?.member === undefined) return;
+  await waitUntilReady(
+    connection,
+    storageVolumes,
+    changed,
+    ({ metadata, status }) => status?.observedGeneration === metadata.generation,
+  );
+}
+
+export function unsetVolumeKey(
+  connection: ClusterConnection,
+  pool: string,
+  volume: string,
+  key: string,
+  flags: TargetFlags,
+): Promise<void> {
+  return changeVolume(connection, pool, volume, [`${key}=`], flags);
+}
+
+export async function deleteVolume(
+  connection: ClusterConnection,
+  pool: string,
+  word: string,
+  flags: TargetFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const [volume = '', ...rest] = word.split('/');
+  const found = await getVolume(connection, pool, volume, flags);
+  if (rest.length > 0) {
+    await removeSnapshot(connection, await getSnapshot(connection, found, rest.join('/')));
+    return;
+  }
+  // The API would accept the deletion, which cannot be taken back, and the data would go at the next detach.
+  const users = await listUsers(connection, found);
+  if (users.length > 0) {
+    throw new UsageError(
+      `volume "${volume}" is used by ${users.join(', ')}; "muster volume detach" takes it from an instance`,
+    );
+  }
+  await clusterApi.delete(storageVolumes, { namespace, name: found.metadata.name }, {}, signal);
+}
+
+/** From the specs, because the condition InUse lags behind an attach or a detach. */
+async function listUsers(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  volume: StorageVolume,
+): Promise<readonly string[]> {
+  const [{ items }, shared] = await Promise.all([
+    clusterApi.list(instances, { namespace }, signal),
+    clusterApi.list(profiles, { namespace }, signal),
+  ]);
+  const isUser = (instance: Instance): boolean => {
+    const { devices = {} } = expandSpec(instance, shared.items) ?? instance.spec;
+    return Object.values(devices).some(({ disk }) => disk?.volume === volume.metadata.name);
+  };
+  return items.filter(isUser).map(({ metadata }) => metadata.name);
+}
+
+/** `place` is the path, or the name of the device and then the path. */
+export async function attachVolume(
+  connection: ClusterConnection,
+  pool: string,
+  volume: string,
+  instance: string,
+  place: readonly string[],
+): Promise<void> {
+  const {
+    spec: { devices = {} },
+    status,
+  } = await getInstance(connection, instance);
+  const { metadata, spec } = await getVolumeFor(connection, pool, volume, status?.member);
+  const { path, device = volume } = readPlace(spec, place);
+  if (devices[device] !== undefined) throw new UsageError(`${instance} has a device ${device} already`);
+  const disk = { path, volume: metadata.name };
+  await tellHindrance(connection, await changeDevice(connection, instance, device, { type: 'disk', disk }));
+}
+
+function readPlace(
+  { contentType = 'filesystem' }: StorageVolume['spec'],
+  place: readonly string[],
+): { readonly path?: string; readonly device: string | undefined } {
+  const [last, device] = place.toReversed();
+  if (contentType === 'filesystem') {
+    if (last?.startsWith('/') === true && place.length <= 2) return { path: last, device };
+    throw new UsageError('say where it is mounted inside, such as /srv');
+  }
+  if (last?.startsWith('/') !== true && place.length <= 1) return { device: last };
+  throw new UsageError(`a volume of the content type ${contentType} has no path: the guest mounts it`);
+}
+
+export async function detachVolume(
+  connection: ClusterConnection,
+  pool: string,
+  volume: string,
+  instance: string,
+  device?: string,
+): Promise<void> {
+  const {
+    spec: { devices = {} },
+    status,
+  } = await getInstance(connection, instance);
+  const { metadata } = await getVolumeFor(connection, pool, volume, status?.member);
+  const found = Object.entries(devices)
+    .filter(([name, { disk }]) => disk?.volume === metadata.name && (device ?? name) === name)
+    .map(([name]) => name);
+  if (found.length === 0) throw new UsageError(`${instance} itself has no device with volume ${volume}`);
+  for (const name of found) await changeDevice(connection, instance, name, null);
+}
+
+export async function snapshotVolume(
+  connection: ClusterConnection,
+  pool: string,
+  volume: string,
+  given: string | undefined,
+  { expiry, target }: TargetFlags & { readonly expiry?: string },
+): Promise<void> {
+  const found = await getVolume(connection, pool, volume, { target });
+  requireMade(found);
+  const { metadata } = found;
+  const snapshot = given ?? chooseName(await listSnapshots(connection, found));
+  const name = nameVolumeSnapshot(metadata.name, snapshot);
+  await takeSnapshotOf(connection, { of: { kind: 'StorageVolume', name: metadata.name }, name, expiry });
+  console.error(`${volume}/${snapshot} keeps ${volume} as it is now`);
+}
+
+/** It waits for the instances that use it: they are not stopped by this. */
+export async function restoreVolume(
+  connection: ClusterConnection,
+  pool: string,
+  volume: string,
+  snapshot: string,
+  flags: TargetFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const found = await getSnapshot(connection, await getVolume(connection, pool, volume, flags), snapshot);
+  const restore = { snapshot: found.metadata.name, request: new Date(systemClock.now()).toISOString() };
+  const wish = { spec: { restore } };
+  const changed = await clusterApi.mergePatch(
+    storageVolumes,
+    { namespace, name: found.spec.of.name },
+    wish,
+    {},
+    signal,
+  );
+  await waitUntilReady(connection, storageVolumes, changed, ({ status }) =>
+    isDeepStrictEqual(status?.restored, restore),
+  );
+  console.error(`${volume} is as it was when ${volume}/${snapshot} was taken`);
+}
+
+async function changeDevice(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  instance: string,
+  device: string,
+  value: object | null,
+): Promise<Instance> {
+  const wish = { spec: { devices: { [device]: value } } };
+  return clusterApi.mergePatch(instances, { namespace, name: instance }, wish, {}, signal);
+}

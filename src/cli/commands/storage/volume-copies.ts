@@ -1,0 +1,146 @@
+import { randomBytes } from 'node:crypto';
+import type { Snapshot } from '../../../api/generated/snapshot.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
+import { nameVolumeSnapshot } from '../../../api/storage/snapshot-source.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { diskEntry } from '../../../api/formats/export-index.ts';
+import { getSnapshot, listSnapshots } from '../../instances/snapshot-access.ts';
+import type { SizeFlags } from '../../program/flags.ts';
+import { takeSnapshotOf } from '../../instances/take-snapshot.ts';
+import { namesLink, transferVolume, type TransferFlags } from '../../replication/transfer.ts';
+import { UsageError } from '../../usage-error.ts';
+import {
+  getVolume,
+  makeVolume,
+  requireMade,
+  requirePlace,
+  waitForVolume,
+  type TargetFlags,
+} from '../../volume-access.ts';
+import { writeExport } from '../instance/instance-export.ts';
+import {
+  bringSnapshot,
+  explainHalfImport,
+  openExport,
+  readIndex,
+  withImage,
+} from '../instance/instance-import.ts';
+import { removeSnapshot } from '../instance/instance-snapshots.ts';
+import { indexIso, openIso } from '../../export/iso-export.ts';
+
+/** `POOL/VOLUME` or `POOL/VOLUME/SNAPSHOT`, and where it goes: `POOL/VOLUME`. */
+export async function copyVolume(
+  connection: ClusterConnection,
+  source: string,
+  target: string,
+  flags: SizeFlags & TargetFlags & TransferFlags & { readonly destinationTarget?: string },
+): Promise<void> {
+  if (namesLink(source, target) && flags.size === false)
+    throw new UsageError('--no-size is served only within a cluster');
+  if (namesLink(source, target)) return transferVolume(connection, 'Copy', [source, target], flags);
+  if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
+  const { fromPool, fromVolume, snapshot, pool, name } = parseWords(source, target);
+  const volume = await getVolume(connection, fromPool, fromVolume, flags);
+  const member = flags.destinationTarget ?? volume.status?.member;
+  await requirePlace(connection, pool, member);
+  const isPassing = snapshot.length === 0;
+  const taken = await (isPassing
+    ? takePassing(connection, volume, 'copy')
+    : getSnapshot(connection, volume, snapshot.join('/')));
+  const from = { kind: 'Snapshot', name: taken.metadata.name } as const;
+  const { contentType } = volume.spec;
+  const size = flags.size === false ? undefined : volume.spec.size;
+  // It goes to its snapshot by itself, and a Restriction may forbid naming a member.
+  const spec = { pool, member: flags.destinationTarget, from, contentType, size };
+  const created = await makeVolume(connection, name, spec, member);
+  await waitForVolume(connection, created);
+  if (isPassing) await removeSnapshot(connection, taken);
+  console.error(`${target} holds what ${source} does`);
+}
+
+function parseWords(source: string, target: string) {
+  const [fromPool = '', fromVolume = '', ...snapshot] = source.split('/');
+  const [pool = '', name = '', ...more] = target.split('/');
+  if (fromVolume === '' || name === '' || more.length > 0)
+    throw new UsageError('write POOL/VOLUME or POOL/VOLUME/SNAPSHOT, and then POOL/VOLUME');
+
+  return { fromPool, fromVolume, snapshot, pool, name };
+}
+
+export async function exportVolume(
+  connection: ClusterConnection,
+  pool: string,
+  name: string,
+  file = `${name}.tar`,
+  flags: TargetFlags & { readonly volumeOnly?: boolean },
+): Promise<void> {
+  const volume = await getVolume(connection, pool, name, flags);
+  await writeExport(connection, file, {
+    subject: { volume: { name, spec: volume.spec } },
+    known: flags.volumeOnly === true ? [] : await listSnapshots(connection, volume),
+    now: await takePassing(connection, volume, 'export'),
+  });
+}
+
+/** Its member checks each part by its digest. */
+export async function importVolume(
+  connection: ClusterConnection,
+  pool: string,
+  file: string,
+  given: string | undefined,
+  {
+    target,
+    type = /\.iso$/i.test(file) ? 'iso' : 'backup',
+    ...flags
+  }: SizeFlags & TargetFlags & { readonly type?: string },
+): Promise<void> {
+  await using archive = await (type === 'iso' ? openIso(file) : openExport(file));
+  const { volume, disk, snapshots } = await (type === 'iso'
+    ? indexIso(archive, file, pool)
+    : readIndex(archive, file));
+  if (volume === undefined)
+    throw new UsageError(`${file} holds an instance; for that there is "muster import"`);
+  await requirePlace(connection, pool, target);
+  const name = given ?? volume.name;
+  const { contentType, shared, size, description, snapshots: schedule } = volume.spec;
+  const { metadata, spec } = await withImage(
+    connection,
+    { archive, entry: diskEntry, disk, member: target },
+    async (image, member) => {
+      const from = { kind: 'Image', name: image } as const;
+      const made = await makeVolume(connection, name, {
+        pool,
+        member,
+        from,
+        size: flags.size === false ? undefined : size,
+        contentType,
+        shared,
+        description,
+        snapshots: schedule,
+      });
+      return waitForVolume(connection, made).catch((error: unknown) => explainHalfImport(error, snapshots));
+    },
+  );
+  const { member } = spec;
+  const of = { kind: 'StorageVolume', name: metadata.name } as const;
+  for (const one of snapshots)
+    await bringSnapshot(
+      connection,
+      archive,
+      { of, name: nameVolumeSnapshot(of.name, one.name), member },
+      one,
+    );
+  console.error(`Volume ${name} is on ${member ?? 'its member'} with ${snapshots.length} snapshots`);
+}
+
+/** It expires, in case this program does not live to delete it. */
+function takePassing(
+  connection: ClusterConnection,
+  volume: StorageVolume,
+  purpose: string,
+): Promise<Snapshot> {
+  requireMade(volume);
+  const { name } = volume.metadata;
+  const passing = nameVolumeSnapshot(name, `${purpose}-${randomBytes(3).toString('hex')}`);
+  return takeSnapshotOf(connection, { of: { kind: 'StorageVolume', name }, name: passing, expiry: '1d' });
+}

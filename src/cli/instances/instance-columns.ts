@@ -1,0 +1,46 @@
+import { instanceProfiles, instanceType } from '../../api/defaults.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Column } from '../output.ts';
+import { UsageError } from '../usage-error.ts';
+
+/** By the letters that `lxc list -c` has for them, as far as there is the same here. */
+const columns: ReadonlyMap<string, Column<Instance>> = new Map([
+  ['e', { title: 'NAMESPACE', cell: ({ metadata }) => metadata.namespace }],
+  ['n', { title: 'NAME', cell: ({ metadata }) => metadata.name }],
+  ['s', { title: 'STATE', cell: ({ status }) => status?.state ?? 'Pending' }],
+  ['4', { title: 'IPV4', cell: (instance) => addressesOf(instance, 'inet') }],
+  ['6', { title: 'IPV6', cell: (instance) => addressesOf(instance, 'inet6') }],
+  ['t', { title: 'TYPE', cell: ({ spec }) => instanceType(spec) }],
+  ['L', { title: 'MEMBER', cell: ({ status }) => status?.member }],
+  ['f', { title: 'IMAGE', cell: ({ spec }) => spec.image }],
+  ['P', { title: 'PROFILES', cell: ({ spec }) => instanceProfiles(spec).join(',') }],
+  ['c', { title: 'CREATED AT', cell: ({ metadata }) => metadata.creationTimestamp }],
+  ['l', { title: 'STARTED AT', cell: ({ status }) => status?.startedAt }],
+  ['p', { title: 'PID', cell: ({ status }) => status?.pid?.toString() }],
+  ['d', { title: 'DESCRIPTION', cell: ({ spec }) => spec.description }],
+]);
+
+export const columnsHelp = [...columns]
+  .map(([letter, { title }]) => `${letter} ${title.toLowerCase()}`)
+  .join(', ');
+
+/** Those that were asked for; else what `lxc list` shows, with the namespace where there are several. */
+export function instanceColumns(
+  letters: string | undefined,
+  hasNamespaces: boolean,
+): readonly Column<Instance>[] {
+  if (letters !== undefined) return Array.from(letters.replaceAll(',', ''), columnOf);
+  const usual = Array.from(hasNamespaces ? 'ens46tL' : 'ns46tL', columnOf);
+  return [...usual, ...Array.from('fPc', (letter) => ({ ...columnOf(letter), isWide: true }))];
+}
+
+function columnOf(letter: string): Column<Instance> {
+  const column = columns.get(letter);
+  if (column !== undefined) return column;
+  throw new UsageError(`there is no column "${letter}"; there are ${columnsHelp}`);
+}
+
+function addressesOf({ status }: Instance, family: 'inet' | 'inet6'): string {
+  const addresses = (status?.addresses ?? []).filter((address) => address.family === family);
+  return addresses.map(({ address, interface: name }) => `${address} (${name})`).join(', ');
+}

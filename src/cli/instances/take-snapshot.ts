@@ -1,0 +1,35 @@
+import { addDuration } from '../../api/formats/duration.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import { snapshots } from '../../api/generated/resources.ts';
+import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import { systemClock } from '../../base/clock.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { waitForSnapshot } from './snapshot-access.ts';
+
+export interface SnapshotOrder {
+  readonly of: SnapshotOf;
+  /** Of the object. */
+  readonly name: string;
+  /** How long it is kept; for ever where nothing is said. */
+  readonly expiry?: string | undefined;
+  readonly stateful?: boolean | undefined;
+}
+
+/** Resolves when it is taken. */
+export async function takeSnapshotOf(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
+  { of, name, expiry, stateful }: SnapshotOrder,
+): Promise<Snapshot> {
+  const { clusterApi, namespace, signal } = connection;
+  const endMs = expiry === undefined ? undefined : addDuration(systemClock.now(), expiry);
+  const { apiVersion, kind } = snapshots;
+  const created = await clusterApi.create(
+    snapshots,
+    {
+      ...{ apiVersion, kind, metadata: { namespace, name } },
+      spec: { of, stateful, ...(endMs === undefined ? {} : { expiresAt: formatTimestamp(endMs) }) },
+    },
+    signal,
+  );
+  return waitForSnapshot(connection, created);
+}

@@ -1,0 +1,44 @@
+import type { FileOwner, FileWork } from '../driver.ts';
+
+export interface FileEntry extends FileOwner {
+  readonly name: string;
+  readonly type: 'directory' | 'file' | 'other' | 'symlink';
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+}
+
+/** The words of `exec/session/files.h`. */
+export function describeFileWork(work: FileWork): readonly string[] {
+  switch (work.action) {
+    case 'get':
+    case 'pack':
+      return [work.action, work.path];
+    case 'put': {
+      const { mode, user, group } = work.owner;
+      const parents = work.makesParents ? ['parents'] : [];
+      return ['put', work.path, mode.toString(8), `${user}`, `${group}`, ...parents];
+    }
+    case 'delete':
+      return ['delete', work.path, ...(work.isRecursive ? ['all'] : [])];
+    case 'unpack': {
+      const owner = work.owner === undefined ? [] : [`${work.owner.user}`, `${work.owner.group}`];
+      return ['unpack', work.path, ...owner];
+    }
+  }
+}
+
+/** A line as `exec/session/files.h` has it, without its end. */
+export function parseFileEntry(line: string): FileEntry {
+  const [, type, mode = '', user, group, size, time, name = ''] =
+    /^(directory|file|other|symlink) ([0-7]+) (\d+) (\d+) (-?\d+) (-?\d+) (.*)$/s.exec(line) ?? [];
+  if (type === undefined) throw new Error('a line that describes no file');
+  return {
+    name,
+    type: type as FileEntry['type'], // one of those in the expression
+    mode: parseInt(mode, 8),
+    user: Number(user),
+    group: Number(group),
+    sizeBytes: Number(size),
+    modifiedMs: Number(time) * 1_000,
+  };
+}

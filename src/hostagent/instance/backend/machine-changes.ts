@@ -1,0 +1,50 @@
+import { isDeepStrictEqual } from 'node:util';
+import { machineDefaults } from '../../../api/instance/machines.ts';
+import type { DeviceSpec } from '../../device/driver.ts';
+import type { InstanceSpec } from '../driver.ts';
+import { hasOnlyOtherMtu } from './other-mtu.ts';
+
+/** What a machine is built with room for: so many CPUs in all, and so much memory more than it starts with. */
+export const liveRoom = { cpuCount: 16, memorySlots: 16, memoryBytes: 32 * 1024 ** 3 } as const;
+
+// Linux takes added memory in blocks of this size.
+const memoryBlockBytes = 128 * 1024 ** 2;
+
+/** As much of what is wanted as a running machine can become, and in words what has to wait for its next start. */
+export function findReachable(
+  runsWith: InstanceSpec,
+  wanted: InstanceSpec,
+): { readonly spec: InstanceSpec; readonly waiting: readonly string[] } {
+  if (wanted.machine === undefined) return { spec: wanted, waiting: [] };
+  const { cpuCount = machineDefaults.cpus, memoryBytes = machineDefaults.memoryBytes } = runsWith.limits;
+  const { cpuCount: cpus = machineDefaults.cpus, memoryBytes: bytes = machineDefaults.memoryBytes } =
+    wanted.limits;
+  const added = bytes - memoryBytes;
+  // A guest is told the MTU when it finds the card, and never again.
+  const kept = wanted.devices.map(
+    (device) => runsWith.devices.find((had) => hasOnlyOtherMtu(had, device)) ?? device,
+  );
+  const waits = {
+    'the MTU': !isDeepStrictEqual(kept, wanted.devices),
+    cpus: cpus < cpuCount || cpus > Math.max(cpuCount, liveRoom.cpuCount),
+    memory: added < 0 || added % memoryBlockBytes !== 0 || added > liveRoom.memoryBytes,
+    'the TPM and PCI devices': !isDeepStrictEqual(
+      runsWith.devices.filter(isFixed),
+      wanted.devices.filter(isFixed),
+    ),
+  };
+  const limits = {
+    ...wanted.limits,
+    ...(waits.cpus ? { cpuCount } : {}),
+    ...(waits.memory ? { memoryBytes } : {}),
+  };
+  const devices = [...kept.filter((device) => !isFixed(device)), ...runsWith.devices.filter(isFixed)];
+  return {
+    spec: { ...wanted, limits, devices },
+    waiting: Object.entries(waits).flatMap(([name, does]) => (does ? [name] : [])),
+  };
+}
+
+function isFixed({ type }: DeviceSpec): boolean {
+  return type === 'pci' || type === 'tpm';
+}

@@ -1,0 +1,30 @@
+import { formatKey } from '../../../api/resource.ts';
+import type { AgentTools } from '../../agent-tools.ts';
+import { listVolumeUsers } from '../../volume/volume-users.ts';
+import type { InstanceDriver } from '../driver.ts';
+import type { InstanceInformers } from '../instance-agent-deps.ts';
+import { parseInstanceHostName } from '../names.ts';
+
+interface EndDiskUsersDeps extends Pick<AgentTools, 'events'>, Pick<InstanceInformers, 'instances'> {
+  readonly driver: InstanceDriver;
+}
+
+/** Kills what runs with a volume that can no longer be read or written. They are started again as after any crash. */
+export async function endDiskUsers(
+  { driver, events, instances }: EndDiskUsersDeps,
+  path: string,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const name of await listVolumeUsers(driver, path, signal)) {
+    await driver.apply({ action: 'kill', name }, signal);
+    const key = parseInstanceHostName(name);
+    const stored = key && instances.get(formatKey(key));
+    if (stored !== undefined)
+      events.record(
+        stored,
+        'Warning',
+        'DiskSevered',
+        'was killed: the process that served one of its disks has ended',
+      );
+  }
+}

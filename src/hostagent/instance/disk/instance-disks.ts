@@ -1,0 +1,389 @@
+import type { Readable } from 'node:stream';
+import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import type { ImageStore, StoredImage } from '../../image/image-store.ts';
+import type { JobRequest, Jobs, Tell } from '../../jobs.ts';
+import type { RecordStore } from '../../record-store.ts';
+import type {
+  PoolObservation,
+  SnapshotRef,
+  StorageStep,
+  VolumeOrigin,
+  VolumeSpec,
+} from '../../storage/driver.ts';
+import type { IdBook } from '../../storage/id-book.ts';
+import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
+import { explainMissing, listTraces, planVolumeRemoval } from '../../storage/plan.ts';
+import type { PoolRecord } from '../../storage/pool-agent.ts';
+import type { DiskRoom } from '../../storage/room-for-disk.ts';
+import type { RemoteSource } from '../../transfer/remote-source.ts';
+import {
+  aboutSnapshot,
+  endTransfer,
+  readOffer,
+  tagReceiver,
+  type Reception,
+  type VolumeSource,
+} from '../../transfer/volume-transfer.ts';
+import { ownerOfVolume } from '../names.ts';
+import { StartGate } from '../start/start-gate.ts';
+
+/** Root disks of instances, in the pools of this host. A volume's name is the instance's id on it: see `volumeName`. */
+export interface InstanceDisks {
+  readonly gate: StartGate;
+  /** The path of the root file system, which is attached for that; undefined when there is none. */
+  find(pool: string, volume: string, signal: AbortSignal): Promise<string | undefined>;
+  /** Attaches it although another member has it, which must have been fenced. */
+  takeOver(pool: string, volume: string, signal: AbortSignal): Promise<void>;
+  /** Until the next `find`. */
+  detach(pool: string, volume: string, signal: AbortSignal): Promise<void>;
+  findImage(digest: string): Promise<StoredImage | undefined>;
+  /** Makes it, which takes its time; answers how far it is. */
+  create(
+    pool: string,
+    volume: string,
+    from: DiskOrigin,
+    shape?: Pick<VolumeSpec, 'isShared' | 'sizeBytes'>,
+  ): string;
+  /** One pass of a transfer, which takes its time: for a job of the caller's. */
+  receive(pool: string, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
+  /** Whether any job works on it. */
+  isBusy(volume: string): boolean;
+  limit(pool: string, volume: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
+  /** For the root disk of a virtual machine; a container needs none. */
+  makeRoom(pool: string, volume: string, room: DiskRoom | undefined, signal: AbortSignal): Promise<void>;
+  /** Of a block volume. */
+  grow(pool: string, volume: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
+  /** Also gives up its making. `pool` says in which one it is, where that is known. */
+  remove(
+    volume: string,
+    pool: string | undefined,
+    signal: AbortSignal,
+    scope?: RemovalScope,
+  ): Promise<DiskRemoval>;
+  isShared(pool: string): Promise<boolean>;
+  /** Whether this host has made its part, which may be missing all the same. */
+  isPoolMade(pool: string): Promise<boolean>;
+  hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
+  /** Takes, restores or deletes one, or rebuilds or renames the volume, which takes its time; answers how far it is. */
+  changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;
+  /** How far a restore or a rebuild is, which goes on to its end also when it is not wished any more; undefined without one. */
+  findReplacement(volume: string): string | undefined;
+  /** Ends what is being done to the volume. */
+  giveUp(volume: string): Promise<void>;
+  /** Whether that is being done to the volume at this moment. */
+  isAtWork(volume: string, doing: string): boolean;
+  /** The root file system of a snapshot, as `StorageDriver.pack` has it. */
+  packSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<Readable>;
+  /** Volumes of every instance that had this name. */
+  listOf(hostName: string, signal: AbortSignal): Promise<readonly string[]>;
+  /** Names of all instances that have a disk in a pool that can be reached. */
+  listOwners(signal: AbortSignal): Promise<readonly string[]>;
+}
+
+/** A snapshot may be in another pool of this host, or on another member. */
+export type DiskOrigin =
+  | RemoteOrigin
+  | Exclude<VolumeOrigin, { kind: 'snapshot' }>
+  | (SnapshotRef & { readonly kind: 'snapshot'; readonly pool: string });
+
+interface RemoteOrigin {
+  readonly kind: 'remote';
+  readonly open: () => Omit<RemoteSource, 'machine'>;
+}
+
+export interface SnapshotRequest extends Omit<JobRequest, 'on'> {
+  /** Belongs to it: who looks when it has ended finds this done as well. */
+  readonly after?: () => Promise<void>;
+  /** Does what is handed to it, with what that needs before and afterwards. */
+  readonly around?: (work: () => Promise<void>, signal: AbortSignal) => Promise<void>;
+}
+
+export type SnapshotStep = Extract<StorageStep, { volume: string }>;
+
+export interface RemovalScope {
+  /** The whole cluster is done with it. Otherwise a volume in a shared pool, which may be another member's by now, is only detached. */
+  readonly isForAll: boolean;
+  /** Whoever still holds it is no member any more. */
+  readonly isForsaken?: boolean;
+}
+
+/** `Unreachable`: a pool in which it may be cannot be looked at now. */
+export type DiskRemoval = 'Done' | 'UnderWay' | 'Unreachable';
+
+export interface InstanceDisksDeps {
+  readonly drivers: StorageDrivers;
+  readonly records: RecordStore<PoolRecord>;
+  readonly store: Pick<ImageStore, 'find'>;
+  readonly jobs: Jobs;
+  readonly ids?: Pick<IdBook, 'release'> | undefined;
+  /** Whether nobody accounts for a volume of a shared pool. The others there are not listed: most are other members'. */
+  readonly isOrphan?: (pool: string, volume: string) => boolean;
+  /** Called when something that was begun for this volume has ended. */
+  readonly onEnd?: (volume: string) => void;
+  /** Told the name of a pool that could not be used, so that somebody looks at it and says why. */
+  readonly onTrouble?: (pool: string) => void;
+  /** Of a volume that is severed, by the path of its files. */
+  readonly endUsers?: (path: string, signal: AbortSignal) => Promise<void>;
+}
+
+export const making = 'making its disk';
+const removing = 'removing its disk';
+
+export function createInstanceDisks({
+  drivers,
+  records,
+  store,
+  jobs,
+  ids,
+  isOrphan,
+  onEnd,
+  onTrouble,
+  endUsers,
+}: InstanceDisksDeps): InstanceDisks {
+  /** What the job that replaces a volume is called. */
+  const replacements = new Map<string, string>();
+
+  async function placeOf(name: string): Promise<LocatedPool | undefined> {
+    const record = await records.get(name);
+    return record && locatePool(drivers, name, record);
+  }
+
+  async function requirePlace(pool: string): Promise<LocatedPool> {
+    const place = await placeOf(pool);
+    if (place === undefined)
+      throw new HostError(
+        'NotFound',
+        `looking for a volume: this member has no pool ${pool}; "muster storage list" shows the pools`,
+      );
+    return place;
+  }
+
+  async function findOrigin(pool: string, from: DiskOrigin): Promise<RemoteOrigin | VolumeOrigin> {
+    if (from.kind !== 'snapshot' || from.pool === pool) return from;
+    const other = await requirePlace(from.pool);
+    const source: VolumeSource = (call, signal, input) =>
+      other.driver.send(
+        other.pool,
+        { volume: from.volume, call: aboutSnapshot(call, from.snapshot), input },
+        signal,
+      );
+    return { kind: 'remote', open: () => ({ source, [Symbol.dispose]: () => undefined }) };
+  }
+
+  async function look({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<PoolObservation> {
+    try {
+      const observed = await driver.observe(pool, signal);
+      const missing = explainMissing(pool, observed);
+      // A disk that is not mounted holds no volumes, and that says nothing about them.
+      if (missing !== undefined) throw new HostError('Unavailable', missing);
+      return observed;
+    } catch (error) {
+      onTrouble?.(pool.name);
+      throw error;
+    }
+  }
+
+  /**
+   * One broken disk must not keep the instances of all others from being deleted: what is in a pool that cannot be
+   * reached is looked at when it is back, which the pool agent tells.
+   */
+  async function lookAround(names: readonly string[], signal: AbortSignal) {
+    const looks = await Promise.allSettled(
+      names.map(async (name) => {
+        const place = await placeOf(name);
+        return place && { ...place, observed: await look(place, signal) };
+      }),
+    );
+    signal.throwIfAborted();
+    const answers = looks.map((one) => (one.status === 'fulfilled' ? one.value : undefined));
+    return {
+      reached: answers.filter((answer) => answer !== undefined),
+      isComplete: looks.every(({ status }) => status === 'fulfilled'),
+    };
+  }
+
+  async function find(pool: string, volume: string, signal: AbortSignal): Promise<string | undefined> {
+    const place = await placeOf(pool);
+    if (place === undefined) return undefined;
+    const { volumes } = await look(place, signal);
+    const found = volumes.find(({ name }) => name === volume);
+    if (found?.isDetached !== true) return found?.rootfs;
+    const attach = () => apply(pool, { action: 'attachVolume', name: volume }, signal);
+    await attach().catch(async (error: unknown) => {
+      if (found.isSevered !== true || !isHostError(error, 'Busy')) throw error;
+      await endUsers?.(found.rootfs, signal);
+      await attach();
+    });
+    return found.rootfs;
+  }
+
+  async function apply(name: string, step: StorageStep, signal: AbortSignal): Promise<void> {
+    const { driver, pool } = await requirePlace(name);
+    await driver.apply(pool, step, signal);
+  }
+
+  async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
+    const { reached } = await lookAround(await records.list(), signal);
+    return reached.flatMap(({ driver, pool, observed }) =>
+      isSharedDriver(driver.name)
+        ? listTraces(observed).filter((name) => isOrphan?.(pool.name, name) === true)
+        : [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])],
+    );
+  }
+
+  return {
+    gate: new StartGate(),
+    find,
+    takeOver: (pool, name, signal) => apply(pool, { action: 'attachVolume', name, isTakeover: true }, signal),
+    detach: (pool, name, signal) => apply(pool, { action: 'detachVolume', name }, signal),
+    findImage: (digest) => store.find(digest),
+
+    create(pool, volume, from, shape) {
+      const request = { on: volume, doing: making, wake: () => onEnd?.(volume) };
+      return jobs.ensure(request, async (tell, signal) => {
+        const place = await requirePlace(pool);
+        const origin = await findOrigin(pool, from);
+        if (origin.kind === 'remote') {
+          if ((await find(pool, volume, signal)) === undefined)
+            await copyRemote(
+              place,
+              { volume, open: origin.open, isShared: shape?.isShared === true, sizeBytes: shape?.sizeBytes },
+              signal,
+              tell,
+            );
+          return;
+        }
+        const wanted = { name: volume, from: origin, ...shape };
+        await place.driver.apply(place.pool, { action: 'createVolume', volume: wanted }, signal, tell);
+      });
+    },
+
+    async receive(pool, reception, signal, tell) {
+      const place = await requirePlace(pool);
+      await place.driver.receive(place.pool, reception, signal, tell);
+    },
+
+    isBusy: (volume) => jobs.isBusy(volume),
+
+    async limit(pool, volume, sizeBytes, signal) {
+      const size = sizeBytes === undefined ? {} : { sizeBytes };
+      await apply(pool, { action: 'limitVolume', name: volume, ...size }, signal);
+    },
+
+    async makeRoom(name, volume, room, signal) {
+      if (room === undefined) return;
+      const { driver, pool } = await requirePlace(name);
+      await driver.makeRoom?.(pool, volume, room, signal);
+    },
+
+    grow: (pool, name, sizeBytes, signal) => apply(pool, { action: 'growDisk', name, sizeBytes }, signal),
+
+    async hasSnapshot(pool, { volume, snapshot }, signal) {
+      const place = await requirePlace(pool);
+      const { snapshots } = await look(place, signal);
+      return snapshots.some((known) => known.volume === volume && known.snapshot === snapshot);
+    },
+
+    changeSnapshot(pool, step, { after, around = (work) => work(), ...request }) {
+      const isReplacement = step.action === 'restoreSnapshot' || step.action === 'rebuildVolume';
+      if (isReplacement && !jobs.isBusy(step.volume)) replacements.set(step.volume, request.doing);
+      return jobs.ensure({ on: step.volume, ...request }, async (tell, signal) => {
+        const place = await requirePlace(pool);
+        await around(() => place.driver.apply(place.pool, step, signal, tell), signal);
+        await after?.();
+      });
+    },
+
+    findReplacement(volume) {
+      const doing = replacements.get(volume);
+      const progress =
+        doing !== undefined && jobs.isBusy(volume) ? jobs.find({ on: volume, doing }) : undefined;
+      if (progress === undefined) replacements.delete(volume);
+      return progress;
+    },
+
+    giveUp: (volume) => jobs.cancel(volume),
+
+    isAtWork: (volume, doing) => jobs.find({ on: volume, doing }) !== undefined,
+
+    async packSnapshot(name, snapshot, signal) {
+      const { driver, pool } = await requirePlace(name);
+      if (driver.pack !== undefined) return driver.pack(pool, snapshot, signal);
+      throw new HostError('NotSupported', `packing a snapshot: pool ${name} has no files to pack`);
+    },
+
+    isShared: async (pool) => isSharedDriver((await records.get(pool))?.driver ?? 'dir'),
+
+    async isPoolMade(pool) {
+      const record = await records.get(pool);
+      return record !== undefined && record.isBeingMade !== true;
+    },
+
+    async remove(volume, poolName, signal, { isForAll, isForsaken } = { isForAll: false }) {
+      const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };
+      // Its name may be gone already, and not what it holds.
+      if (jobs.find(removal) !== undefined) return 'UnderWay';
+      await jobs.cancel(volume);
+      replacements.delete(volume);
+      const names = poolName === undefined ? await records.list() : [poolName];
+      const { reached, isComplete } = await lookAround(names, signal);
+      const shared = reached.filter(({ driver }) => isSharedDriver(driver.name));
+      for (const { pool } of shared) await apply(pool.name, { action: 'detachVolume', name: volume }, signal);
+      const work = reached
+        .filter((place) => isForAll || !shared.includes(place))
+        .flatMap(({ driver, pool, observed }) =>
+          planVolumeRemoval(volume, observed).map((step) => ({ driver, pool, step })),
+        );
+      // It has ids before it has a name and until after: whoever made or removed it may have been killed in between.
+      if (work.length === 0 && isComplete) await ids?.release(volume);
+      if (work.length === 0) return isComplete ? 'Done' : 'Unreachable';
+      jobs.ensure(removal, async (_tell, until) => {
+        for (const { driver, pool, step } of work) {
+          await driver.apply(pool, step, until).catch(async (error: unknown) => {
+            if (isForsaken !== true || !isHostError(error, 'InUse')) throw error;
+            await driver.apply(pool, { action: 'attachVolume', name: volume, isTakeover: true }, until);
+            await driver.apply(pool, step, until);
+          });
+        }
+      });
+      return 'UnderWay';
+    },
+
+    async listOf(hostName, signal) {
+      return (await listVolumes(signal)).filter((name) => ownerOfVolume(name) === hostName);
+    },
+
+    async listOwners(signal) {
+      return [...new Set((await listVolumes(signal)).map(ownerOfVolume))];
+    },
+  };
+}
+
+/** Makes a volume of one snapshot of another member or pool. */
+async function copyRemote(
+  { driver, pool }: LocatedPool,
+  {
+    volume,
+    open,
+    isShared,
+    sizeBytes,
+  }: {
+    readonly volume: string;
+    readonly open: () => Omit<RemoteSource, 'machine'>;
+    readonly isShared: boolean;
+    readonly sizeBytes: number | undefined;
+  },
+  signal: AbortSignal,
+  tell: Tell,
+): Promise<void> {
+  using remote = open();
+  const { source } = remote;
+  const tag = tagReceiver(volume);
+  const offer = { ...(await readOffer(source, signal)), snapshots: [], isShared };
+  try {
+    await driver.receive(pool, { volume, source, tag, offer, sizeBytes, isChanging: false }, signal, tell);
+  } finally {
+    await endTransfer(source, tag);
+  }
+}

@@ -1,0 +1,266 @@
+import { beginsEmpty } from '../../../api/instance/adoption.ts';
+import { sayAwaitedBackup } from '../../../api/cluster/backup.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import { wantsRunning } from '../../../api/defaults.ts';
+import type { Image } from '../../../api/generated/image.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { formatKey } from '../../../api/resource.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { describeError } from '../../../base/describe-error.ts';
+import { uidOf } from '../../agent-tools.ts';
+import { isHostError } from '../../exec/host-error.ts';
+import type { InstanceInformers } from '../instance-agent-deps.ts';
+import { findSnapshotOrigin, type SnapshotOriginDeps } from '../../snapshot/find-snapshot-origin.ts';
+import { making, type DiskOrigin, type InstanceDisks } from './instance-disks.ts';
+import {
+  rememberObject,
+  type DiskRecord,
+  type FoundRecord,
+  type InstanceRecords,
+} from '../instance-records.ts';
+import { judgeDisk } from './judge-disk.ts';
+import { volumeName } from '../names.ts';
+import { findUpdate, shutDownForUpdate } from './follow-image.ts';
+import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
+import type { Blocked, InstanceParts, Resolution } from '../spec/resolve-instance.ts';
+import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
+import { roomOf, rootSizeOf } from './root-size.ts';
+
+// That the status has a digest tells everybody that the disk was made.
+const noImageDigest = 'none';
+
+export interface PrepareDiskDeps extends RestoreDeps, SnapshotOriginDeps {
+  readonly disks: InstanceDisks;
+  readonly records: InstanceRecords;
+  readonly informers: Pick<InstanceInformers, 'images' | 'snapshots'>;
+  readonly memberName: string;
+  readonly clock: Clock;
+}
+
+export type PreparedDisk =
+  | { readonly kind: 'ready'; readonly rootfs: string; readonly disk: DiskRecord }
+  /** It is being made. The end of that brings the instance back here. */
+  | { readonly kind: 'preparing'; readonly progress: string; readonly isJustBegun?: boolean }
+  | Extract<Resolution, { kind: 'blocked' }>;
+
+/** Finds the root disk of an instance, or makes it if it never was. What was made is written down before and after. */
+export async function prepareDisk(
+  deps: PrepareDiskDeps,
+  stored: Instance,
+  hostName: string,
+  parts: InstanceParts,
+  signal: AbortSignal,
+): Promise<PreparedDisk> {
+  const { disks, records } = deps;
+  const { pool, imageDigest, isPrivileged, rootBytes } = parts;
+  const volume = volumeName(hostName, uidOf(stored));
+  // The wish for it may have been taken back. What started now would lose its files when the job ends.
+  const replacement = disks.findReplacement(volume);
+  if (replacement !== undefined) return { kind: 'preparing', progress: replacement };
+  const record = await records.get(volume);
+  const toldDigest = stored.status?.imageDigest;
+  const known = diskOf(record);
+  const poolName = await choosePool(disks, { stored, volume, known, named: pool.metadata.name }, signal);
+  const remember = (disk: DiskRecord): Promise<void> =>
+    records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
+
+  const isUpdated = await isUpdateHere(deps, stored, known, parts);
+  const stopping = isUpdated ? await shutDownForUpdate(deps, stored, hostName, parts, signal) : undefined;
+  if (stopping !== undefined) return { kind: 'preparing', progress: stopping };
+  if (known !== undefined && (isUpdated || isRebuildDue(stored, known))) {
+    return rebuildDisk(deps, { stored, hostName, volume, known, parts, remember }, signal);
+  }
+  const restore = findRestore(stored, known);
+  if (restore !== undefined && known !== undefined) {
+    const forgetLimit = (): Promise<void> => remember({ ...known, sizeBytes: undefined });
+    const order = { stored, hostName, volume, pool: poolName, restore, forgetLimit };
+    const rememberRestored = async (): Promise<void> => {
+      // It has the limit that the snapshot had. Where today's does not fit, the next pass tries that again, and not the restore.
+      await remember({ ...known, restored: restore, sizeBytes: undefined });
+      await disks.limit(poolName, volume, rootBytes, signal);
+      await remember({ ...known, restored: restore, sizeBytes: rootBytes });
+    };
+    return restoreDisk(deps, { ...order, remember: rememberRestored }, signal);
+  }
+  // A look into some pools is dear, and would hold up the job.
+  const isBeingMade = known?.isMade === false && disks.isBusy(volume) && disks.isAtWork(volume, making);
+  const rootfs = isBeingMade ? undefined : await disks.find(poolName, volume, signal);
+  const verdict = judgeDisk({ isThere: rootfs !== undefined, record, toldDigest });
+  if (rootfs !== undefined) {
+    const madeFrom = known?.imageDigest ?? toldDigest ?? imageDigest;
+    const restored = known?.isMade === true ? known.restored : stored.spec.restore;
+    const rebuilt = known?.isMade === true ? known.rebuilt : stored.spec.rebuild;
+    const isCopy = known?.isMade === false && stored.spec.from !== undefined; // with the limit of what it is one of
+    const isDue = isCopy || known?.sizeBytes !== rootBytes;
+    const isSized =
+      !isDue || (await trySizing(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
+    await trySizing(deps, stored, disks.makeRoom(poolName, volume, roomOf(parts), signal));
+    const disk = {
+      pool: poolName,
+      imageDigest: madeFrom,
+      isMade: true,
+      sizeBytes: isSized ? rootBytes : known?.sizeBytes,
+      restored,
+      rebuilt,
+    };
+    await remember(disk);
+    if (known?.isMade === false && stored.spec.renamedFrom === undefined) {
+      deps.events.record(stored, 'Normal', 'Created', `made its root disk from ${sayOrigin(stored)}`);
+    }
+    return { kind: 'ready', rootfs, disk };
+  }
+  const origin = await (verdict === 'missing'
+    ? findReplacement(deps, stored, poolName)
+    : findOrigin(deps, stored, imageDigest, signal));
+  if (origin.kind === 'blocked') return origin;
+  await remember({ pool: poolName, imageDigest: origin.digest, isMade: false });
+  const progress = disks.create(poolName, volume, origin.from, {
+    sizeBytes: rootSizeOf(parts),
+    // Its files belong to root itself.
+    ...(isPrivileged ? { isShared: true } : {}),
+  });
+  return { kind: 'preparing', progress, isJustBegun: record === undefined };
+}
+
+/** Until then it runs on as it is, and is started again when it ends. */
+async function isUpdateHere(
+  { disks }: PrepareDiskDeps,
+  stored: Instance,
+  known: DiskRecord | undefined,
+  parts: InstanceParts,
+): Promise<boolean> {
+  const digest = findUpdate(stored.spec, known, parts);
+  return digest !== undefined && (await disks.findImage(digest)) !== undefined;
+}
+
+interface PoolChoice {
+  readonly stored: Instance;
+  readonly volume: string;
+  readonly known: DiskRecord | undefined;
+  readonly named: string;
+}
+
+/** A disk stays where it was made or is being made, whatever pool a profile names by now: nobody would look for it there again. */
+async function choosePool(
+  disks: InstanceDisks,
+  { stored, volume, known, named }: PoolChoice,
+  signal: AbortSignal,
+): Promise<string> {
+  if (known === undefined || known.pool === named) return named;
+  if (known.isMade || stored.spec.renamedFrom !== undefined || disks.isBusy(volume)) return known.pool;
+  // That the first pool is broken may be just why another one is named.
+  const found = await disks.find(known.pool, volume, signal).catch(() => undefined);
+  return found === undefined ? named : known.pool;
+}
+
+/** A disk that cannot be resized now must not keep its instance from being stopped. */
+async function trySizing(
+  { events }: PrepareDiskDeps,
+  stored: Instance,
+  sizing: Promise<void>,
+): Promise<boolean> {
+  try {
+    await sizing;
+    return true;
+  } catch (error) {
+    if (isHostError(error, 'NoSpace') && !wantsRunning(stored.spec)) {
+      events.record(stored, 'Warning', 'ResizeFailed', describeError(error));
+      return false;
+    }
+    if (!isHostError(error, 'Busy')) throw error;
+    events.record(
+      stored,
+      'Warning',
+      'ResizePending',
+      'its root disk keeps its size until the instance is stopped',
+    );
+    return false;
+  }
+}
+
+function sayOrigin({ spec: { from, image }, status }: Instance): string {
+  if (status?.recovery !== undefined) return `backup ${status.recovery.backup}`;
+  if (from !== undefined) return `${from.kind.toLowerCase()} ${from.name}`;
+  return image === undefined ? 'nothing' : `image ${image}`;
+}
+
+interface FoundOrigin {
+  readonly kind: 'found';
+  readonly from: DiskOrigin;
+  readonly digest: string | undefined;
+}
+
+/** What the disk begins with: the image, or a snapshot of another instance. */
+async function findOrigin(
+  deps: PrepareDiskDeps,
+  { metadata: { namespace = 'default' }, spec }: Instance,
+  imageDigest: string | undefined,
+  signal: AbortSignal,
+): Promise<Extract<Resolution, { kind: 'blocked' }> | FoundOrigin> {
+  const { disks, informers, memberName, records } = deps;
+  if (spec.renamedFrom !== undefined) {
+    return {
+      kind: 'blocked',
+      reason: 'Renaming',
+      message: `waits for ${spec.renamedFrom} to stop and hand over its disk`,
+    };
+  }
+  if (beginsEmpty(spec) || (spec.from ?? spec.image) === undefined)
+    return { kind: 'found', from: { kind: 'nothing' }, digest: noImageDigest };
+  if (spec.from === undefined) {
+    const { image: name = '' } = spec;
+    const image = imageDigest === undefined ? undefined : await disks.findImage(imageDigest);
+    if (image !== undefined) {
+      const { digest, file } = image;
+      return { kind: 'found', from: { kind: 'image', digest, image: file }, digest };
+    }
+    const message = sayAwaited(name, informers.images.get(formatKey({ namespace, name })), memberName);
+    return { kind: 'blocked', reason: 'ImageNotHere', message };
+  }
+  const found = await findSnapshotOrigin(
+    deps,
+    { namespace, name: spec.from.name, kind: 'Instance' },
+    async (volume) => diskOf(await records.get(volume)),
+    signal,
+  );
+  return 'reason' in found ? { kind: 'blocked', ...found } : { kind: 'found', ...found };
+}
+
+function sayAwaited(name: string, image: Image | undefined, memberName: string): string {
+  const part = image?.status?.members?.find((one) => one.name === memberName);
+  if (part?.state !== 'Failed') return `image ${name} is on its way to this member`;
+  return `image ${name} cannot be brought to this member: ${part.message ?? ''}`;
+}
+
+function diskOf(record: FoundRecord | undefined): DiskRecord | undefined {
+  return record === 'unreadable' ? undefined : record?.disk;
+}
+
+/** Of a disk that is gone: only that of a backup, and only when somebody has said so. */
+async function findReplacement(
+  deps: PrepareDiskDeps,
+  stored: Instance,
+  pool: string,
+): Promise<Blocked | FoundOrigin> {
+  const { recovery, imageDigest } = stored.status ?? {};
+  if (recovery === undefined) return sayMissing(deps, stored, pool);
+  const image = await deps.disks.findImage(recovery.digest);
+  if (image === undefined) return { kind: 'blocked', ...sayAwaitedBackup(recovery.backup) };
+  // It is still of the image that it was made from: with another digest, one that follows its image would be rebuilt.
+  return {
+    kind: 'found',
+    from: { kind: 'image', digest: image.digest, image: { ...image.file, isOfOneHost: true } },
+    digest: imageDigest,
+  };
+}
+
+function sayMissing({ events }: PrepareDiskDeps, stored: Instance, pool: string): Blocked {
+  const reason = 'RootDiskGone';
+  const message =
+    `its root disk was made here and is not in pool ${pool} now. None is made anew: it would be empty. ` +
+    'It goes on when the disk is back; if it is lost, "muster backup restore" brings that of a backup, or delete the instance and make it again';
+  if (findCondition(stored.status, 'Prepared')?.reason !== reason) {
+    events.record(stored, 'Warning', reason, message);
+  }
+  return { kind: 'blocked', reason, message };
+}

@@ -1,0 +1,68 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import type { DiskRecord } from '../instance-records.ts';
+import type { Blocked, InstanceParts } from '../spec/resolve-instance.ts';
+import type { InstanceDisks } from './instance-disks.ts';
+import { killFor, type RestoreDeps } from './restore-disk.ts';
+
+interface RebuildDeps extends RestoreDeps {
+  readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'findImage'>;
+}
+
+interface RebuildOrder {
+  readonly stored: Instance;
+  readonly hostName: string;
+  readonly volume: string;
+  readonly known: DiskRecord;
+  readonly parts: InstanceParts;
+  /** Writes down that it is done, before anything is started on it. */
+  readonly remember: (disk: DiskRecord) => Promise<void>;
+}
+
+/** Either witness is enough to say that it was done: the database may have been restored from an older backup. */
+export function isRebuildDue({ spec: { rebuild }, status }: Instance, disk: DiskRecord): boolean {
+  return rebuild !== undefined && disk.isMade && rebuild !== disk.rebuilt && rebuild !== status?.rebuilt;
+}
+
+/** Gives the instance a new root disk from its image. It runs on with the old one until the image is here. */
+export async function rebuildDisk(
+  deps: RebuildDeps,
+  order: RebuildOrder,
+  signal: AbortSignal,
+): Promise<Blocked | { readonly kind: 'preparing'; readonly progress: string }> {
+  const { disks, events, wake } = deps;
+  const { stored, hostName, volume, known, parts, remember } = order;
+  const { image: name = '', rebuild } = stored.spec;
+  if (parts.isProtectedFromDeletion === true) {
+    const message =
+      'its security.protectedFromDeletion keeps it from being rebuilt: take that away, or spec.rebuild';
+    return { kind: 'blocked', reason: 'ProtectedFromDeletion', message };
+  }
+  const image = parts.imageDigest === undefined ? undefined : await disks.findImage(parts.imageDigest);
+  if (image === undefined)
+    return {
+      kind: 'blocked',
+      reason: 'ImageNotHere',
+      message: `it is rebuilt when image ${name} is on this member`,
+    };
+  const doing = `rebuilding it from image ${name}`;
+  if (!(await killFor(deps, order, 'Rebuilding', doing, signal)))
+    return { kind: 'preparing', progress: `${doing}: stopping it` };
+  const { digest, file } = image;
+  // The new disk has no limit yet, and may be in its place also if the job fails.
+  await remember({ ...known, sizeBytes: undefined });
+  const progress = disks.changeSnapshot(
+    known.pool,
+    { action: 'rebuildVolume', volume, from: { kind: 'image', digest, image: file } },
+    {
+      doing,
+      wake: () => wake(hostName),
+      async after() {
+        // Also one that nobody has asked for by a word has to tell a standby copy that it is of the disk before.
+        const rebuilt = rebuild ?? digest;
+        await remember({ ...known, imageDigest: digest, sizeBytes: undefined, rebuilt });
+        events.record(stored, 'Normal', 'Rebuilt', `made its root disk anew from image ${name}`);
+      },
+    },
+  );
+  return { kind: 'preparing', progress };
+}

@@ -1,0 +1,97 @@
+import type { Instance, InstanceRestore } from '../../../api/generated/instance.ts';
+import type { Snapshot } from '../../../api/generated/snapshot.ts';
+import { formatKey } from '../../../api/resource.ts';
+import type { AgentTools } from '../../agent-tools.ts';
+import { locateSnapshot } from '../../snapshot/locate-snapshot.ts';
+import type { InstanceDriver } from '../driver.ts';
+import type { DiskRecord } from '../instance-records.ts';
+import type { Resolution } from '../spec/resolve-instance.ts';
+import type { InstanceDisks } from './instance-disks.ts';
+
+export interface RestoreDeps extends Pick<AgentTools, 'events'> {
+  readonly disks: Pick<InstanceDisks, 'changeSnapshot'>;
+  readonly driver: Pick<InstanceDriver, 'apply' | 'observe'>;
+  readonly informers: { readonly snapshots: { readonly get: (key: string) => Snapshot | undefined } };
+  /** Looks at the instance again. */
+  readonly wake: (hostName: string) => void;
+}
+
+/** The snapshot to which the disk has yet to go back; only what is written down here as made is ever thrown away. */
+export function findRestore(
+  { spec: { restore }, status }: Pick<Instance, 'spec' | 'status'>,
+  disk: DiskRecord | undefined,
+): InstanceRestore | undefined {
+  if (restore === undefined || disk?.isMade !== true) return undefined;
+  const { snapshot, request } = restore;
+  const isDone = [disk.restored, status?.restored].some(
+    (done) => done?.snapshot === snapshot && done.request === request,
+  );
+  return isDone ? undefined : restore;
+}
+
+export interface RestoreOrder {
+  readonly stored: Instance;
+  readonly hostName: string;
+  readonly volume: string;
+  readonly pool: string;
+  readonly restore: InstanceRestore;
+  /** The disk may be without it from the first step on, also if that fails and the wish is taken back. */
+  readonly forgetLimit: () => Promise<void>;
+  /** Writes down that it is done, before anything is started on it. */
+  readonly remember: () => Promise<void>;
+}
+
+/** Stops the instance, since what it does now is lost anyway, and gives it the disk of the snapshot. */
+export async function restoreDisk(
+  { disks, driver, events, informers, wake }: RestoreDeps,
+  { stored, hostName, volume, pool, restore, forgetLimit, remember }: RestoreOrder,
+  signal: AbortSignal,
+): Promise<
+  Extract<Resolution, { kind: 'blocked' }> | { readonly kind: 'preparing'; readonly progress: string }
+> {
+  const { namespace = 'default', name } = stored.metadata;
+  const snapshot = informers.snapshots.get(formatKey({ namespace, name: restore.snapshot }));
+  const place = snapshot && locateSnapshot(snapshot);
+  if (place?.volume !== volume || snapshot?.status?.takenAt === undefined) {
+    const message = `cannot go back to snapshot ${restore.snapshot}: ${name} has none of that name`;
+    return { kind: 'blocked', reason: 'SnapshotNotFound', message };
+  }
+  const doing = `going back to snapshot ${restore.snapshot}`;
+  if (!(await killFor({ driver, events }, { stored, hostName }, 'Restoring', doing, signal))) {
+    return { kind: 'preparing', progress: `${doing}: stopping it` };
+  }
+  await forgetLimit();
+  const progress = disks.changeSnapshot(
+    pool,
+    { action: 'restoreSnapshot', ...place },
+    {
+      doing,
+      wake: () => {
+        wake(hostName);
+      },
+      async after() {
+        await remember();
+        events.record(stored, 'Normal', 'Restored', `has the disk of snapshot ${restore.snapshot} again`);
+      },
+    },
+  );
+  return { kind: 'preparing', progress };
+}
+
+/** Ends an instance whose disk is about to be replaced. True once it does not run. */
+export async function killFor(
+  { driver, events }: Pick<RestoreDeps, 'driver' | 'events'>,
+  { stored, hostName }: Pick<RestoreOrder, 'hostName' | 'stored'>,
+  reason: string,
+  doing: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const observed = await driver.observe(hostName, signal);
+  if (observed?.state === 'Running') {
+    events.record(stored, 'Normal', reason, `is stopped for ${doing}`);
+    // Asked first, so that its end is not taken for one of its own.
+    await driver.apply({ action: 'requestStop', name: hostName }, signal);
+    await driver.apply({ action: 'kill', name: hostName }, signal);
+  }
+  return observed === undefined || observed.state === 'Stopped';
+}

@@ -1,0 +1,40 @@
+import type { DeviceSpec } from '../../../device/driver.ts';
+import type { InstanceSpec } from '../../driver.ts';
+import { assignSlots, type Slots } from '../machine-shape.ts';
+
+/** Where the devices of the member are in a machine: at a SCSI target, or in a PCI port. */
+export type Bays = Readonly<Record<'cards' | 'drives', Slots>>;
+
+// The firmware looks at 32 targets, and each port makes every boot longer.
+export const bayCounts = { drives: 32, cards: 8 } as const;
+
+/** All USB devices share this card, which stays until the machine stops. */
+export const usbController = 'usb';
+
+export function assignBays(before: Bays | undefined, devices: readonly DeviceSpec[]): Bays {
+  const nodes = devices.filter((device) => device.type === 'node');
+  const drives = [
+    ...devices.filter((device) => device.type === 'drive'),
+    ...nodes.filter(({ kind }) => kind === 'block').map(({ id, path }) => ({ id, name: path })),
+  ];
+  const hasUsb = nodes.some(({ kind }) => kind === 'char') || before?.cards.includes(usbController) === true;
+  const cards = devices
+    .filter(({ type }) => type === 'directory' || type === 'pci')
+    .map(({ id }) => id)
+    .concat(hasUsb ? [usbController] : [])
+    .map((id) => ({ id, name: id }));
+  return {
+    drives: assignSlots(before?.drives ?? [], drives, bayCounts.drives, 'a disk'),
+    cards: assignSlots(before?.cards ?? [], cards, bayCounts.cards, 'a folder or a PCI device'),
+  };
+}
+
+export function portOf({ cards }: Bays, id: string): string {
+  return `card${cards.indexOf(id)}`;
+}
+
+/** The firmware tries the lowest first. */
+export function bootIndexOf({ machine }: Pick<InstanceSpec, 'machine'>, id: string, slot = 0): number {
+  const order = machine?.bootOrder ?? ['root'];
+  return order.includes(id) ? order.indexOf(id) : order.length + slot;
+}

@@ -1,0 +1,104 @@
+import { basename, join } from 'node:path';
+import type { DeviceSpec, NicSpec, NodeSpec, TpmSpec } from '../../../device/driver.ts';
+import { HostError } from '../../../exec/host-error.ts';
+import { createRecordStore } from '../../../record-store.ts';
+import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
+import type { MachineStart } from '../machine-state.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import { assignBays, portOf, usbController, type Bays } from './bays.ts';
+import { plugDrive, unplugDrive } from './plug-drive.ts';
+import { plugFolder, unplugFolder } from './plug-folder.ts';
+import { endHelper, isPlugged, removeDevice, startHelper, toQemuId, type Plugging } from './plugging.ts';
+
+/** Something of the member that a machine has. It is plugged in the same way before the first instruction and after it. */
+type MemberDevice = Exclude<DeviceSpec, NicSpec | TpmSpec>;
+
+export function isOfMember(device: DeviceSpec): device is MemberDevice {
+  return device.type !== 'nic' && device.type !== 'tpm';
+}
+
+/** Into a QEMU that has not run its guest yet. */
+export async function plugAtStart(
+  tools: MachineTools,
+  start: MachineStart,
+  signal: AbortSignal,
+): Promise<void> {
+  const devices = start.spec.devices.filter(isOfMember);
+  if (devices.length === 0) return;
+  const plugging = await prepare(tools, start);
+  for (const device of devices) await plug(plugging, device, signal);
+  // The firmware is told the boot order at a reset. Saved memory comes with none of these devices.
+  if (devices.some(({ type }) => type !== 'proxy')) await tools.monitor.ask('system_reset', {}, signal);
+}
+
+/** `start` has the device already. */
+export async function plugMemberDevice(
+  tools: MachineTools,
+  start: MachineStart,
+  device: MemberDevice,
+  signal: AbortSignal,
+): Promise<void> {
+  await plug(await prepare(tools, start), device, signal);
+}
+
+export function unplugMemberDevice(
+  tools: MachineTools,
+  device: MemberDevice,
+  signal: AbortSignal,
+): Promise<void> {
+  if (device.type === 'proxy') return endHelper(tools, device.id, signal);
+  if (device.type === 'directory') return unplugFolder(tools, device, signal);
+  return unplugDrive(tools, toQemuId(device.id), signal);
+}
+
+async function prepare(tools: MachineTools, start: MachineStart): Promise<Plugging> {
+  const records = createRecordStore<Bays>(tools.home);
+  // A record that cannot be read costs the order of the devices, and not the start.
+  const bays = assignBays(await records.get('bays').catch(() => undefined), start.spec.devices);
+  await records.put('bays', bays);
+  return { ...tools, start, bays };
+}
+
+function plug(tools: Plugging, device: MemberDevice, signal: AbortSignal): Promise<unknown> {
+  const { id } = device;
+  switch (device.type) {
+    case 'drive':
+      return plugDrive(tools, { ...device, file: join(device.base, machineDiskFile) }, signal);
+    case 'directory':
+      return plugFolder(tools, device, signal);
+    case 'node':
+      if (device.kind === 'char') return plugUsb(tools, device, signal);
+      return plugDrive(
+        tools,
+        { id, name: basename(device.path), file: device.source, isDevice: true },
+        signal,
+      );
+    case 'pci':
+      return tools.monitor.ask(
+        'device_add',
+        { driver: 'vfio-pci', id, sysfsdev: `/${device.address}`, bus: portOf(tools.bays, id) },
+        signal,
+      );
+    case 'proxy':
+      return startHelper(tools, id, [`--rules=${device.natRules ?? ''}`], signal);
+    case 'tmpfs':
+      throw new HostError('NotSupported', 'giving a tmpfs to a virtual machine');
+  }
+}
+
+async function plugUsb(tools: Plugging, node: NodeSpec, signal: AbortSignal): Promise<void> {
+  const { bays, monitor } = tools;
+  const id = toQemuId(node.id);
+  if (!(await isPlugged(tools, usbController, signal))) {
+    const controller = { driver: 'qemu-xhci', id: usbController, p2: 15, p3: 15 };
+    await monitor.ask('device_add', { ...controller, bus: portOf(bays, usbController) }, signal);
+  }
+  await removeDevice(tools, id, signal);
+  const device = { driver: 'usb-host', id, bus: `${usbController}.0` };
+  await monitor.lend(
+    { file: node.source, flags: 'c' },
+    'device_add',
+    (hostdevice) => ({ ...device, hostdevice }),
+    signal,
+  );
+}

@@ -1,0 +1,103 @@
+import { constants } from 'node:os';
+import { isRecord } from '../../../../base/is-record.ts';
+import type { DriveSpec } from '../../../device/driver.ts';
+import { formatFlags } from '../../../exec/format-flags.ts';
+import { HostError } from '../../../exec/host-error.ts';
+import { ignoreRefusal } from '../change-machine.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import { bootIndexOf } from './bays.ts';
+import { awaitRelease, isPlugged, removeDevice, toQemuId, type Plugging } from './plugging.ts';
+
+/** A raw file or a block device of this host. QEMU gets it as a descriptor, so neither its place nor its owner matters. */
+interface Drive extends Partial<DriveSpec> {
+  readonly id: string;
+  readonly name: string;
+  readonly file: string;
+  readonly isDevice?: boolean;
+}
+
+const longestSerial = 36;
+
+/** Of one that is there, the guest is told the new size. */
+export async function plugDrive(tools: Plugging, drive: Drive, signal: AbortSignal): Promise<void> {
+  const { bays, monitor, start } = tools;
+  const id = toQemuId(drive.id);
+  if (await isPlugged(tools, id, signal)) return announceSize(tools, drive, signal);
+  await closeDrive(tools, id, signal);
+  await openDrive(tools, drive, signal);
+  const slot = bays.drives.indexOf(drive.id);
+  const serial = drive.name.replaceAll(/[^\w-]/g, '_').slice(0, longestSerial);
+  const place = {
+    bus: 'scsi.0',
+    'scsi-id': slot,
+    lun: 0,
+    bootindex: bootIndexOf(start.spec, drive.id, slot),
+  };
+  const driver = drive.medium === 'iso' ? 'scsi-cd' : 'scsi-hd';
+  try {
+    await monitor.ask('device_add', { driver, id, drive: id, serial, device_id: serial, ...place }, signal);
+  } catch (error) {
+    await unplugDrive(tools, id, signal);
+    throw error;
+  }
+}
+
+/** SCSI does not ask the guest. */
+export async function unplugDrive(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
+  await removeDevice(tools, id, signal);
+  await closeDrive(tools, id, signal);
+}
+
+async function openDrive(
+  { monitor }: MachineTools,
+  { id, name, file, isDevice = false, isReadOnly = false, isShared }: Drive,
+  signal: AbortSignal,
+): Promise<void> {
+  const flags = formatFlags({ b: isDevice, r: isReadOnly, s: isShared });
+  const node = {
+    'node-name': toQemuId(id),
+    driver: isDevice ? 'host_device' : 'file',
+    'read-only': isReadOnly,
+    discard: 'unmap',
+    locking: 'off',
+  };
+  await monitor
+    .lend({ file, flags }, 'blockdev-add', (filename) => ({ ...node, filename }), signal)
+    .catch((error: unknown) => {
+      if (!(error instanceof HostError) || error.failed?.exitCode !== constants.errno.EBUSY) throw error;
+      throw new HostError(
+        'InUse',
+        `attaching disk ${name}: a machine has it already; several can only if all are readOnly, or the volume was shared before`,
+      );
+    });
+}
+
+/** QEMU lets go of the file a moment after the device. */
+function closeDrive(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
+  const isHeld = async (): Promise<boolean> => {
+    await tools.monitor.ask('blockdev-del', { 'node-name': id }, signal).catch(ignoreRefusal);
+    return (await readBytes(tools, id, signal)) !== undefined;
+  };
+  return awaitRelease(tools, isHeld, signal);
+}
+
+async function announceSize(
+  tools: MachineTools,
+  { id, isReadOnly, sizeBytes: size }: Drive,
+  signal: AbortSignal,
+): Promise<void> {
+  // QEMU resizes nothing that it cannot write, and would cut off a disk that is larger.
+  if (size === undefined || isReadOnly === true || size <= ((await readBytes(tools, id, signal)) ?? size))
+    return;
+  await tools.monitor.ask('block_resize', { 'node-name': id, size }, signal);
+}
+
+async function readBytes(
+  { monitor }: MachineTools,
+  id: string,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const nodes = await monitor.list('query-named-block-nodes', { flat: true }, signal);
+  const image = nodes.find((node) => node['node-name'] === id)?.['image'];
+  return isRecord(image) ? Number(image['virtual-size']) : undefined;
+}

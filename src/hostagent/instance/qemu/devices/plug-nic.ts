@@ -1,0 +1,77 @@
+import { join } from 'node:path';
+import type { NicSpec } from '../../../device/driver.ts';
+import { portScriptCommand, portUndoCommand } from '../../../network/port-script.ts';
+import { ignoreRefusal } from '../change-machine.ts';
+import type { Slots } from '../machine-shape.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import type { Monitor } from '../monitor.ts';
+import { describeNic } from '../qemu-args.ts';
+import { isPlugged, removeDevice } from './plugging.ts';
+
+// Linux looks at a lost carrier once a second.
+const cableMs = 1_100;
+const releaseMs = 3_000;
+
+export async function plugNic(
+  tools: MachineTools,
+  nic: NicSpec,
+  slots: Slots,
+  signal: AbortSignal,
+): Promise<void> {
+  const { monitor } = tools;
+  if (!(await isPlugged(tools, nic.id, signal))) {
+    await dropTap(monitor, nic.id, signal);
+    await monitor.hand('tap', nic.id, signal);
+    await monitor.ask('netdev_add', { type: 'tap', id: nic.id, fd: nic.id }, signal);
+    await monitor.ask('device_add', describeNic(nic, slots), signal);
+  }
+  await connectTap(tools, nic, signal);
+}
+
+/** What the guest may send is settled before anybody hears it; without rules it is not attached. */
+export async function connectTap(
+  { commands, portsDirectory }: MachineTools,
+  { id, bridge, mtu, isIsolated, queueLength }: NicSpec,
+  signal: AbortSignal,
+): Promise<void> {
+  await commands.run({ program: 'nft', args: ['-f', join(portsDirectory, id)] }, signal);
+  const size = mtu === undefined ? [] : ['mtu', `${mtu}`];
+  const queue = queueLength === undefined ? [] : ['txqueuelen', `${queueLength}`];
+  if (bridge === undefined) {
+    await commands.run({ program: 'ip', args: ['link', 'set', 'dev', id, ...size, ...queue] }, signal);
+    await commands.run(portScriptCommand(portsDirectory, id), signal);
+    return;
+  }
+  const isolation =
+    isIsolated === true
+      ? [
+          ['master', bridge],
+          ['type', 'bridge_slave', 'isolated', 'on'],
+        ]
+      : [];
+  for (const words of [...isolation, [...size, ...queue, 'master', bridge, 'up']])
+    await commands.run({ program: 'ip', args: ['link', 'set', 'dev', id, ...words] }, signal);
+}
+
+/** Each member has a bridge and a DHCP server of its own. This has a guest that has moved here ask for its address again. */
+export async function replugCable(
+  { clock, monitor }: MachineTools,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await monitor.ask('set_link', { name, up: false }, signal);
+  await clock.sleep(cableMs, signal);
+  await monitor.ask('set_link', { name, up: true }, signal);
+}
+
+/** The guest has to let go of the card. It loses the network at once, whether it does or not. */
+export async function unplugNic(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
+  await dropTap(tools.monitor, id, signal);
+  await tools.commands.run(portUndoCommand(tools.portsDirectory, id), signal);
+  await removeDevice(tools, id, signal, releaseMs);
+}
+
+async function dropTap(monitor: Monitor, id: string, signal: AbortSignal): Promise<void> {
+  await monitor.ask('netdev_del', { id }, signal).catch(ignoreRefusal);
+  await monitor.ask('closefd', { fdname: id }, signal).catch(ignoreRefusal);
+}

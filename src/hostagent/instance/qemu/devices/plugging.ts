@@ -1,0 +1,71 @@
+import { createHash } from 'node:crypto';
+import { HostError } from '../../../exec/host-error.ts';
+import { vmProgram } from '../../../exec/jail.ts';
+import { has, ignoreRefusal } from '../change-machine.ts';
+import type { MachineStart } from '../machine-state.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import type { Bays } from './bays.ts';
+
+/** A machine that is being given a device of its member. */
+export interface Plugging extends MachineTools {
+  readonly start: MachineStart;
+  readonly bays: Bays;
+}
+
+const releaseMs = 10_000;
+const releaseCheckMs = 100;
+
+/** The id of a node that was found on the host is its path. */
+export function toQemuId(id: string): string {
+  return /^\w+$/.test(id) ? id : `node${createHash('sha256').update(id).digest('hex').slice(0, 12)}`;
+}
+
+export function isPlugged({ monitor }: MachineTools, id: string, signal: AbortSignal): Promise<boolean> {
+  return has(monitor, '/machine/peripheral', id, signal);
+}
+
+export async function removeDevice(
+  tools: MachineTools,
+  id: string,
+  signal: AbortSignal,
+  mostMs?: number,
+): Promise<void> {
+  await tools.monitor.ask('device_del', { id }, signal).catch(ignoreRefusal);
+  await awaitRelease(tools, () => isPlugged(tools, id, signal), signal, mostMs);
+}
+
+export async function awaitRelease(
+  { clock }: MachineTools,
+  isHeld: () => Promise<boolean>,
+  signal: AbortSignal,
+  mostMs = releaseMs,
+): Promise<void> {
+  const untilMs = clock.monotonicMs() + mostMs;
+  while (await isHeld()) {
+    if (clock.monotonicMs() > untilMs)
+      throw new HostError('Busy', 'removing a device: the guest has not released it yet');
+    await clock.sleep(releaseCheckMs, signal);
+  }
+}
+
+/** See `exec/vm/helper.c`. It takes the place of one with the same id. */
+export function startHelper(
+  { commands, home, start }: Plugging,
+  id: string,
+  what: readonly string[],
+  signal: AbortSignal,
+): Promise<string> {
+  const beside = [`--qemu=${start.process.pid}`, ...start.cgroups.map((place) => `--cgroup=${place}`)];
+  return commands.run(
+    { program: vmProgram, args: ['help', `--home=${home}`, `--name=${id}`, ...beside, ...what] },
+    signal,
+  );
+}
+
+export async function endHelper(
+  { commands, home }: MachineTools,
+  id: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await commands.run({ program: vmProgram, args: ['end', `--home=${home}`, `--name=${id}`] }, signal);
+}

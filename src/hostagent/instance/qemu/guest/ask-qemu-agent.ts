@@ -1,0 +1,32 @@
+import { randomInt } from 'node:crypto';
+import type { Duplex } from 'node:stream';
+import { isRecord } from '../../../../base/is-record.ts';
+import { HostError } from '../../../exec/host-error.ts';
+
+const mostBytes = 256 * 1024;
+// Or a guest that sends byte by byte would have all of it searched again for each.
+const mostChunks = 256;
+
+/**
+ * One command to qemu-guest-agent, after which the connection is closed. The port may hold the rest of an earlier exchange, and keeps
+ * what nobody reads: so the command is sent only once the agent has repeated a number. The byte 0xff starts both sides afresh.
+ */
+export async function askQemuAgent(socket: Duplex, execute: string): Promise<unknown> {
+  const id = randomInt(2 ** 31);
+  const echo = new RegExp(`\xff\\{"return": ?${id}\\}\r?\n`);
+  let [text, chunkCount, isSent] = ['', 0, false];
+  socket.write(`\xff${JSON.stringify({ execute: 'guest-sync-delimited', arguments: { id } })}\n`, 'latin1');
+  for await (const chunk of socket as AsyncIterable<Buffer>) {
+    text += chunk.toString('latin1');
+    if (text.length > mostBytes || (chunkCount += 1) > mostChunks) break;
+    const [, rest] = text.split(echo, 2);
+    if (rest === undefined) continue;
+    if (!isSent) socket.write(`${JSON.stringify({ execute })}\n`);
+    isSent = true;
+    if (!rest.includes('\n')) continue;
+    const answer: unknown = JSON.parse(rest.slice(0, rest.indexOf('\n')));
+    if (isRecord(answer) && 'return' in answer) return answer['return'];
+    break;
+  }
+  throw new HostError('Unavailable', `asking qemu-guest-agent for ${execute}: it refused, or gave no answer`);
+}

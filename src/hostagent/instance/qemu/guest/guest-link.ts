@@ -1,0 +1,134 @@
+import { randomInt } from 'node:crypto';
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../../../../base/clock.ts';
+import { HostError } from '../../../exec/host-error.ts';
+
+/** One session or question. */
+export interface GuestListener {
+  /** False for a message that the guest had no business sending. */
+  hear(type: string, bytes: Buffer): boolean;
+  fail(error: Error): void;
+}
+
+export interface GuestChannel {
+  send(type: string, bytes?: Buffer): void;
+  close(): void;
+}
+
+// As `exec/guest/guest.h` has them.
+export const chunkBytes = 49_152;
+export const messageBytes = 4 * chunkBytes;
+
+const longestLine = 2 * chunkBytes;
+const mostUnsentBytes = 16 * 1024 * 1024;
+const mostUnsentMessages = 4_096;
+// How long a guest has to wait for what it has sent: many times what that takes of musterd, which serves everybody in one thread.
+const priceMs = { read: 0.2, line: 0.2, byte: 1 / 2 ** 17, junk: 10, endlessLine: 1_000 };
+const creditMs = 200;
+const longestPauseMs = 5_000;
+
+/**
+ * The host's end of the port that `exec/guest/main.c` describes. Root of the guest can write anything into it: all that is held
+ * has a bound, and a guest that sends too much is not listened to for a while.
+ */
+export class GuestLink {
+  readonly #socket: Duplex;
+  readonly #clock: Clock;
+  readonly #onUp: (() => void) | undefined;
+  readonly #listeners = new Map<number, GuestListener>();
+  #lastId = randomInt(2 ** 30);
+  #helloId = 0;
+  #isUp = false;
+  #rest = '';
+  #unsentCount = 0;
+  #paidAtMs = -Infinity;
+
+  constructor(socket: Duplex, clock: Clock, onUp?: () => void) {
+    this.#onUp = onUp;
+    this.#socket = socket;
+    this.#clock = clock;
+    socket.on('data', (chunk: Buffer) => this.#read(chunk));
+    socket.on('close', () => this.#failAll('the virtual machine has stopped'));
+    this.#greet();
+  }
+
+  /** Whether an agent has answered. It may have hung or ended since. */
+  get isUp(): boolean {
+    return this.#isUp;
+  }
+
+  get isClosed(): boolean {
+    return this.#socket.destroyed;
+  }
+
+  open(listener: GuestListener): GuestChannel {
+    const id = (this.#lastId += 1);
+    this.#listeners.set(id, listener);
+    return {
+      send: (type, bytes) => {
+        if (this.#listeners.has(id)) this.#send(type, id, bytes);
+      },
+      close: () => void this.#listeners.delete(id),
+    };
+  }
+
+  #greet(): void {
+    this.#helloId = this.#lastId += 1;
+    // Ends the line that an earlier musterd may have left unfinished.
+    this.#send('\nH', this.#helloId);
+  }
+
+  #send(type: string, id: number, bytes?: Buffer): void {
+    this.#unsentCount += 1;
+    if (this.#socket.writableLength > mostUnsentBytes || this.#unsentCount > mostUnsentMessages)
+      this.#socket.destroy();
+    else
+      this.#socket.write(
+        `${type}${id} ${bytes?.toString('base64') ?? ''}.\n`,
+        () => (this.#unsentCount -= 1),
+      );
+  }
+
+  #read(chunk: Buffer): void {
+    const [first = '', ...others] = chunk.toString('latin1').split('\n');
+    const lines = [this.#rest + first, ...others];
+    this.#rest = lines.pop() ?? '';
+    let costMs = priceMs.read + chunk.length * priceMs.byte;
+    for (const line of lines) costMs += this.#hear(line) ? priceMs.line : priceMs.junk;
+    if (this.#rest.length > longestLine) {
+      this.#rest = '';
+      costMs += priceMs.endlessLine;
+    }
+    this.#charge(Math.min(costMs, longestPauseMs));
+  }
+
+  #charge(costMs: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#paidAtMs = Math.max(this.#paidAtMs, nowMs - creditMs) + costMs;
+    if (this.#paidAtMs <= nowMs) return;
+    this.#socket.pause();
+    this.#clock.after(this.#paidAtMs - nowMs, () => this.#socket.resume());
+  }
+
+  #hear(line: string): boolean {
+    const [head, type = '', number] = /^(\w)(\d{1,10}) /.exec(line) ?? [];
+    if (head === undefined || !line.endsWith('.')) return false;
+    const id = Number(number);
+    if (type === 'S') {
+      this.#failAll('the guest or its agent has restarted');
+      this.#greet();
+    }
+    if (type === 'H' && id === this.#helloId) {
+      this.#isUp = true;
+      this.#onUp?.();
+    }
+    return this.#listeners.get(id)?.hear(type, Buffer.from(line.slice(head.length, -1), 'base64')) ?? false;
+  }
+
+  #failAll(why: string): void {
+    const listeners = [...this.#listeners.values()];
+    this.#isUp = false;
+    this.#listeners.clear();
+    for (const listener of listeners) listener.fail(new HostError('Unavailable', why));
+  }
+}

@@ -1,0 +1,90 @@
+import { createHash } from 'node:crypto';
+import type { Clock } from '../../../../base/clock.ts';
+import { createDeadline } from '../../../../base/deadline.ts';
+import type { DeviceSpec, DirectorySpec } from '../../../device/driver.ts';
+import { usualEnvironment } from '../../backend/session-commands.ts';
+import type { GuestAgent } from './guest-agent.ts';
+
+const longestTag = 35;
+const scriptMs = 15_000;
+
+/** What the guest mounts: `muster.srv.www` for /srv/www, and a digest for a path that does not fit. */
+export function tagOf(path: string): string {
+  const plain = `muster${path.replaceAll('/', '.')}`;
+  if (/^[\w/-]+$/.test(path) && plain.length <= longestTag) return plain;
+  return `muster-${createHash('sha256').update(path).digest('hex').slice(0, 16)}`;
+}
+
+/** A script that mounts what is not mounted yet. The guest takes a moment to find a new card, hence `tries`. */
+export function describeMounts(devices: readonly DeviceSpec[], tries: number): string {
+  const calls = devices
+    .filter((device) => device.type === 'directory')
+    .filter(({ isCutOff }) => isCutOff !== true)
+    .toSorted((a, b) => (a.path < b.path ? -1 : 1))
+    .map(
+      ({ path, isReadOnly }) => `share ${tagOf(path)} ${quote(path)} ${isReadOnly === true ? 'ro' : 'rw'}\n`,
+    );
+  if (calls.length === 0) return '';
+  return `share() {
+  left=${tries}
+  # A mount whose card was pulled meanwhile is dead.
+  ! grep -qF "$1 /" /proc/mounts || stat -f "$2" >/dev/null 2>&1 || umount -l "$2"
+  until grep -qF "$1 /" /proc/mounts || said=$(mkdir -p "$2" 2>&1 && mount -t virtiofs -o "$3" "$1" "$2" 2>&1); do
+    [ $((left -= 1)) -gt 0 ] || { echo "muster: $2 is not mounted: $said" >/dev/console; return; }
+    sleep 0.2
+  done
+}
+${calls.join('')}`;
+}
+
+/** Has the agent mount and unmount folders. A guest that cannot or will not holds up nothing for long, and tells its console. */
+export class GuestMounts {
+  readonly #clock: Clock;
+  readonly #agent: GuestAgent;
+  readonly #listDevices: () => readonly DeviceSpec[];
+  #last = Promise.resolve();
+  #isDue = false;
+
+  constructor(clock: Clock, agent: GuestAgent, listDevices: () => readonly DeviceSpec[]) {
+    this.#clock = clock;
+    this.#agent = agent;
+    this.#listDevices = listDevices;
+  }
+
+  /** At most one waits, however often a guest says that its agent has started. */
+  mountAll(): Promise<void> {
+    if (this.#isDue) return this.#last;
+    this.#isDue = true;
+    return this.#inTurn(() => {
+      this.#isDue = false;
+      return describeMounts(this.#listDevices(), 25);
+    });
+  }
+
+  unmount({ path }: DirectorySpec): Promise<void> {
+    return this.#inTurn(() => `! grep -qF "${tagOf(path)} /" /proc/mounts || umount -l ${quote(path)}`);
+  }
+
+  #inTurn(describe: () => string): Promise<void> {
+    return (this.#last = this.#last.then(() => this.#run(describe())).catch(() => undefined));
+  }
+
+  async #run(script: string): Promise<void> {
+    if (script === '') return;
+    using deadline = createDeadline(this.#clock, scriptMs, 'mounting in a guest');
+    const program = {
+      words: ['sh', '-c', script],
+      environment: usualEnvironment,
+      directory: '/',
+      user: 0,
+      group: 0,
+    };
+    const session = await this.#agent.open(program, deadline.signal);
+    session.stdin.end();
+    await session.ended;
+  }
+}
+
+function quote(word: string): string {
+  return `'${word.replaceAll("'", `'\\''`)}'`;
+}

@@ -1,0 +1,62 @@
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import { isRecord } from '../../../../base/is-record.ts';
+import type { NicSpec } from '../../../device/driver.ts';
+import { listDirectory } from '../../../exec/list-directory.ts';
+import { readText } from '../../../exec/read-text.ts';
+import { leasesFile, parseLeases } from '../../../network/bridge/dnsmasq-config.ts';
+import { networkInterfaceName } from '../../../network/names.ts';
+import type { InstanceAddress } from '../../driver.ts';
+
+const mostLines = 256;
+
+/** A guest names its interfaces as it likes: those that are ours are told by the names of their devices. */
+export function parseGuestAddresses(lines: string, nics: readonly NicSpec[]): readonly InstanceAddress[] {
+  return [...new Set(lines.split('\n'))].flatMap((line) => {
+    const [, hwaddr, inside = '', address = ''] = /^(\S+) ([!-~]{1,15}) ([\da-f.:]+)$/.exec(line) ?? [];
+    if (isIP(address) === 0 || /^(fe80:|169\.254\.)/.test(address)) return [];
+    const name = nics.find((nic) => nic.hwaddr === hwaddr)?.name ?? inside;
+    return [{ interface: name, family: isIP(address) === 4 ? 'inet' : 'inet6', address } as const];
+  });
+}
+
+/** What qemu-guest-agent says of its interfaces, as the lines of our own agent. */
+export function toAddressLines(answer: unknown): string | undefined {
+  if (!Array.isArray(answer)) return undefined;
+  const records = (list: unknown) => (Array.isArray(list) ? list.filter(isRecord) : []);
+  const word = (text: unknown, most: number): string =>
+    typeof text === 'string' ? text.slice(0, most).replaceAll(/[^!-~]/g, '_') : '-';
+  const lines = records(answer).flatMap((one) =>
+    records(one['ip-addresses'])
+      .map((entry) => word(entry['ip-address'], 46))
+      .filter((address) => !/^(127\.|::1$)/.test(address))
+      .map((address) => `${word(one['hardware-address'], 17)} ${word(one['name'], 15)} ${address}`),
+  );
+  return lines.slice(0, mostLines).join('\n');
+}
+
+/** What DHCP has lent to these cards, as lines of its file. A line changes each time that the guest asks. */
+export async function readLeaseLines(
+  networksDirectory: string,
+  nics: readonly NicSpec[],
+): Promise<readonly string[]> {
+  const found: string[] = [];
+  for (const network of await listDirectory(networksDirectory)) {
+    const own = nics.filter(({ bridge }) => bridge === networkInterfaceName(network));
+    if (own.length === 0) continue;
+    const lines = (await readText(join(networksDirectory, network, leasesFile))).split('\n');
+    found.push(...lines.filter((line) => own.some(({ hwaddr }) => line.split(' ')[1] === hwaddr)));
+  }
+  return found;
+}
+
+export function parseLeasedAddresses(
+  lines: readonly string[],
+  nics: readonly NicSpec[],
+): readonly InstanceAddress[] {
+  const leases = parseLeases(lines.join('\n'));
+  return nics.flatMap(({ hwaddr, name }) => {
+    const address = leases.get(hwaddr);
+    return address === undefined ? [] : [{ interface: name, family: 'inet', address } as const];
+  });
+}

@@ -1,0 +1,88 @@
+import { createHash } from 'node:crypto';
+import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { findReleaseRoot } from '../../../../base/release-root.ts';
+import type { CommandRunner } from '../../../exec/command.ts';
+import type { InstanceSpec } from '../../driver.ts';
+import { configDriveFile } from '../qemu-args.ts';
+import { buildCloudSeed } from '../../backend/build-cloud-seed.ts';
+import { describeMounts } from './guest-mounts.ts';
+
+const agentProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-guest');
+
+/** The agent comes from the drive at each boot, so it is always that of the member's release. */
+const startAgent = `#!/bin/sh
+# Starts Muster's guest agent. Run it at each boot, from the drive labelled "cidata".
+set -e
+[ ! -e /run/muster/agent ] || exit 0
+mkdir -p /run/muster
+# /run itself often runs no programs.
+mount -t tmpfs -o mode=700,size=8m muster /run/muster
+cp "$(dirname "$0")/agent" /run/muster/agent
+chmod 700 /run/muster/agent
+sh "$(dirname "$0")/mount-folders" || true
+cd /
+if [ -d /run/systemd/system ]; then
+  systemd-run --no-block --unit=muster-guest -p DefaultDependencies=no -p Restart=always -p KillMode=process /run/muster/agent
+else
+  setsid /run/muster/agent </dev/null >/dev/null 2>&1 &
+fi
+`;
+
+/** cloud-init runs a boothook early in every boot, and no setting of the user takes its place. */
+const boothook = `#cloud-boothook
+#!/bin/sh
+drive=$(mktemp -d)
+mount -o ro LABEL=cidata "$drive" && sh "$drive/start-agent"
+umount "$drive" && rmdir "$drive"
+`;
+
+/** The read-only drive that has cloud-init's seed ("NoCloud") and the guest agent. Answers its path. */
+export async function writeConfigDrive(
+  commands: CommandRunner,
+  home: string,
+  spec: InstanceSpec,
+  signal: AbortSignal,
+): Promise<string> {
+  const [folder, drive] = [join(home, 'config'), join(home, configDriveFile)];
+  // A machine has no other way to learn its name.
+  const cloudInit = spec.cloudInit ?? buildCloudSeed({ name: spec.hostname, uid: spec.uid }, {});
+  const vendorData = joinParts([boothook, cloudInit['vendor-data']].filter((part) => part !== undefined));
+  await rm(folder, { recursive: true, force: true });
+  await mkdir(folder);
+  for (const [name, text] of Object.entries({
+    ...cloudInit,
+    'vendor-data': vendorData,
+    'start-agent': startAgent,
+    'mount-folders': describeMounts(spec.devices, 1),
+  }))
+    await writeFile(join(folder, name), text);
+  const args = [
+    '-quiet',
+    '-volid',
+    'cidata',
+    '-joliet',
+    '-rational-rock',
+    '-graft-points',
+    '-output',
+    drive,
+    folder,
+    `agent=${agentProgram}`,
+  ];
+  await commands.run({ program: 'genisoimage', args }, signal);
+  await rm(folder, { recursive: true });
+  // For QEMU, in its jail. Nobody else gets into the folder.
+  await chmod(drive, 0o644);
+  return drive;
+}
+
+/** cloud-init tells what a plain part is by its first line; one that is MIME itself has its own headers. */
+function joinParts(parts: readonly string[]): string {
+  const boundary = createHash('sha256').update(parts.join()).digest('hex');
+  const wrap = (part: string): string =>
+    /^(content-type|mime-version):/i.test(part)
+      ? part
+      : `Content-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: base64\n\n${Buffer.from(part).toString('base64')}`;
+  const body = parts.map((part) => `--${boundary}\n${wrap(part)}\n`).join('');
+  return `Content-Type: multipart/mixed; boundary="${boundary}"\nMIME-Version: 1.0\n\n${body}--${boundary}--\n`;
+}

@@ -1,0 +1,128 @@
+import { createHash } from 'node:crypto';
+import { mostMachineNics } from '../../../../api/instance/machines.ts';
+import { isRecord } from '../../../../base/is-record.ts';
+import { readText } from '../../../exec/read-text.ts';
+import type { InstanceSpec } from '../../driver.ts';
+import { liveRoom } from '../../backend/machine-changes.ts';
+import { readDiskBytes } from '../change-machine.ts';
+import { mebibyte, nicsOf, sizeOf, type Slots } from '../machine-shape.ts';
+import type { MachineState } from '../machine-state.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import { listTies } from '../../backend/memory-ties.ts';
+
+/** What a QEMU has to know, besides the definition, to take over the memory of another. */
+export interface Layout {
+  readonly uid: string;
+  /** A digest of all in the definition that the guest sees as hardware. */
+  readonly hardware: string;
+  /** What the guest may rely on: the accelerator, and under KVM the maker and features of the CPU. */
+  readonly features: readonly string[];
+  /** The baseline that it has booted with. */
+  readonly cpuModel?: string | undefined;
+  readonly slots: Slots;
+  /** The modules of memory that were added while it ran. */
+  readonly addedMib: readonly number[];
+  readonly diskBytes: number;
+}
+
+export async function readLayout(
+  tools: MachineTools,
+  { slots, start: { spec } }: Required<MachineState>,
+  signal: AbortSignal,
+): Promise<Layout> {
+  const modules = await tools.monitor.list('query-memory-devices', {}, signal);
+  return {
+    uid: spec.uid,
+    hardware: digestHardware(spec),
+    features: await readFeatures(tools, spec.cpuModel),
+    cpuModel: spec.cpuModel,
+    slots,
+    addedMib: modules.map(({ data }) => (isRecord(data) ? Number(data['size']) / mebibyte : 0)),
+    diskBytes: await readDiskBytes(tools.monitor, signal),
+  };
+}
+
+/** Those of a `cpuModel` are left out: QEMU itself refuses to start without them. */
+export async function readFeatures(
+  { findAccelerator }: MachineTools,
+  cpuModel?: string,
+): Promise<readonly string[]> {
+  const accelerator = await findAccelerator();
+  const cpus = accelerator === 'kvm' ? await readText('/proc/cpuinfo') : '';
+  return [
+    accelerator,
+    ...[/^vendor_id\s*: (.*)$/m, ...(cpuModel === undefined ? [/^flags\s*: (.*)$/m] : [])].flatMap(
+      (line) => line.exec(cpus)?.[1]?.split(' ') ?? [],
+    ),
+  ];
+}
+
+export function digestHardware(spec: InstanceSpec): string {
+  const nics = nicsOf(spec)
+    .map(({ id, hwaddr, mtu = 0 }) => `${id} ${hwaddr} ${mtu}`)
+    .toSorted();
+  const parts = [
+    sizeOf(spec.limits),
+    nics,
+    spec.machine?.hasSecureBoot,
+    spec.devices.some(({ type }) => type === 'tpm'),
+    ...listTies(spec),
+    ...(spec.machine?.hasHugePages === true ? ['huge pages'] : []),
+  ];
+  return createHash('sha256').update(JSON.stringify(parts)).digest('hex');
+}
+
+/** Why memory of this layout cannot go on under this definition, on a host with these features. */
+export function findMisfit(
+  layout: Layout,
+  spec: InstanceSpec,
+  features: readonly string[],
+): string | undefined {
+  if (layout.hardware !== digestHardware(spec))
+    return 'its CPUs, memory, devices or firmware are not those that it ran with';
+  const lacking = layout.features.filter((feature) => !features.includes(feature));
+  return lacking.length === 0
+    ? undefined
+    : `the processor of this member lacks ${lacking.slice(0, 10).join(', ')}`;
+}
+
+/** It may come from a volume, which QEMU writes to. Undefined for what is none. */
+export function parseLayout(text: string): Layout | undefined {
+  const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel } = parseFields(text);
+  const isWhole =
+    isWord(uid) &&
+    isWord(hardware) &&
+    (cpuModel === undefined || isWord(cpuModel)) &&
+    isList(features, 1_000, isWord) &&
+    isList(slots, mostMachineNics, isWord) &&
+    isList(addedMib, liveRoom.memorySlots, isCount) &&
+    isCount(diskBytes);
+  return isWhole
+    ? { uid, hardware, features, slots, addedMib, diskBytes, ...(cpuModel === undefined ? {} : { cpuModel }) }
+    : undefined;
+}
+
+function parseFields(text: string): Readonly<Record<string, unknown>> {
+  try {
+    const value: unknown = JSON.parse(text);
+    return isRecord(value) ? value : {};
+  } catch {
+    return {};
+  }
+}
+
+function isWord(value: unknown): value is string {
+  return typeof value === 'string' && /^[\w-]{0,64}$/.test(value);
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && Number(value) > 0;
+}
+
+function isList<T>(
+  value: unknown,
+  most: number,
+  isItem: (item: unknown) => item is T,
+): value is readonly T[] {
+  return Array.isArray(value) && value.length <= most && value.every(isItem);
+}

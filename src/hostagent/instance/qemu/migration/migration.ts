@@ -1,0 +1,71 @@
+import type { Socket } from 'node:net';
+import { Readable, type Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { sayBytes } from '../../../../api/formats/quantity.ts';
+import { isRecord } from '../../../../base/is-record.ts';
+import { HostError } from '../../../exec/host-error.ts';
+import type { MachineTools } from '../machine-tools.ts';
+
+export const lookMs = 20;
+// QEMU's own limit is 128 MiB a second.
+const bytesPerSecond = 100 * 1024 ** 3;
+// What QEMU leaves for the pause. The hand-over comes on top of it.
+const pauseMs = 100;
+
+/** Has QEMU write its memory and the state of its devices to the answer. One that runs is slowed down until that catches up, and then waits, paused. */
+export async function beginSending(
+  { monitor }: MachineTools,
+  isLive: boolean,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const capabilities = ['auto-converge', 'pause-before-switchover'].map((capability) => ({
+    capability,
+    state: isLive,
+  }));
+  await monitor.ask('migrate-set-capabilities', { capabilities }, signal);
+  await monitor.ask(
+    'migrate-set-parameters',
+    { 'max-bandwidth': bytesPerSecond, 'downtime-limit': pauseMs },
+    signal,
+  );
+  const stream = await monitor.openStream('memory', signal);
+  await monitor.ask('migrate', { uri: 'fd:memory' }, signal);
+  return stream;
+}
+
+export async function beginReceiving({ monitor }: MachineTools, signal: AbortSignal): Promise<Socket> {
+  const stream = await monitor.openStream('memory', signal);
+  await monitor.ask('migrate-incoming', { uri: 'fd:memory' }, signal);
+  return stream.resume();
+}
+
+export async function awaitMigration(tools: MachineTools, signal: AbortSignal): Promise<void> {
+  while ((await readMigration(tools, signal)).status !== 'completed') await tools.clock.sleep(lookMs, signal);
+}
+
+/** Throws when it has failed. */
+export async function readMigration(
+  { monitor }: MachineTools,
+  signal: AbortSignal,
+): Promise<{ readonly status: unknown; readonly progress: string }> {
+  const {
+    status,
+    ram,
+    'cpu-throttle-percentage': slowed,
+    'error-desc': why = status,
+  } = await monitor.read('query-migrate', signal);
+  if (status === 'failed' || status === 'cancelled')
+    throw new HostError('CommandFailed', `copying the memory: ${String(why).slice(0, 500)}`);
+  if (!isRecord(ram)) return { status, progress: 'beginning with the memory' };
+  const left = `${sayBytes(Number(ram['remaining']))} of memory left in round ${Number(ram['dirty-sync-count'])}`;
+  return {
+    status,
+    progress: slowed === undefined ? left : `${left}, the guest slowed by ${Number(slowed)}%`,
+  };
+}
+
+/** QEMU hangs up as soon as it has all, and says itself when it has not. */
+export async function pourMemory(memory: AsyncIterable<Buffer>, qemu: Writable): Promise<void> {
+  // As a stream: given a generator that ends after the socket has, pipeline waits for ever.
+  await pipeline(Readable.from(memory), qemu).catch(() => undefined);
+}

@@ -1,0 +1,92 @@
+import type { Socket } from 'node:net';
+import { addAbortSignal, PassThrough } from 'node:stream';
+import { createDeadline } from '../../../../base/deadline.ts';
+import { HostError } from '../../../exec/host-error.ts';
+import { inJail } from '../../../exec/jail.ts';
+import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
+import type { InstanceSpec, LiveSource } from '../../driver.ts';
+import { connectIn } from '../connect-in.ts';
+import { findJail, launchMachine } from '../launch-machine.ts';
+import type { MachineState } from '../machine-state.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import { findMisfit, parseLayout, readFeatures, type Layout } from './layout.ts';
+import { readFrames, type Frame } from './live-frames.ts';
+import { awaitMigration, beginReceiving } from './migration.ts';
+
+const lastMs = 30_000;
+
+/** The target of a live move. It ends with a paused QEMU that has the disk and the memory, and is on no network. */
+export async function receiveMachine(
+  tools: MachineTools,
+  spec: InstanceSpec,
+  { open, tell, foreignIds }: LiveSource,
+  parent: AbortSignal,
+): Promise<Required<MachineState>> {
+  const { clock, commands, monitor } = tools;
+  const over = new AbortController();
+  using _ = { [Symbol.dispose]: () => over.abort() };
+  const signal = AbortSignal.any([parent, over.signal]);
+  const answers = new PassThrough();
+  const frames = readFrames(open(answers, signal));
+  const layout = await checkLayout(tools, spec, (await frames.next()).value, foreignIds);
+
+  // What an earlier try has left is of no use.
+  const script = `find . -mindepth 1 -delete && truncate --size=${layout.diskBytes} ${machineDiskFile} && sync .`;
+  await commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);
+  const state = { spec, slots: layout.slots };
+  const start = await launchMachine(tools, state, signal, layout);
+  const streams = { disk: await serveDisk(tools, signal), memory: await beginReceiving(tools, signal) };
+  streams.disk.pipe(answers);
+  for await (const { kind, bytes } of frames) {
+    if (kind === 'disk' || kind === 'memory') await write(streams[kind], kind, bytes);
+    else tell(bytes.toString());
+  }
+  streams.memory.end();
+  using deadline = createDeadline(clock, lastMs, 'loading the memory', signal);
+  await awaitMigration(tools, deadline.signal);
+  await monitor.ask('nbd-server-stop', {}, signal);
+  const unconnected = spec.devices
+    .filter(({ type }) => type === 'nic' || type === 'proxy')
+    .map(({ id }) => id);
+  return { ...state, start: { ...start, unconnected, ...(foreignIds && { isTwin: true }) } };
+}
+
+async function checkLayout(
+  tools: MachineTools,
+  spec: InstanceSpec,
+  first: Frame | undefined,
+  foreignIds: ReadonlyMap<string, string> | undefined,
+): Promise<Layout> {
+  const layout = parseLayout(first?.bytes.toString() ?? '');
+  // The guest sees no id, only the slot in which a card is.
+  const devices = spec.devices.map((one) => ({ ...one, id: foreignIds?.get(one.id) ?? one.id }));
+  const ownIds = new Map([...(foreignIds ?? [])].map(([own, foreign]) => [foreign, own]));
+  const misfit = layout && findMisfit(layout, { ...spec, devices }, await readFeatures(tools));
+  if (layout !== undefined && misfit === undefined)
+    return { ...layout, slots: layout.slots.map((id) => ownIds.get(id) ?? id) };
+  const wish = foreignIds === undefined ? 'migration.stateful' : '--live';
+  throw new HostError(
+    'NotSupported',
+    `${misfit ?? 'the source has not described the machine'}; without ${wish} it moves by a restart`,
+  );
+}
+
+async function serveDisk({ home, monitor }: MachineTools, signal: AbortSignal): Promise<Socket> {
+  await monitor.hand('socket', 'disk', signal);
+  await monitor.ask('nbd-server-start', { addr: { type: 'fd', data: { str: 'disk' } } }, signal);
+  await monitor.ask(
+    'block-export-add',
+    { type: 'nbd', id: 'disk', name: 'root', 'node-name': 'root-disk', writable: true },
+    signal,
+  );
+  return addAbortSignal(signal, await connectIn(home, 'disk'));
+}
+
+function write(socket: Socket, what: string, bytes: Buffer): Promise<void> {
+  return new Promise((resolve, reject) => {
+    socket.write(bytes, (cause) => {
+      if (cause) reject(new HostError('CommandFailed', `QEMU takes no more of the ${what}`, { cause }));
+      else resolve();
+    });
+  });
+}

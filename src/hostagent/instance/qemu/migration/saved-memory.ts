@@ -1,0 +1,114 @@
+import { createDeadline } from '../../../../base/deadline.ts';
+import { HostError } from '../../../exec/host-error.ts';
+import { inJail } from '../../../exec/jail.ts';
+import { withRevert } from '../../../exec/revert.ts';
+import { feedCommand, readCommand } from '../../../exec/stream-command.ts';
+import type { InstanceSpec } from '../../driver.ts';
+import { findJail, launchMachine } from '../launch-machine.ts';
+import type { MachineState } from '../machine-state.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import { digestHardware, findMisfit, parseLayout, readFeatures, readLayout, type Layout } from './layout.ts';
+import { awaitMigration, beginReceiving, beginSending, pourMemory } from './migration.ts';
+
+// Saved memory is two files beside the disk, so that it is part of snapshots and moves. It fits that disk only until the guest runs
+// again: "memory.json" is written last, and removed before every instruction that follows.
+
+const copyMs = 60 * 60_000;
+const mostLayoutBytes = 65_536;
+
+/** Of a paused machine, which stays paused. */
+export async function saveMemory(
+  tools: MachineTools,
+  run: Required<MachineState>,
+  parent: AbortSignal,
+): Promise<void> {
+  const { spec } = run.start;
+  const saved = await readSaved(tools, spec, parent);
+  if (saved?.uid === spec.uid && saved.hardware === digestHardware(spec)) return;
+  await forgetMemory(tools, spec, parent);
+  await takeBack(tools, spec, parent);
+  await withRevert(async (revert) => {
+    // A part of it would keep the pool full, for all that are in it.
+    revert.add(() => forgetMemory(tools, spec, parent));
+    await writeMemory(tools, run, parent);
+  });
+}
+
+/** A QEMU that has sent its memory has let go of its disk, and sends nothing more, until it has run. It is paused afterwards as before. */
+export async function takeBack(tools: MachineTools, spec: InstanceSpec, signal: AbortSignal): Promise<void> {
+  const { monitor } = tools;
+  if ((await monitor.read('query-status', signal))['status'] !== 'postmigrate') return;
+  await forgetMemory(tools, spec, signal);
+  await monitor.ask('cont', {}, signal);
+  await monitor.ask('stop', {}, signal);
+}
+
+async function writeMemory(
+  tools: MachineTools,
+  run: Required<MachineState>,
+  parent: AbortSignal,
+): Promise<void> {
+  const { spec } = run.start;
+  using deadline = createDeadline(tools.clock, copyMs, 'saving the memory', parent);
+  const { signal } = deadline;
+  const jail = await findJail(tools, spec, signal);
+  const layout = JSON.stringify(await readLayout(tools, run, signal));
+  const stream = await beginSending(tools, false, signal);
+  try {
+    const write = {
+      ...inJail(jail, ['dd', 'of=memory', 'bs=1M', 'conv=fsync', 'status=none']),
+      doing: 'saving the memory',
+    };
+    await feedCommand(tools.sessions, write, () => stream, signal);
+  } finally {
+    stream.destroy();
+  }
+  await awaitMigration(tools, signal);
+  await tools.commands.run(
+    inJail(jail, ['sh', '-c', 'printf %s "$1" >memory.json && sync memory.json .', 'note', layout]),
+    signal,
+  );
+}
+
+export async function forgetMemory(
+  tools: MachineTools,
+  spec: InstanceSpec,
+  signal: AbortSignal,
+): Promise<void> {
+  const script = '[ ! -e memory ] && [ ! -e memory.json ] || { rm -f memory.json memory && sync .; }';
+  await tools.commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);
+}
+
+/** Launches a paused QEMU with the memory that was saved. Undefined when there is none of this very instance: a copy boots. */
+export async function loadMemory(
+  tools: MachineTools,
+  spec: InstanceSpec,
+  parent: AbortSignal,
+): Promise<Required<MachineState> | undefined> {
+  const layout = await readSaved(tools, spec, parent);
+  if (layout?.uid !== spec.uid) return undefined;
+  const misfit = findMisfit(layout, spec, await readFeatures(tools));
+  if (misfit !== undefined) throw new HostError('NotSupported', misfit);
+  using deadline = createDeadline(tools.clock, copyMs, 'loading the memory', parent);
+  const { signal } = deadline;
+  const state = { spec, slots: layout.slots };
+  const start = await launchMachine(tools, state, signal, layout);
+  const read = {
+    ...inJail(await findJail(tools, spec, signal), ['cat', 'memory']),
+    doing: 'loading the memory',
+  };
+  await pourMemory(readCommand(tools.sessions, read, signal), await beginReceiving(tools, signal));
+  await awaitMigration(tools, signal);
+  return { ...state, start };
+}
+
+async function readSaved(
+  tools: MachineTools,
+  spec: InstanceSpec,
+  signal: AbortSignal,
+): Promise<Layout | undefined> {
+  const script = `[ ! -f memory.json ] || head -c ${mostLayoutBytes} memory.json`;
+  return parseLayout(
+    await tools.commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal),
+  );
+}

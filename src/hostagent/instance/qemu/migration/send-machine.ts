@@ -1,0 +1,197 @@
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
+import { sayBytes } from '../../../../api/formats/quantity.ts';
+import { createDeadline } from '../../../../base/deadline.ts';
+import { orAborted } from '../../../../base/or-aborted.ts';
+import { HostError } from '../../../exec/host-error.ts';
+import type { Tell } from '../../../jobs.ts';
+import type { LiveTarget } from '../../driver.ts';
+import { ignoreRefusal } from '../change-machine.ts';
+import type { MachineState } from '../machine-state.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import { readLayout } from './layout.ts';
+import { formatFrame, type Frame } from './live-frames.ts';
+import { awaitMigration, beginSending, lookMs, readMigration } from './migration.ts';
+import { takeBack } from './saved-memory.ts';
+import { SpeedLimit } from './speed-limit.ts';
+
+const longestMs = 12 * 3_600_000;
+const tidyMs = 30_000;
+const tellEveryMs = 1_000;
+// What the mirror may have under way. A pause begins by waiting for it.
+const mirrorBytes = 4 * 1024 ** 2;
+const pausing = 'it was paused, as migration.maxPauseMilliseconds asks';
+
+interface Sending extends LiveTarget {
+  /** From now on only a thaw ends the pause, which is due at this monotonic time. */
+  readonly onPaused: (dueMs: number) => void;
+}
+
+/** The source of a live move. When this ends without an error, the target has all and the machine is paused. */
+export async function* sendMachine(
+  tools: MachineTools,
+  run: Required<MachineState>,
+  sending: Sending,
+  parent: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const over = new AbortController();
+  using deadline = createDeadline(
+    tools.clock,
+    longestMs,
+    'moving a running machine',
+    AbortSignal.any([parent, over.signal]),
+  );
+  const frames = new PassThrough();
+  const sent = send(tools, run, { ...sending, frames }, deadline.signal).then(
+    () => frames.end(),
+    (error: unknown) => frames.destroy(error as Error),
+  ); // we throw nothing else
+  // Here, and not below: our reader may be stuck on a dead connection, and the guest with it.
+  const tidied = sent.then(async () => {
+    over.abort();
+    if (!frames.writableEnded) await giveUpSending(tools).catch(() => undefined);
+  });
+  try {
+    yield* frames as AsyncIterable<Buffer>;
+  } finally {
+    over.abort();
+    await tidied;
+  }
+}
+
+async function send(
+  tools: MachineTools,
+  run: Required<MachineState>,
+  { answers, frames, limits, onPaused }: Sending & { readonly frames: PassThrough },
+  signal: AbortSignal,
+): Promise<void> {
+  const { clock, monitor } = tools;
+  const say = (kind: Frame['kind'], text: string): boolean =>
+    frames.write(formatFrame({ kind, bytes: Buffer.from(text) }));
+  const speed = new SpeedLimit(clock, limits.bytesPerSecond);
+  const pass = async (kind: Frame['kind'], stream: AsyncIterable<Buffer>): Promise<void> => {
+    for await (const bytes of stream) {
+      await speed.take(bytes.length, signal);
+      if (!frames.write(formatFrame({ kind, bytes }))) await once(frames, 'drain', { signal });
+    }
+  };
+  let toldMs = -Infinity;
+  const tell: Tell = (text) => {
+    if (clock.monotonicMs() - toldMs < tellEveryMs || frames.writableNeedDrain) return;
+    toldMs = clock.monotonicMs();
+    say('progress', text);
+  };
+
+  await giveUpSending(tools);
+  const layout = await readLayout(tools, run, signal);
+  say('layout', JSON.stringify(layout));
+  // QEMU stands still until the server of the disk has greeted it, so it is not asked before that greeting is here.
+  await once(answers, 'readable', { signal });
+  // Only now: the greeting shows that the target has given up what it got before.
+  await takeBack(tools, run.start.spec, signal);
+  const disk = answers.pipe(await monitor.openStream('mirror', signal));
+  pass('disk', disk).catch(() => undefined); // the mirror fails with it
+  await monitor.ask(
+    'blockdev-add',
+    {
+      driver: 'nbd',
+      'node-name': 'mirror',
+      discard: 'unmap',
+      export: 'root',
+      server: { type: 'fd', str: 'mirror' },
+    },
+    signal,
+  );
+  await monitor.ask(
+    'blockdev-mirror',
+    {
+      'job-id': 'mirror',
+      device: 'root',
+      target: 'mirror',
+      sync: 'full',
+      'buf-size': mirrorBytes,
+      'auto-dismiss': false,
+    },
+    signal,
+  );
+  await awaitMirror(tools, 'ready', signal, tell);
+
+  // Modules and huge pages cannot have the size that `sizeMainMemory` needs.
+  const isEven = layout.addedMib.length > 0 || run.start.spec.machine?.hasHugePages === true;
+  if (isEven && (await tools.findAccelerator()) === 'tcg') {
+    onPaused(clock.monotonicMs() + limits.pauseMs);
+    speed.lift();
+    await monitor.ask('stop', {}, signal);
+  }
+  const memory = await beginSending(tools, true, signal);
+  const passed = pass('memory', memory);
+  passed.catch(() => undefined); // heard below
+  const dueMs = (await awaitPause(tools, limits.pauseMs, tell, signal)) + limits.pauseMs;
+  speed.lift();
+  using pause = createDeadline(clock, Math.max(0, Math.round(dueMs - clock.monotonicMs())), pausing, signal);
+  await orAborted(Promise.all([passed, switchOver(tools, pause.signal)]), pause.signal);
+  onPaused(dueMs);
+}
+
+/** Answers when the guest was last known to run. */
+async function awaitPause(
+  tools: MachineTools,
+  mostMs: number,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<number> {
+  for (;;) {
+    const ranMs = tools.clock.monotonicMs();
+    // Having paused the guest, QEMU answers nobody until the mirror's writes are confirmed or their connection is closed.
+    using deadline = createDeadline(tools.clock, mostMs, pausing, signal);
+    await tools.clock.sleep(lookMs, signal);
+    const { status, progress } = await readMigration(tools, deadline.signal);
+    if (status === 'pre-switchover') return ranMs;
+    tell(progress);
+  }
+}
+
+/** The mirror ends while the guest is paused and before the last of its memory goes: so both are of the same moment. */
+async function switchOver(tools: MachineTools, signal: AbortSignal): Promise<void> {
+  const { monitor } = tools;
+  await monitor.ask('block-job-cancel', { device: 'mirror' }, signal);
+  await awaitMirror(tools, 'concluded', signal);
+  await monitor.ask('job-dismiss', { id: 'mirror' }, signal);
+  await monitor.ask('blockdev-del', { 'node-name': 'mirror' }, signal);
+  await monitor.ask('migrate-continue', { state: 'pre-switchover' }, signal);
+  await awaitMigration(tools, signal);
+}
+
+async function awaitMirror(
+  { clock, monitor }: MachineTools,
+  wanted: 'concluded' | 'ready',
+  signal: AbortSignal,
+  tell?: Tell,
+): Promise<void> {
+  for (;;) {
+    const [{ status, error, len, offset } = { error: 'the job is gone' }] = await monitor.list(
+      'query-block-jobs',
+      {},
+      signal,
+    );
+    if (typeof error === 'string')
+      throw new HostError('CommandFailed', `copying the disk: ${error.slice(0, 500)}`);
+    if (status === wanted) return;
+    tell?.(`${sayBytes(Number(len) - Number(offset))} of the disk left`);
+    await clock.sleep(lookMs, signal);
+  }
+}
+
+/** Clears away a move that has failed, also one of an earlier musterd. A machine that was sent in full stays paused. */
+export async function giveUpSending({ clock, monitor }: MachineTools): Promise<void> {
+  using deadline = createDeadline(clock, tidyMs, 'giving up a live move');
+  const ask = (command: string, args: object): Promise<unknown> =>
+    monitor.ask(command, args, deadline.signal).catch(ignoreRefusal);
+  await ask('migrate_cancel', {});
+  while ((await monitor.list('query-block-jobs', {}, deadline.signal)).length > 0) {
+    await ask('job-cancel', { id: 'mirror' });
+    await ask('job-dismiss', { id: 'mirror' });
+    await clock.sleep(lookMs, deadline.signal);
+  }
+  await ask('blockdev-del', { 'node-name': 'mirror' });
+}

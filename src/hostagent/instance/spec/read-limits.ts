@@ -1,0 +1,48 @@
+import { parseBytes } from '../../../api/formats/quantity.ts';
+import type { InstanceDeviceDisk, InstanceResources } from '../../../api/generated/instance.ts';
+import type { DiskRate, InstanceLimits } from '../driver.ts';
+
+/** What a spec allows, as numbers. What it leaves out is left out. */
+export function readLimits(
+  resources: InstanceResources,
+  { readLimit, writeLimit }: Pick<InstanceDeviceDisk, 'readLimit' | 'writeLimit'> = {},
+): InstanceLimits {
+  const { cpus, cpuAllowance, cpuPriority, cpuSet, memory, softMemory, swap, processes } = resources;
+  return withoutUndefined({
+    cpuCount: cpus,
+    cpuTime: readTime(cpuAllowance),
+    cpuPercent: readPercent(cpuAllowance),
+    cpuPriority,
+    cpuSet,
+    memoryBytes: memory === undefined ? undefined : parseBytes(memory),
+    softMemoryBytes: softMemory === undefined ? undefined : parseBytes(softMemory),
+    swapBytes: swap === undefined ? undefined : parseBytes(swap),
+    processCount: processes,
+    diskRead: readRate(readLimit),
+    diskWrite: readRate(writeLimit),
+  });
+}
+
+function readRate(text: string | undefined): DiskRate | undefined {
+  if (text === undefined) return undefined;
+  const [, operations] = /^(\d+)iops$/.exec(text) ?? [];
+  return operations === undefined
+    ? { unit: 'bytes', count: parseBytes(text) }
+    : { unit: 'operations', count: Number(operations) };
+}
+
+function readPercent(allowance = ''): number | undefined {
+  const [, percent] = /^(\d+)%$/.exec(allowance) ?? [];
+  return percent === undefined ? undefined : Number(percent);
+}
+
+function readTime(allowance = ''): InstanceLimits['cpuTime'] {
+  const [, run, period] = /^(\d+)ms\/(\d+)ms$/.exec(allowance) ?? [];
+  return run === undefined ? undefined : { runMs: Number(run), periodMs: Number(period) };
+}
+
+function withoutUndefined(limits: { [Key in keyof InstanceLimits]: InstanceLimits[Key] | undefined }) {
+  return Object.fromEntries(
+    Object.entries(limits).filter(([, value]) => value !== undefined),
+  ) as InstanceLimits; // -- what the line above does
+}

@@ -1,0 +1,280 @@
+import { cloudInitIdAnnotation } from '../../../api/instance/adoption.ts';
+import { bootSettings } from '../../../api/defaults.ts';
+import { deviceId } from '../../../api/instance/device-names.ts';
+import { isHeld, isStopStateful } from '../../../api/placement/evacuation.ts';
+import { expandInstance, type ExpandedInstance } from '../../../api/instance/expand-instance.ts';
+import type { Image } from '../../../api/generated/image.ts';
+import type {
+  Instance,
+  InstanceDevice,
+  InstanceMigration,
+  InstanceReadiness,
+} from '../../../api/generated/instance.ts';
+import type { NetworkPort } from '../../../api/generated/network-port.ts';
+import { findDenied, sayDenied, type HostAccess } from '../../../api/instance/host-access.ts';
+import { isCreatedOn, type HasParts } from '../../../api/is-created-on.ts';
+import type { Network } from '../../../api/generated/network.ts';
+import type { Profile } from '../../../api/generated/profile.ts';
+import type { StoragePool } from '../../../api/generated/storage-pool.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
+import { parseBytes } from '../../../api/formats/quantity.ts';
+import { sayNoRootPool } from '../../../api/storage/say-no-root-pool.ts';
+import type { DeviceSpec, DeviceTrouble, ResolvedDevice } from '../../device/driver.ts';
+import { resolveDisk } from '../../device/disk.ts';
+import { resolveCephfsVolume } from '../../device/cephfs-volume.ts';
+import { findVolumeMisuse, resolveVolume } from '../../device/volume.ts';
+import { buildNetworkHost, resolveNic } from '../../device/nic.ts';
+import { resolveNode } from '../../device/node.ts';
+import { resolveProxy } from '../../device/proxy.ts';
+import { withPort } from '../../device/with-port.ts';
+import { listTies } from '../backend/memory-ties.ts';
+import { readLimits } from './read-limits.ts';
+import type { InstanceLimits, MachineSpec } from '../driver.ts';
+import { followsHost } from '../../device/find-nodes.ts';
+import { resolveTpm } from '../../device/tpm.ts';
+import { sayUnserved } from '../../../api/instance/machines.ts';
+import { buildCloudSeed } from '../backend/build-cloud-seed.ts';
+import { resolveMachine } from './resolve-machine.ts';
+import { isParentType } from '../../../api/network/parent-network.ts';
+
+/** The objects that an instance refers to, as the cache has them. */
+export interface InstanceWorld {
+  readonly memberName: string;
+  readonly getImage: (name: string) => Image | undefined;
+  readonly getProfile: (name: string) => Profile | undefined;
+  readonly getPool: (name: string) => StoragePool | undefined;
+  readonly getNetwork: (name: string) => Network | undefined;
+  readonly getPort: (name: string) => NetworkPort | undefined;
+  readonly getVolume: (name: string) => StorageVolume | undefined;
+  /** Those that a move is bringing along: their devices are left out. */
+  readonly comingVolumes?: readonly string[];
+  readonly cpuModel?: string | undefined;
+  /** Of its namespace. */
+  readonly isStandby?: boolean;
+  /** Of this very instance. */
+  readonly hostAccess: HostAccess;
+}
+
+export type Resolution = { readonly kind: 'resolved'; readonly parts: InstanceParts } | Blocked;
+
+/** Nothing here can help: another object has to change first. */
+export interface Blocked {
+  readonly kind: 'blocked';
+  readonly reason: string;
+  readonly message: string;
+  /** What runs can have all the same, where it is just some devices that are not ready. */
+  readonly meanwhile?: { readonly parts: InstanceParts; readonly missingDevices: readonly string[] };
+}
+
+export interface InstanceParts {
+  readonly pool: StoragePool;
+  /** Absent when the image is gone; needed only until the volume is made. */
+  readonly imageDigest?: string;
+  /** How much its root disk may hold. */
+  readonly rootBytes?: number;
+  readonly devices: readonly ResolvedDevice[];
+  /** Devices that `withHostNodes` looks for on the host, by their names. */
+  readonly followed?: ReadonlyMap<string, InstanceDevice>;
+  readonly limits: InstanceLimits;
+  readonly environment: Readonly<Record<string, string>>;
+  readonly stopGraceMs: number;
+  readonly isProtectedFromStart: boolean;
+  readonly isProtectedFromDeletion?: true;
+  readonly machine?: MachineSpec;
+  readonly isNesting: boolean;
+  readonly isPrivileged: boolean;
+  readonly cpuModel?: string | undefined;
+  readonly migration?: InstanceMigration | undefined;
+  /** Absent when nothing is to be said. */
+  readonly cloudInit?: Readonly<Record<string, string>>;
+  /** What has to be so before it counts as ready. */
+  readonly readiness: InstanceReadiness;
+}
+
+// Saving memory takes as long as the disk does; the guest has no say in it.
+const savingGraceMs = 3_600_000;
+const environmentPrefix = 'environment.';
+
+export function resolveInstance(instance: Instance, world: InstanceWorld): Resolution {
+  const expansion = expandInstance(instance, world.getProfile);
+  if (expansion.kind === 'missing') {
+    return blocked('ProfileNotFound', `profile "${expansion.profiles.join('", "')}" does not exist`);
+  }
+  const { instance: expanded } = expansion;
+  const root = [...expanded.devices.values()].find(({ disk }) => disk?.path === '/')?.disk;
+  if (root?.pool === undefined) {
+    return blocked(
+      'NoRootDisk',
+      'no disk device has the path "/" and names a pool: add one, for instance to a profile',
+    );
+  }
+  const pool = world.getPool(root.pool);
+  if (pool === undefined || !isCreatedOn(pool, world.memberName)) {
+    return blocked('PoolNotReady', sayNotReady(`pool ${root.pool}`, pool, world.memberName));
+  }
+  const unserved = sayNoRootPool(pool) ?? sayUnserved(expanded);
+  if (unserved !== undefined) return blocked('NotServed', unserved);
+  const denied = findDenied(expanded, world.hostAccess);
+  if (denied.length > 0) return blocked('NotAllowed', sayDenied(denied, instance.metadata));
+  const { devices, missing } = resolveDevices(instance, expanded, world);
+  const imageDigest = world.getImage(instance.spec.image ?? '')?.status?.digest;
+  const cloudInit =
+    Object.keys(expanded.cloudInit).length === 0 &&
+    instance.metadata.annotations?.[cloudInitIdAnnotation] === undefined
+      ? undefined
+      : buildCloudSeed(instance.metadata, expanded.cloudInit);
+  const followed = new Map([...expanded.devices].filter(([, device]) => followsHost(device)));
+  const parts: InstanceParts = {
+    pool,
+    devices,
+    ...(followed.size === 0 ? {} : { followed }),
+    ...readSizes(instance, expanded, root),
+    environment: environmentOf(expanded),
+    stopGraceMs: readStopGraceMs(instance, expanded, devices),
+    isProtectedFromStart: expanded.security.protectedFromStart ?? false,
+    ...(expanded.security.protectedFromDeletion === true ? { isProtectedFromDeletion: true } : {}),
+    isNesting: expanded.security.nesting ?? false,
+    isPrivileged: expanded.security.privileged ?? false,
+    ...(cloudInit === undefined ? {} : { cloudInit }),
+    readiness: expanded.readiness,
+    ...readMobility(expanded, world),
+    ...(imageDigest === undefined ? {} : { imageDigest }),
+  };
+  const [first] = missing;
+  if (first === undefined) return { kind: 'resolved', parts };
+  return { ...first.blocked, meanwhile: { parts, missingDevices: missing.map(({ id }) => id) } };
+}
+
+/** Those that are in order by themselves, whatever else keeps the instance from being resolved. */
+export function listSoundDevices(instance: Instance, world: InstanceWorld): readonly DeviceSpec[] {
+  const expansion = expandInstance(instance, world.getProfile);
+  if (expansion.kind === 'missing') return [];
+  return resolveDevices(instance, expansion.instance, world).devices.map(({ spec }) => spec);
+}
+
+function readStopGraceMs(
+  instance: Instance,
+  { boot }: ExpandedInstance,
+  devices: readonly ResolvedDevice[],
+): number {
+  const isShutDownInstead =
+    isHeld(instance) && listTies({ devices: devices.map(({ spec }) => spec) }).length > 0;
+  return isStopStateful(instance) && !isShutDownInstead
+    ? savingGraceMs
+    : bootSettings(boot).stopSeconds * 1_000;
+}
+
+function readSizes(
+  instance: Instance,
+  expanded: ExpandedInstance,
+  root: NonNullable<InstanceDevice['disk']>,
+): Pick<InstanceParts, 'limits' | 'machine' | 'rootBytes'> {
+  const limits = readLimits(expanded.resources, root);
+  const bytes = root.size === undefined ? undefined : parseBytes(root.size);
+  if (!expanded.isMachine) return { limits, ...(bytes === undefined ? {} : { rootBytes: bytes }) };
+
+  return {
+    machine: resolveMachine(instance, expanded),
+    limits: { ...limits, ...(bytes === undefined ? {} : { diskBytes: bytes }) },
+  };
+}
+
+function readMobility(
+  { isMachine, migration }: ExpandedInstance,
+  { cpuModel }: InstanceWorld,
+): Pick<InstanceParts, 'cpuModel' | 'migration'> {
+  return isMachine ? { cpuModel, migration } : {};
+}
+
+interface MissingDevice {
+  readonly id: string;
+  readonly blocked: Blocked;
+}
+
+/** Without the root disk, which is prepared by itself. Disks come in the order in which they can be mounted. */
+function resolveDevices(
+  instance: Instance,
+  { devices }: ExpandedInstance,
+  world: InstanceWorld,
+): { readonly devices: readonly ResolvedDevice[]; readonly missing: readonly MissingDevice[] } {
+  const resolved: ResolvedDevice[] = [];
+  const missing: MissingDevice[] = [];
+  const cards = [...devices].flatMap(([name, { nic }]) => {
+    const network = nic && world.getNetwork(nic.network);
+    // On a parent, any address is a card's to name.
+    if (nic === undefined || network === undefined || isParentType(network.spec.type)) return [];
+    const wish = buildNetworkHost(instance, name, nic, network);
+    const host = withPort(wish, network, world.getPort(wish.id));
+    return host === undefined ? [] : [{ network, host }];
+  });
+  for (const [name, device] of devices) {
+    if (followsHost(device) || world.comingVolumes?.includes(device.disk?.volume ?? '') === true) continue;
+    const id = deviceId(instance.metadata.uid ?? '', name);
+    const found =
+      device.proxy === undefined
+        ? resolveDevice(instance, name, device, world)
+        : resolveProxy(id, device.proxy, cards);
+    if (found === undefined) continue;
+    if ('reason' in found) missing.push({ id, blocked: blocked(found.reason, found.message) });
+    else resolved.push(found);
+  }
+  return { devices: resolved.toSorted((a, b) => (targetOf(a) < targetOf(b) ? -1 : 1)), missing };
+}
+
+function targetOf({ spec }: ResolvedDevice): string {
+  return 'path' in spec ? spec.path : '';
+}
+
+function resolveDevice(
+  instance: Instance,
+  name: string,
+  { type, disk, nic, pci, tpm, unixDevice }: InstanceDevice,
+  world: InstanceWorld,
+): DeviceTrouble | ResolvedDevice | undefined {
+  const id = deviceId(instance.metadata.uid ?? '', name);
+  if (type === 'tpm') return resolveTpm(id, name, tpm);
+  if (disk?.volume !== undefined)
+    return resolveVolumeDisk({ id, name, isMachine: instance.spec.type === 'virtual-machine' }, disk, world);
+  if (pci !== undefined) return { type: 'machine', spec: { type: 'pci', id, address: pci.address } };
+  if (disk?.source !== undefined) return resolveDisk(id, disk, world.hostAccess);
+  if (unixDevice !== undefined) return resolveNode(id, type, unixDevice);
+  if (nic === undefined) return undefined;
+  const network = world.getNetwork(nic.network);
+  if (network === undefined || !isCreatedOn(network, world.memberName)) {
+    return blocked('NetworkNotReady', sayNotReady(`network ${nic.network}`, network, world.memberName));
+  }
+  return resolveNic(instance, name, nic, network, world.getPort(id), world.memberName);
+}
+
+function resolveVolumeDisk(
+  { id, name, isMachine }: { readonly id: string; readonly name: string; readonly isMachine: boolean },
+  disk: NonNullable<InstanceDevice['disk']>,
+  world: InstanceWorld,
+): DeviceTrouble | ResolvedDevice {
+  const volume = world.getVolume(disk.volume ?? '');
+  const pool = volume && world.getPool(volume.spec.pool);
+  const misuse = findVolumeMisuse(disk, volume, isMachine);
+  if (misuse !== undefined) return misuse;
+  if (volume !== undefined && pool?.spec.driver === 'cephfs')
+    return resolveCephfsVolume(id, disk, { volume, pool, isMachine });
+  // Its path is that of another host.
+  return resolveVolume(id, disk, volume?.status?.scope === 'Cluster' ? undefined : volume, name);
+}
+
+/** With what the member itself says about its part. */
+function sayNotReady(what: string, object: HasParts | undefined, memberName: string): string {
+  const part = object?.status?.members?.find(({ name }) => name === memberName);
+  return `${what} is not ready on this member${part?.message === undefined ? '' : `: ${part.message}`}`;
+}
+
+function environmentOf({ config }: ExpandedInstance): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    Object.entries(config)
+      .filter(([key]) => key.startsWith(environmentPrefix))
+      .map(([key, value]) => [key.slice(environmentPrefix.length), value]),
+  );
+}
+
+function blocked(reason: string, message: string): Blocked {
+  return { kind: 'blocked', reason, message };
+}

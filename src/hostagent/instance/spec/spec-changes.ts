@@ -1,0 +1,77 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { DeviceSpec } from '../../device/driver.ts';
+import { findReachable } from '../backend/machine-changes.ts';
+import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
+import type { InstanceSpec } from '../driver.ts';
+
+/** When a change reaches what runs. `never`: it says nothing about how the instance runs. */
+type Effect = 'atNextStart' | 'atOnce' | 'never';
+
+const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
+  name: 'never',
+  uid: 'never',
+  epoch: 'never',
+  hostname: 'atNextStart',
+  rootfs: 'atNextStart',
+  environment: 'atNextStart',
+  limits: 'atOnce',
+  devices: 'atOnce',
+  keepsMemory: 'never',
+  machine: 'atNextStart',
+  isNesting: 'atNextStart',
+  isPrivileged: 'atNextStart',
+  cpuModel: 'atNextStart',
+  cloudInit: 'atNextStart',
+  application: 'atNextStart',
+};
+
+/** What people call a field, where that is not its name here. */
+const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
+  machine: 'Secure Boot, huge pages or boot order',
+  isNesting: 'security.nesting',
+  isPrivileged: 'security.privileged',
+  cpuModel: "the cluster's cpuBaselines",
+};
+
+export interface SpecChanges {
+  readonly hasOtherLimits: boolean;
+  readonly unplugged: readonly DeviceSpec[];
+  readonly plugged: readonly DeviceSpec[];
+  /** Fields of the definition, for people. */
+  readonly atNextStart: readonly string[];
+}
+
+/** What is wanted otherwise than the instance runs with. A device of which anything has changed is unplugged and plugged in again. */
+export function findChanges(runsWith: InstanceSpec, defined: InstanceSpec): SpecChanges {
+  const { spec: wanted, waiting } = findReachable(runsWith, defined);
+  const isChanged = (field: keyof InstanceSpec): boolean =>
+    !isDeepStrictEqual(runsWith[field], wanted[field]);
+  const fields = Object.keys(effects) as (keyof InstanceSpec)[]; // what the type above allows
+  return {
+    hasOtherLimits: isChanged('limits'),
+    unplugged: without(runsWith.devices, wanted.devices).filter(
+      (device) => !staysPlugged(device, wanted.devices),
+    ),
+    plugged: without(wanted.devices, runsWith.devices),
+    atNextStart: fields
+      .filter((field) => effects[field] === 'atNextStart' && isChanged(field))
+      .map((field) => apiNames[field] ?? field)
+      .concat(waiting),
+  };
+}
+
+/** A disk that has grown, or a card with another MTU, is only plugged in again: the guest has it in use. */
+function staysPlugged(had: DeviceSpec, wanted: readonly DeviceSpec[]): boolean {
+  const now = wanted.find(({ id }) => id === had.id);
+  if (now?.type === 'nic') return hasOnlyOtherMtu(had, now);
+  return (
+    had.type === 'drive' &&
+    now?.type === 'drive' &&
+    had.base === now.base &&
+    had.isReadOnly === now.isReadOnly
+  );
+}
+
+function without(devices: readonly DeviceSpec[], others: readonly DeviceSpec[]): readonly DeviceSpec[] {
+  return devices.filter((device) => !others.some((other) => isDeepStrictEqual(device, other)));
+}

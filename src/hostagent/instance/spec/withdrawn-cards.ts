@@ -1,0 +1,96 @@
+import { findCondition } from '../../../api/conditions.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import type { Network } from '../../../api/generated/network.ts';
+import { deviceId } from '../../../api/instance/device-names.ts';
+import { expandInstance, expandPresent } from '../../../api/instance/expand-instance.ts';
+import { defaultNamespace } from '../../../api/names.ts';
+import { admitsNamespace, spansMembers } from '../../../api/network/network.ts';
+import { describeError } from '../../../base/describe-error.ts';
+import type { DeviceSpec, NicSpec } from '../../device/driver.ts';
+import { buildNetworkHost } from '../../device/nic.ts';
+import { withPort } from '../../device/with-port.ts';
+import { networkInterfaceName } from '../../network/names.ts';
+import type { InstanceObservation, InstanceStep } from '../driver.ts';
+import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { InstanceWorld } from './resolve-instance.ts';
+import { worldOf } from './world-of.ts';
+
+type CardWorld = Pick<InstanceWorld, 'getNetwork' | 'getPort' | 'getProfile'>;
+
+/**
+ * An instance whose spec cannot be carried out keeps its devices, and its owner can see to that. Networks follow the spec all
+ * the same: they give the card's addresses to others, and no longer hold it to what they allow. So such a card has to go.
+ */
+export async function unplugWithdrawnCards(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  observed: InstanceObservation | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (observed?.state !== 'Running') return false;
+  const { name, runsWith, spec } = observed;
+  const world = worldOf(deps, stored.metadata);
+  const isGone = (device: DeviceSpec): boolean =>
+    device.type === 'nic' &&
+    device.isCutOff !== true &&
+    isWithdrawn(device, stored, world, () => deps.informers.networks.list());
+  const steps: InstanceStep[] = [
+    // Or a reboot from within would plug it in again.
+    ...(spec?.devices.some(isGone) === true
+      ? [
+          {
+            action: 'define',
+            spec: { ...spec, devices: spec.devices.filter((one) => !isGone(one)) },
+          } as const,
+        ]
+      : []),
+    ...(runsWith?.devices ?? [])
+      .filter(isGone)
+      .map((device) => ({ action: 'unplug', name, device }) as const),
+  ];
+  for (const step of steps) {
+    try {
+      await deps.driver.apply(step, signal);
+      if (step.action === 'unplug')
+        deps.events.record(stored, 'Normal', 'DeviceDetached', `no longer has device ${step.device.id}`);
+    } catch (error) {
+      signal.throwIfAborted();
+      // A machine that does not let go of its card has lost the network all the same, and holds up nothing else.
+      deps.events.record(stored, 'Warning', 'Failed', describeError(error));
+    }
+  }
+  return steps.length > 0;
+}
+
+export function isWithdrawn(
+  card: NicSpec,
+  instance: Instance,
+  world: CardWorld,
+  listNetworks: () => readonly Network[],
+): boolean {
+  const isPluggedInto = (name: string) => networkInterfaceName(name) === (card.network ?? card.bridge);
+  const [device = '', { nic } = { nic: undefined }] =
+    [...expandPresent(instance, world.getProfile).devices].find(
+      ([name]) => deviceId(instance.metadata.uid ?? '', name) === card.id,
+    ) ?? [];
+  if (nic === undefined) {
+    const network = listNetworks().find(({ metadata }) => isPluggedInto(metadata.name));
+    return network === undefined || !outlastsProfile(card, instance, network, world);
+  }
+  if (!isPluggedInto(nic.network)) return true;
+  const network = world.getNetwork(nic.network);
+  if (network === undefined) return false;
+  const port = world.getPort(card.id);
+  const host = withPort(buildNetworkHost(instance, device, nic, network), network, port);
+  // Not while its port is only on its way.
+  if (host === undefined) return findCondition(port?.status, 'Allocated')?.status === 'False';
+  return host.card?.refusal !== undefined;
+}
+
+/** A slip in the name of a profile takes nobody off the network, as long as the card needs no grant and holds its addresses. */
+function outlastsProfile(card: NicSpec, instance: Instance, network: Network, world: CardWorld): boolean {
+  if (expandInstance(instance, world.getProfile).kind !== 'missing') return false;
+  if (!admitsNamespace(network, instance.metadata.namespace ?? defaultNamespace)) return false;
+  if (spansMembers(network)) return world.getPort(card.id)?.spec.network === network.metadata.name;
+  return network.spec.type === 'bridge' && card.routes === undefined;
+}

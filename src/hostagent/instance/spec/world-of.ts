@@ -1,0 +1,33 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import { findHostAccess } from '../../../api/instance/host-access.ts';
+import { readReplicaState } from '../../../api/link/replica.ts';
+import { clusterName } from '../../../api/names.ts';
+import { findCpuBaseline } from '../../../api/placement/live-move.ts';
+import { formatKey } from '../../../api/resource.ts';
+import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { InstanceWorld } from './resolve-instance.ts';
+
+/** What an instance can refer to, as the caches of this member have it. */
+export function worldOf(
+  { informers, memberName }: InstanceAgentDeps,
+  { namespace = 'default', name }: Instance['metadata'],
+): InstanceWorld {
+  const inNamespace = (of: string): string => formatKey({ namespace, name: of });
+  return {
+    memberName,
+    getImage: (image) => informers.images.get(inNamespace(image)),
+    getProfile: (profile) => informers.profiles.get(inNamespace(profile)),
+    getPool: (pool) => informers.pools.get(pool),
+    getNetwork: (network) => informers.networks.get(network),
+    getPort: (port) => informers.ports.get(inNamespace(port)),
+    getVolume: (volume) => {
+      const found =
+        informers.volumes.get(inNamespace(volume)) ?? informers.clusterVolumes.get(inNamespace(volume));
+      // One that leaves with another instance is as good as gone: what this one wrote would stay behind.
+      return (found?.status?.move?.instance ?? name) === name ? found : undefined;
+    },
+    isStandby: readReplicaState(informers.namespaces.get(namespace)).mode === 'standby',
+    cpuModel: findCpuBaseline(informers.clusters.get(clusterName), informers.members.get(memberName)),
+    hostAccess: findHostAccess(informers.clusters.get(clusterName), { namespace, name }),
+  };
+}

@@ -1,0 +1,86 @@
+import { bootSettings, wantsRunning } from '../../../api/defaults.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import type { Profile } from '../../../api/generated/profile.ts';
+import { expandInstance } from '../../../api/instance/expand-instance.ts';
+import { formatKey } from '../../../api/resource.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Informer } from '../../../runtime/informer.ts';
+import { uidOf } from '../../agent-tools.ts';
+
+interface BootInformers {
+  readonly instances: Informer<Instance>;
+  readonly profiles: Informer<Profile>;
+}
+
+/** In which order the instances start that were to run when the agent began its work, as after a boot of the host. */
+export interface BootOrder {
+  /** How long this one still has to wait for others; 0 when it may start. */
+  waitMs(uid: string): number;
+  /** It runs, or cannot now: nobody waits for it any longer. */
+  note(uid: string, hasStarted: boolean): void;
+}
+
+export interface BootEntry {
+  readonly uid: string;
+  readonly namespace: string;
+  /** Higher ones first. */
+  readonly priority: number;
+  readonly delayMs: number;
+}
+
+const recheckMs = 500;
+// One that takes longer to be tried at all must not keep the others down.
+const patienceMs = 60_000;
+
+/** Each namespace has an order of its own: priorities and delays are a tenant's to choose, and must not keep another's down. */
+export function createBootOrder(clock: Pick<Clock, 'monotonicMs'>, entries: readonly BootEntry[]): BootOrder {
+  const orders = new Map<string, BootOrder>();
+  for (const own of Map.groupBy(entries, ({ namespace }) => namespace).values()) {
+    const order = orderNamespace(clock, own);
+    for (const { uid } of own) orders.set(uid, order);
+  }
+  return {
+    waitMs: (uid) => orders.get(uid)?.waitMs(uid) ?? 0,
+    note: (uid, hasStarted) => orders.get(uid)?.note(uid, hasStarted),
+  };
+}
+
+function orderNamespace(clock: Pick<Clock, 'monotonicMs'>, entries: readonly BootEntry[]): BootOrder {
+  const waiting = new Map(entries.map((entry) => [entry.uid, entry]));
+  /** Until when those below a priority have to wait. */
+  const pauses: { readonly priority: number; readonly untilMs: number }[] = [];
+  const last = { progressMs: clock.monotonicMs() };
+  return {
+    waitMs(uid) {
+      const own = waiting.get(uid);
+      const nowMs = clock.monotonicMs();
+      if (own === undefined) return 0;
+      const isBefore = ({ priority }: { readonly priority: number }): boolean => priority > own.priority;
+      const pauseMs = Math.max(0, ...pauses.filter(isBefore).map(({ untilMs }) => untilMs - nowMs));
+      const isPatient = nowMs - last.progressMs < patienceMs;
+      return isPatient && [...waiting.values()].some(isBefore) ? Math.max(recheckMs, pauseMs) : pauseMs;
+    },
+    note(uid, hasStarted) {
+      const entry = waiting.get(uid);
+      if (entry === undefined) return;
+      const { priority, delayMs } = entry;
+      waiting.delete(uid);
+      const untilMs = clock.monotonicMs() + (hasStarted ? delayMs : 0);
+      pauses.push({ priority, untilMs });
+      last.progressMs = Math.max(last.progressMs, untilMs);
+    },
+  };
+}
+
+export function listBootEntries({ instances, profiles }: BootInformers): readonly BootEntry[] {
+  return instances
+    .list()
+    .filter(({ spec }) => wantsRunning(spec))
+    .flatMap((instance) => {
+      const { namespace = 'default' } = instance.metadata;
+      const expansion = expandInstance(instance, (name) => profiles.get(formatKey({ namespace, name })));
+      if (expansion.kind !== 'expanded') return [];
+      const { priority, delaySeconds } = bootSettings(expansion.instance.boot);
+      return [{ uid: uidOf(instance), namespace, priority, delayMs: delaySeconds * 1_000 }];
+    });
+}

@@ -1,0 +1,18 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import { adoptionHold } from '../../../api/instance/adoption.ts';
+import { expandPresent } from '../../../api/instance/expand-instance.ts';
+import type { InstanceWorld } from '../spec/resolve-instance.ts';
+
+/** Why it is kept stopped for the sake of another cluster, whatever `spec.running` says. */
+export function findHold(
+  instance: Instance,
+  { getProfile, getVolume, isStandby }: Pick<InstanceWorld, 'getProfile' | 'getVolume' | 'isStandby'>,
+): string | undefined {
+  if (instance.spec.hold === adoptionHold) return 'kept stopped by "muster adopt": its original may run';
+  if (instance.spec.hold !== undefined) return 'kept stopped while its disk travels between clusters';
+  if (isStandby === true) return 'kept stopped: its namespace is a standby';
+  const held = [...expandPresent(instance, getProfile).devices.values()]
+    .map(({ disk }) => disk?.volume)
+    .find((name) => name !== undefined && getVolume(name)?.spec.hold !== undefined);
+  return held && `kept stopped while volume ${held} travels between clusters`;
+}

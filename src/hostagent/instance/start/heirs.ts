@@ -1,0 +1,42 @@
+import { findHeir, readEstate, startsPath, type Estate } from '../../../api/link/failover.ts';
+import type { KubernetesObject } from '../../../api/meta.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { describeError } from '../../../base/describe-error.ts';
+import { briefLine } from '../../../base/plain-line.ts';
+
+/** A GET in a linked cluster, with a short deadline. The answer is a stranger's. */
+export type AskLinked = (link: string, path: string) => Promise<unknown>;
+
+/** Why this member may run nothing of the namespace for now: its heir may have taken over while the host was off. */
+export type FindHeirObstacle = (namespace: KubernetesObject | undefined) => Promise<string | undefined>;
+
+// Hundreds of instances may wait for one that does not answer.
+const askEveryMs = 10_000;
+const mostSaidChars = 300;
+
+export function createHeirCheck(ask: AskLinked, memberName: string, clock: Clock): FindHeirObstacle {
+  // A yes holds as long as this process: the heir takes over only after it has switched this host off.
+  const allowed = new Set<string>();
+  const asked = new Map<string, { readonly atMs: number; readonly answer: Promise<Estate | string> }>();
+  function hear(heir: string): Promise<Estate | string> {
+    const last = asked.get(heir);
+    if (last !== undefined && clock.monotonicMs() - last.atMs < askEveryMs) return last.answer;
+    const answer = ask(heir, startsPath).then(readEstate, describeError);
+    asked.set(heir, { atMs: clock.monotonicMs(), answer });
+    return answer;
+  }
+  return async (namespace) => {
+    const heir = findHeir(namespace);
+    const name = namespace?.metadata.name ?? '';
+    if (heir === undefined || allowed.has(`${heir} ${name}`)) return undefined;
+    const answer = await hear(heir);
+    if (typeof answer === 'string')
+      return `its heir, cluster ${heir}, may have taken over, and cannot be asked; if you know that it has not, "muster project promote-replica ${name} --no-heir": ${briefLine(answer, mostSaidChars)}`;
+    if (!answer.namespaces.includes(name))
+      return `its heir, cluster ${heir}, does not stand by for namespace ${name}: it may have taken over`;
+    if (!answer.members.includes(memberName))
+      return `its heir, cluster ${heir}, does not know this member yet`;
+    allowed.add(`${heir} ${name}`);
+    return undefined;
+  };
+}

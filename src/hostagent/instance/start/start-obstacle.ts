@@ -1,0 +1,74 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isApiError } from '../../../api/api-error.ts';
+import { namespaces, type Namespace } from '../../../api/builtin.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { instances as resource } from '../../../api/generated/resources.ts';
+import { heldReason, readReplicaState } from '../../../api/link/replica.ts';
+import { isHeldStill } from '../../../api/placement/move.ts';
+import { createDeadline } from '../../../base/deadline.ts';
+import type { DeviceTrouble } from '../../device/driver.ts';
+import { mayRun } from '../../lease/run-leases.ts';
+import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+
+const startAnswerMs = 15_000;
+const restartAnswerMs = 1_000;
+
+/**
+ * What the cache says may be old: it may have been given to another member since. So the API itself is asked before a
+ * start. After a crash it is started also while the API is away, unless its lease has ended: it ran here until a moment ago.
+ */
+export async function findStartObstacle(
+  {
+    clock,
+    clusterApi,
+    findHeirObstacle,
+    guard,
+    memberName,
+  }: Pick<InstanceAgentDeps, 'clock' | 'clusterApi' | 'findHeirObstacle' | 'guard' | 'memberName'>,
+  stored: Instance,
+  { isRestart }: { readonly isRestart: boolean },
+  signal: AbortSignal,
+): Promise<DeviceTrouble | undefined> {
+  const { name, namespace = 'default' } = stored.metadata;
+  const answerMs = isRestart ? restartAnswerMs : startAnswerMs;
+  using deadline = createDeadline(clock, answerMs, 'asking for its placement', signal);
+  const [current, home] = await Promise.all([
+    clusterApi.get(resource, { name, namespace }, deadline.signal),
+    askNamespace(clusterApi, namespace, deadline.signal),
+  ]).catch((error: unknown) => {
+    if (isRestart && !signal.aborted) return [stored, undefined] as const;
+    throw error;
+  });
+  if (current === undefined || !isSamePlacement(stored, current, memberName) || isHeldStill(current)) {
+    return { reason: 'PlacementChanged', message: 'its placement has changed in the meantime' };
+  }
+  if (current.spec.hold !== undefined) return { reason: heldReason, message: 'a transfer keeps it stopped' };
+  if (readReplicaState(home).mode === 'standby')
+    return { reason: heldReason, message: 'its namespace is a standby' };
+  // What has crashed ran in this boot of the host, so no heir has switched that off.
+  const message = isRestart ? undefined : await findHeirObstacle(home);
+  if (message !== undefined) return { reason: 'HeirMayRun', message };
+  if (mayRun(guard, current)) return undefined;
+  return { reason: 'NoRunLease', message: 'it starts when this member has renewed its run lease' };
+}
+
+/** A member that has just started does not wait for its list of namespaces, and a replica must not run even for a moment. */
+export async function askNamespace(
+  clusterApi: InstanceAgentDeps['clusterApi'],
+  name: string,
+  signal: AbortSignal,
+): Promise<Namespace | undefined> {
+  try {
+    return await clusterApi.get(namespaces, { name }, signal);
+  } catch (error) {
+    if (isApiError(error, 'Forbidden')) return undefined; // By the roles of an earlier release, which has no standbys.
+    throw error;
+  }
+}
+
+function isSamePlacement(stored: Instance, { metadata, status }: Instance, memberName: string): boolean {
+  return isDeepStrictEqual(
+    [metadata.uid, status?.epoch, status?.member],
+    [stored.metadata.uid, stored.status?.epoch, memberName],
+  );
+}

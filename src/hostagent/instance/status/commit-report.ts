@@ -1,0 +1,30 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import type { Member } from '../../../api/generated/member.ts';
+import { instances as resource } from '../../../api/generated/resources.ts';
+import { isUnheard } from '../../../api/healing/is-unheard.ts';
+import { keyOf } from '../../../api/resource.ts';
+import type { Informer } from '../../../runtime/informer.ts';
+import { commitDraft, type AgentTools } from '../../agent-tools.ts';
+import type { OwnReports } from './own-reports.ts';
+
+export interface CommitReportDeps extends Pick<AgentTools, 'clusterApi' | 'memberName'> {
+  readonly ownReports: OwnReports;
+  readonly informers: { readonly members: Informer<Member> };
+}
+
+/**
+ * Writes what this host says of an instance, unless the cluster holds its member for offline: then the controllers speak, and
+ * this host looks at all its instances again when it is online.
+ */
+export async function commitReport(
+  deps: CommitReportDeps,
+  stored: Instance,
+  draft: Instance,
+  signal: AbortSignal,
+): Promise<Instance> {
+  if (isUnheard(deps.informers.members.get(deps.memberName))) return stored;
+  deps.ownReports.expect(draft);
+  const written = await commitDraft(deps, resource, stored, draft, signal);
+  if (written === stored) deps.ownReports.forget(keyOf(stored));
+  return written;
+}

@@ -1,0 +1,49 @@
+import { findCondition } from '../../../api/conditions.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { Pass } from '../pass.ts';
+import type { InstanceFacts } from './instance-status.ts';
+import type { Question } from './ready-probes.ts';
+
+const cloudInitFailed = 4;
+// Its own "status" command reads the same files, and starts a Python for it each time.
+const cloudInitScript = `
+command -v cloud-init || exit 0
+[ ! -e /etc/cloud/cloud-init.disabled ] && [ ! -e /run/cloud-init/disabled ] || exit 0
+[ -e /run/cloud-init/result.json ] || exit 3
+grep -q '"errors": *\\[\\]' /run/cloud-init/result.json || exit ${cloudInitFailed}
+`;
+const cloudInit: Question = { subject: 'cloud-init', command: ['sh', '-c', cloudInitScript], isFinal: true };
+
+/** What is missing inside an instance that runs: cloud-init's result, then the port, then the command. */
+export async function findUnready(
+  { driver, readyProbes }: Pick<InstanceAgentDeps, 'driver' | 'readyProbes'>,
+  pass: Pass,
+): Promise<InstanceFacts['unready']> {
+  const { hostName, observed, resolution } = pass;
+  const ask = (question: Question): number | undefined =>
+    readyProbes.read(hostName, observed?.startedAtMs ?? 0, question) ?? (wasReady(pass) ? 0 : undefined);
+  const setUp = observed?.runsWith?.cloudInit === undefined ? 0 : ask(cloudInit);
+  if (setUp !== 0) return sayCloudInit(setUp);
+  const { command, port } = resolution.kind === 'resolved' ? resolution.parts.readiness : {};
+  if (port !== undefined && !(await driver.isListening(hostName, port)))
+    return { reason: 'NotListening', message: `nothing inside listens at port ${port} yet` };
+  if (command === undefined || ask({ subject: 'readiness', command }) === 0) return undefined;
+  return { reason: 'NotReady', message: `${command[0] ?? ''} inside has not ended with 0 yet` };
+}
+
+function sayCloudInit(exitCode: number | undefined): InstanceFacts['unready'] {
+  if (exitCode !== cloudInitFailed)
+    return { reason: 'CloudInitRunning', message: 'cloud-init has not finished yet' };
+  return {
+    reason: 'CloudInitFailed',
+    message: 'cloud-init has failed: "cloud-init status --long" inside says why',
+  };
+}
+
+/** A musterd that has just started has no answer yet. Until it has, what was said of this start and this spec holds. */
+function wasReady({ observed, stored: { metadata, status } }: Pass): boolean {
+  const ready = findCondition(status, 'Ready');
+  const isSameStart = status?.startedAt === formatTimestamp(observed?.startedAtMs ?? 0);
+  return isSameStart && ready?.reason === 'Ready' && ready.observedGeneration === metadata.generation;
+}

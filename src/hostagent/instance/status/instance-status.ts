@@ -1,0 +1,196 @@
+import { evacuatedReason, readStay } from '../../../api/placement/evacuation.ts';
+import type { Instance, InstanceStatus, InstanceStatusAddress } from '../../../api/generated/instance.ts';
+import { heldReason } from '../../../api/link/replica.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import type { Saying } from '../../../api/conditions.ts';
+import type { ResolvedNic } from '../../device/driver.ts';
+import type { InstanceAddress, InstanceObservation } from '../driver.ts';
+import type { InstanceWait } from '../plan.ts';
+
+/** What is known at the end of one look, and how it came about. */
+export interface InstanceFacts {
+  readonly wantsRunning: boolean;
+  /** Why not, if that is not for its owner's sake. */
+  readonly hold?: string | undefined;
+  readonly wantsFrozen?: boolean;
+  readonly prepared: Saying;
+  readonly observed: InstanceObservation | undefined;
+  readonly addresses: readonly InstanceAddress[];
+  readonly nics: readonly ResolvedNic[];
+  readonly wait?: { readonly reason: InstanceWait; readonly message: string } | undefined;
+  /** What inside is not as it has to be before it counts as ready. */
+  readonly unready?: Pick<Saying, 'message' | 'reason'> | undefined;
+  /** What failed in this look. */
+  readonly failure?: string | undefined;
+  /** No further try will end differently. */
+  readonly isFailureLasting?: boolean;
+  /** Why the controllers refuse what its spec says now. */
+  readonly refusal?: Pick<Saying, 'message' | 'reason'> | undefined;
+}
+
+export interface InstanceReport {
+  readonly state: NonNullable<InstanceStatus['state']>;
+  readonly running: Saying;
+  readonly ready: Saying;
+}
+
+/** What to tell about an instance. The state is the short form of the conditions. */
+export function reportInstance(facts: InstanceFacts): InstanceReport {
+  const running = sayRunning(facts);
+  return { state: stateOf(facts), running, ready: judgeReady(facts, sayReady(facts, running)) };
+}
+
+/** One that an evacuation keeps stopped is not as its spec wants it. */
+export function explainHold(stored: Instance, report: InstanceReport): InstanceReport {
+  const { hold, message = '' } = readStay(stored);
+  if (hold === undefined || report.running.reason !== 'Stopped' || stored.spec.running === false)
+    return report;
+  const held: Saying = {
+    status: 'False',
+    reason: evacuatedReason,
+    message: `stopped until its member is in service again: ${message}`,
+  };
+  return { ...report, running: held, ready: held };
+}
+
+/** It may run as well as before a change, and still not be what its spec says now. */
+function judgeReady({ isFailureLasting, prepared, refusal }: InstanceFacts, ready: Saying): Saying {
+  if (refusal === undefined) return { ...ready, isStalled: isFailureLasting === true || prepared.isStalled };
+  const { reason, message } = refusal;
+  const isAsBefore = ready.status === 'True';
+  return {
+    status: 'False',
+    reason,
+    message: isAsBefore ? `stays as it was: ${message}` : message,
+    isStalled: true,
+  };
+}
+
+/** Fields that are there only while it runs go when it does not. */
+export function writeRunStatus(status: NonNullable<Instance['status']>, facts: InstanceFacts): void {
+  const { observed } = facts;
+  const isUp = observed?.state === 'Running';
+  status.pid = isUp ? observed.pid : undefined;
+  status.runsWith = isUp ? sayLimits(observed) : undefined;
+  status.startedAt =
+    isUp && observed.startedAtMs !== undefined ? formatTimestamp(observed.startedAtMs) : undefined;
+  const addresses = isUp ? nameNetworks(facts) : [];
+  status.addresses = addresses.length === 0 ? undefined : addresses;
+}
+
+function sayLimits({ runsWith }: InstanceObservation): InstanceStatus['runsWith'] {
+  const { cpuCount: cpus, memoryBytes } = runsWith?.limits ?? {};
+  if ((cpus ?? memoryBytes) === undefined) return undefined;
+  return { ...(cpus === undefined ? {} : { cpus }), ...(memoryBytes === undefined ? {} : { memoryBytes }) };
+}
+
+/** Interfaces that have not got what their network gives. What is not plugged in yet cannot have it. */
+function missingAddresses({
+  addresses,
+  nics,
+  observed,
+}: Pick<InstanceFacts, 'addresses' | 'nics' | 'observed'>): readonly string[] {
+  const plugged = observed?.runsWith?.devices.map(({ id }) => id);
+  return nics
+    .filter(({ spec }) => plugged?.includes(spec.id) !== false)
+    .filter(({ network: { status }, spec }) => {
+      const family = status?.ipv4Address === undefined ? 'inet6' : 'inet';
+      const gives = status?.ipv4Address !== undefined || status?.ipv6Address !== undefined;
+      return gives && !addresses.some((found) => found.interface === spec.name && found.family === family);
+    })
+    .map(({ spec }) => spec.name);
+}
+
+const firstRecheckMs = 300;
+const longestRecheckMs = 30_000;
+
+/**
+ * Addresses come by DHCP and nothing announces them, nor what listens inside; later they rarely change. Who has got none for a
+ * while may never get one, so the looks grow rarer with the time that it is up.
+ */
+export function addressRecheckMs(
+  facts: Pick<InstanceFacts, 'addresses' | 'nics' | 'observed' | 'unready'>,
+  nowMs: number,
+): number {
+  const { observed, unready } = facts;
+  const isAwaited = unready !== undefined || missingAddresses(facts).length > 0;
+  if (observed?.state !== 'Running' || !isAwaited) return longestRecheckMs;
+  const upMs = nowMs - (observed.startedAtMs ?? 0);
+  return Math.min(longestRecheckMs, Math.max(firstRecheckMs, Math.round(upMs / 10)));
+}
+
+function stateOf(facts: InstanceFacts): InstanceReport['state'] {
+  const { failure, observed, prepared, wait } = facts;
+  if (observed?.state === 'Running') {
+    if (wait?.reason === 'Stopping') return 'Stopping';
+    return observed.isFrozen ? 'Frozen' : 'Running';
+  }
+  if (failure !== undefined || wait?.reason === 'BackingOff') return 'Error';
+  if (prepared.status !== 'True') return prepared.reason === 'Preparing' ? 'Preparing' : 'Pending';
+  return restingState(facts);
+}
+
+function restingState({ observed, wantsRunning }: InstanceFacts): InstanceReport['state'] {
+  if (wantsRunning) return 'Starting';
+  return observed?.state === 'Changing' ? 'Stopping' : 'Stopped';
+}
+
+function sayRunning(facts: InstanceFacts): Saying {
+  const { failure, hold, observed, wait, wantsFrozen, wantsRunning } = facts;
+  if (observed?.state === 'Running') {
+    if (wait?.reason === 'Stopping') return { status: 'True', reason: 'Stopping', message: wait.message };
+    const message = wantsFrozen === true ? 'frozen as wanted' : 'paused by its host: is its pool full?';
+    if (observed.isFrozen) return { status: 'True', reason: 'Frozen', message };
+    return { status: 'True', reason: 'Running', message: '' };
+  }
+  if (failure !== undefined) return { status: 'False', reason: 'Failed', message: failure };
+  if (wait !== undefined) return { status: 'False', reason: wait.reason, message: wait.message };
+  if (hold !== undefined) return { status: 'False', reason: heldReason, message: hold };
+  if (!wantsRunning) return { status: 'False', reason: 'Stopped', message: 'stopped as wanted' };
+  return { status: 'False', reason: 'NotStarted', message: '' };
+}
+
+function sayReady(facts: InstanceFacts, running: Saying): Saying {
+  const { prepared, wantsRunning } = facts;
+  if (facts.failure !== undefined) return { status: 'False', reason: 'Failed', message: facts.failure };
+  if (prepared.status !== 'True') return prepared;
+  // It may have been frozen before it had an address, and gets none as long as it is.
+  if (wantsRunning && facts.wantsFrozen === true && running.reason === 'Frozen') return running;
+  const isUp = running.status === 'True' && running.reason === 'Running';
+  if (!wantsRunning) {
+    return { ...running, status: ['Stopped', heldReason].includes(running.reason) ? 'True' : 'False' };
+  }
+  if (!isUp) return { status: 'False', reason: running.reason, message: running.message };
+  const missing = missingAddresses(facts);
+  if (missing.length > 0) {
+    return { status: 'False', reason: 'NoAddress', message: `no address yet on ${missing.join(', ')}` };
+  }
+  if (facts.unready !== undefined) return { status: 'False', ...facts.unready };
+  return { status: 'True', reason: 'Ready', message: prepared.message };
+}
+
+// Root inside may give itself any number of addresses; every watcher would be sent all of them.
+const addressesMax = 32;
+
+/** Those on our networks come first where not all can be told. */
+function nameNetworks({ addresses, nics }: InstanceFacts): InstanceStatusAddress[] {
+  const networkOf = new Map(nics.map(({ network, spec }) => [spec.name, network.metadata.name]));
+  const named = addresses
+    .map(({ interface: name, family, address }) => {
+      const network = networkOf.get(name);
+      return { interface: name, family, address, ...(network === undefined ? {} : { network }) };
+    })
+    .toSorted(byFamilyThenName);
+  if (named.length <= addressesMax) return named;
+  const known = named.filter(({ network }) => network !== undefined);
+  const others = named.filter(({ network }) => network === undefined);
+  return [...known, ...others].slice(0, addressesMax).toSorted(byFamilyThenName);
+}
+
+function byFamilyThenName(a: InstanceStatusAddress, b: InstanceStatusAddress): number {
+  return orderOf(a) < orderOf(b) ? -1 : 1;
+}
+
+function orderOf({ family, interface: name, address }: InstanceStatusAddress): string {
+  return `${family === 'inet' ? 0 : 1} ${name} ${address}`;
+}

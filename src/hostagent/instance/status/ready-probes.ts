@@ -1,0 +1,95 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Clock } from '../../../base/clock.ts';
+import { createDeadline } from '../../../base/deadline.ts';
+import type { InstanceDriver } from '../driver.ts';
+
+/**
+ * Asks instances whether what runs in them is ready, beside the passes: a command inside may hang, and a pass holds one of few
+ * workers.
+ */
+export interface ReadyProbes {
+  /**
+   * The exit code of the last answer during this start; undefined before there is one. Has it asked again unless that is just
+   * over, or final.
+   */
+  read(name: string, startedAtMs: number, question: Question): number | undefined;
+  forget(name: string): void;
+}
+
+export interface Question {
+  /** An instance is asked one question on each subject. */
+  readonly subject: string;
+  readonly command: readonly string[];
+  /** Once it has ended with 0 it is not run again. */
+  readonly isFinal?: true;
+}
+
+interface Probe {
+  readonly name: string;
+  readonly startedAtMs: number;
+  readonly question: Question;
+  exitCode?: number;
+  dueMs: number;
+}
+
+/** In place of an exit code: it hung, or could not be run. */
+const noAnswer = -1;
+const answerMs = 10_000;
+const pauseMs = 1_000;
+// Whoever has many that hang delays others, and takes no more of the host.
+const mostAtOnce = 8;
+
+/** `wake` is told the name of an instance whose answer has changed. */
+export function createReadyProbes(
+  clock: Clock,
+  driver: Pick<InstanceDriver, 'open'>,
+  wake: (name: string) => void,
+): ReadyProbes {
+  const probes = new Map<string, Map<string, Probe>>();
+  const waiting = new Set<Probe>();
+  const workers = { count: 0 };
+
+  async function ask({ name, question }: Probe): Promise<number> {
+    using deadline = createDeadline(clock, answerMs, `asking whether ${name} is ready`);
+    const program = { words: question.command, environment: {}, user: 0, group: 0 };
+    const session = await driver.open(name, program, deadline.signal);
+    session.stdin.end();
+    session.stdout.resume();
+    session.stderr.resume();
+    return await session.ended;
+  }
+
+  async function work(): Promise<void> {
+    workers.count += 1;
+    for (const probe of waiting) {
+      waiting.delete(probe);
+      const before = probe.exitCode;
+      probe.exitCode = await ask(probe).catch(() => noAnswer);
+      const isSettled = probe.exitCode === 0 && probe.question.isFinal === true;
+      probe.dueMs = isSettled ? Infinity : clock.monotonicMs() + pauseMs;
+      if (probe.exitCode !== before) wake(probe.name);
+    }
+    workers.count -= 1;
+  }
+
+  return {
+    read(name, startedAtMs, question) {
+      const own = probes.get(name) ?? new Map<string, Probe>();
+      const known = own.get(question.subject);
+      const isSame = known?.startedAtMs === startedAtMs && isDeepStrictEqual(known.question, question);
+      if (known !== undefined && !isSame) waiting.delete(known);
+      const probe: Probe = isSame ? known : { name, startedAtMs, question, dueMs: -Infinity };
+      probes.set(name, own.set(question.subject, probe));
+      if (probe.dueMs <= clock.monotonicMs()) {
+        probe.dueMs = Infinity;
+        waiting.add(probe);
+        if (workers.count < mostAtOnce) void work();
+      }
+      return probe.exitCode;
+    },
+    forget(name) {
+      for (const probe of probes.get(name)?.values() ?? []) waiting.delete(probe);
+      probes.delete(name);
+    },
+  };
+}

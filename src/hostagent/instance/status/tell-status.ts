@@ -1,0 +1,162 @@
+import { findCondition, type Saying } from '../../../api/conditions.ts';
+import { wantsFrozen } from '../../../api/defaults.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { recheckStalledMs } from '../../../api/report-condition.ts';
+import { describeError } from '../../../base/describe-error.ts';
+import { say } from '../../agent-tools.ts';
+import { isHostError } from '../../exec/host-error.ts';
+import { sayMoving } from '../../move/say-moving.ts';
+import type { InstanceObservation } from '../driver.ts';
+import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { Pass } from '../pass.ts';
+import { describeWait, isWantedUp } from '../plan-with-restarts.ts';
+import type { Resolution } from '../spec/resolve-instance.ts';
+import { findChanges } from '../spec/spec-changes.ts';
+import { commitReport } from './commit-report.ts';
+import { findUnready } from './find-unready.ts';
+import {
+  addressRecheckMs,
+  reportInstance,
+  writeRunStatus,
+  type InstanceFacts,
+  explainHold,
+} from './instance-status.ts';
+import { sayCarriedOut } from './say-carried-out.ts';
+
+const blockedRecheckMs = 2_000;
+const hardwareRecheckMs = 3_000;
+const progressRecheckMs = 2_000;
+const firstProgressMs = 300;
+
+/** Writes what a pass has come to, and answers when to look again. */
+export async function tellStatus(
+  deps: InstanceAgentDeps,
+  pass: Pass,
+  failure: unknown,
+  signal: AbortSignal,
+): Promise<number> {
+  const { clock } = deps;
+  const { stored } = pass;
+  const verdict = findCondition(stored.status, 'Resolved');
+  // The controllers look at each change first, and what they write brings it back here.
+  if (verdict !== undefined && verdict.observedGeneration !== stored.metadata.generation)
+    return blockedRecheckMs;
+  // A clone is there sooner than it could be told that it is being made.
+  if (pass.isDiskJustBegun === true) return firstProgressMs;
+  // A further try does not hide why the last one failed.
+  if (pass.progress !== undefined && findCondition(stored.status, 'Prepared')?.reason === 'Failed')
+    return progressRecheckMs;
+  const message = failure === undefined ? undefined : describeError(failure);
+  const refusal = verdict?.status === 'False' ? verdict : undefined;
+  const facts: InstanceFacts = {
+    ...(await gatherFacts(deps, pass, message, signal)),
+    refusal,
+    isFailureLasting: isHostError(failure, 'NotSupported'),
+  };
+  if (message !== undefined && !isTold(stored, message))
+    deps.events.record(stored, 'Warning', 'Failed', message);
+  const report = explainHold(stored, reportInstance(facts));
+  const ready = sayMoving(stored, report.ready);
+  const draft = structuredClone(stored);
+  const status = (draft.status ??= {});
+  status.state = report.state;
+  writeRunStatus(status, facts);
+  status.imageDigest = pass.disk?.imageDigest ?? status.imageDigest;
+  if (pass.disk !== undefined)
+    Object.assign(status, sayCarriedOut(stored, pass.disk), { recovery: undefined });
+  if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))
+    status.sharedPool = pass.disk.pool;
+  say(draft, status, 'Prepared', facts.prepared, clock.now());
+  say(draft, status, 'Running', report.running, clock.now());
+  say(draft, status, 'Ready', ready, clock.now());
+  pass.stored = await commitReport(deps, stored, draft, signal);
+  recordStop(deps, stored, report.state);
+  return Math.min(recheckAfter(facts, pass, clock.now()), recheckStalledMs(ready, status) ?? Infinity);
+}
+
+function recordStop({ events }: InstanceAgentDeps, before: Instance, state: string): void {
+  const wasUp = ['Frozen', 'Running', 'Stopping'].includes(before.status?.state ?? '');
+  if (wasUp && state === 'Stopped') events.record(before, 'Normal', 'Stopped', 'has stopped');
+}
+
+async function gatherFacts(
+  deps: InstanceAgentDeps,
+  pass: Pass,
+  failure: string | undefined,
+  signal: AbortSignal,
+): Promise<InstanceFacts> {
+  const { observed, plan, resolution } = pass;
+  const isUp = observed?.state === 'Running';
+  return {
+    wantsRunning: isWantedUp(pass),
+    hold: pass.hold,
+    wantsFrozen: wantsFrozen(pass.stored.spec),
+    prepared: sayPrepared(pass, failure),
+    observed,
+    addresses: isUp ? await deps.driver.readAddresses(pass.hostName, signal) : [],
+    nics:
+      resolution.kind === 'resolved'
+        ? resolution.parts.devices.filter((device) => device.type === 'nic')
+        : [],
+    wait: plan.wait && { reason: plan.wait.reason, message: describeWait(deps, pass) },
+    unready: isUp ? await findUnready(deps, pass) : undefined,
+    failure,
+  };
+}
+
+function isTold({ status }: Instance, message: string): boolean {
+  return status?.conditions?.some((known) => known.message === message) ?? false;
+}
+
+function recheckAfter(facts: InstanceFacts, { plan, progress, resolution }: Pass, nowMs: number): number {
+  if (progress !== undefined) return progressRecheckMs;
+  if (plan.wait !== undefined) return plan.wait.ms;
+  if (resolution.kind === 'blocked') return blockedRecheckMs;
+  const followsHost = facts.wantsRunning && resolution.parts.followed !== undefined;
+  return Math.min(addressRecheckMs(facts, nowMs), followsHost ? hardwareRecheckMs : Infinity);
+}
+
+/** What no look of this host will change. */
+const reasonsForPeople: ReadonlySet<string> = new Set([
+  ...['NameTaken', 'ProtectedFromDeletion', 'ProtectedFromStart', 'RootDiskGone', 'SnapshotNotFound'],
+]);
+
+function sayPrepared(pass: Pass, failure: string | undefined): Saying {
+  const { resolution, observed, progress, stored, disk } = pass;
+  if (resolution.kind === 'blocked') return sayBlocked(resolution, observed, stored);
+  if (progress !== undefined) return { status: 'False', reason: 'Preparing', message: progress };
+  if (observed !== undefined)
+    return sayWaiting(observed) ?? sayPool(disk?.pool, resolution.parts.pool.metadata.name);
+  return failure === undefined
+    ? { status: 'False', reason: 'Preparing', message: '' }
+    : { status: 'False', reason: 'Failed', message: failure };
+}
+
+function sayBlocked(
+  { reason, message }: Extract<Resolution, { kind: 'blocked' }>,
+  observed: InstanceObservation | undefined,
+  stored: Instance,
+): Saying {
+  const isStalled = reasonsForPeople.has(reason);
+  if (observed?.state !== 'Running') return { status: 'False', reason, message, isStalled };
+  // Whoever changed its spec since it was prepared has not got what he wants yet.
+  const before = findCondition(stored.status, 'Prepared');
+  const isAsWanted = before?.status === 'True' && before.observedGeneration === stored.metadata.generation;
+  const status = isAsWanted ? 'True' : 'False';
+  return { status, reason, message: `runs as it was started: ${message}`, isStalled };
+}
+
+/** What was changed and does not hold yet. */
+function sayWaiting({ runsWith, spec, state }: InstanceObservation): Saying | undefined {
+  const changes = state === 'Running' && runsWith && spec ? findChanges(runsWith, spec).atNextStart : [];
+  if (changes.length === 0) return undefined;
+  const message = `takes effect at the next start: ${changes.join(', ')}`;
+  return { status: 'True', reason: 'RestartNeeded', message };
+}
+
+/** A disk stays in the pool where it was made, whichever is named by now. */
+function sayPool(actual: string | undefined, named: string): Saying {
+  if (actual === undefined || actual === named) return { status: 'True', reason: 'Prepared', message: '' };
+  const message = `its root disk is in pool ${actual}, and comes to pool ${named} only by a move to another member`;
+  return { status: 'True', reason: 'MoveNeeded', message };
+}

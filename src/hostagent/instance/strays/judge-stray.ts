@@ -1,0 +1,34 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import type { MemberStatusStray } from '../../../api/generated/member.ts';
+
+export interface StrayFacts {
+  /** Absent when nothing on this host says it any more. */
+  readonly uid: string | undefined;
+  /** The API has once said that it was deleted. */
+  readonly isDeleted: boolean;
+  /** Somebody has said so by name. */
+  readonly isDiscarded: boolean;
+}
+
+export interface StrayVerdict {
+  /** `keep`: it stays as it is, running or not. `stop`: its data stays. `remove`: nothing of it stays. */
+  readonly fate: 'keep' | 'remove' | 'stop';
+  readonly reason: MemberStatusStray['reason'];
+}
+
+/**
+ * What becomes of an instance on this host that the API has not placed here. That the API does not know it is no reason
+ * to delete it: the database may have been recovered from a copy that lagged. Only a deletion that the API has told us of
+ * is one, or the word of a person.
+ */
+export function judgeStray(
+  { uid, isDeleted, isDiscarded }: StrayFacts,
+  current: Instance | undefined,
+): StrayVerdict {
+  const isSame = current !== undefined && current.metadata.uid === uid;
+  // Placed nowhere yet, it may go on: it is the only one.
+  const isElsewhere = isSame && current.status?.member !== undefined;
+  const reason = isElsewhere ? 'PlacedElsewhere' : current === undefined || isSame ? 'Unknown' : 'Replaced';
+  if (isDiscarded || (isDeleted && !isSame)) return { fate: 'remove', reason };
+  return { fate: isElsewhere ? 'stop' : 'keep', reason };
+}

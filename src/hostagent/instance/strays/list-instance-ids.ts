@@ -1,0 +1,25 @@
+import type { InstanceDisks } from '../disk/instance-disks.ts';
+import type { InstanceDriver } from '../driver.ts';
+import type { InstanceRecords } from '../instance-records.ts';
+import { volumeName } from '../names.ts';
+
+export interface HostInventory {
+  readonly disks: Pick<InstanceDisks, 'listOf'>;
+  readonly driver: Pick<InstanceDriver, 'observe'>;
+  readonly records: Pick<InstanceRecords, 'listOf'>;
+}
+
+/** Of every instance that has a name on this host, or left something under it. */
+export async function listInstanceIds(
+  { disks, driver, records }: HostInventory,
+  hostName: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const ids = new Set([...(await records.listOf(hostName)), ...(await disks.listOf(hostName, signal))]);
+  const observed = await driver.observe(hostName, signal);
+  // Without a uid it is one of those, as long as there are any.
+  if (observed !== undefined && (observed.uid !== '' || ids.size === 0)) {
+    ids.add(volumeName(hostName, observed.uid));
+  }
+  return [...ids];
+}

@@ -1,0 +1,204 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import type { MemberStatusStray } from '../../../api/generated/member.ts';
+import { instances as resource } from '../../../api/generated/resources.ts';
+import { discardAnnotation } from '../../../api/names.ts';
+import type { ObjectName } from '../../../api/resource.ts';
+import type { WorkResult } from '../../../runtime/work-queue.ts';
+import { judgeCopy } from '../../move/judge-copy.ts';
+import { mayBeTwin } from '../../move/may-be-twin.ts';
+import { removeCopy } from '../../move/spare-disk.ts';
+import { isForsaken } from '../../storage/shared/find-orphans.ts';
+import type { InstanceObservation } from '../driver.ts';
+import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { RemovalScope } from '../disk/instance-disks.ts';
+import { restoreObject, type FoundRecord } from '../instance-records.ts';
+import { listInstanceIds } from './list-instance-ids.ts';
+import { judgeStray, type StrayVerdict } from './judge-stray.ts';
+import { instanceHostName, volumeName } from '../names.ts';
+import { ownsContainer } from './owns-container.ts';
+import { planRemoval } from '../plan.ts';
+import { removeFromHost } from '../remove-instance.ts';
+
+// The API may be ahead of our cache for a moment.
+const cacheRecheckMs = 500;
+// Nothing announces that an instance is placed on another member, or that somebody has made one of its name.
+const runningRecheckMs = 10_000;
+const restingRecheckMs = 60_000;
+const stopGraceMs = 30_000;
+
+/**
+ * Not in our cache: its object was lost, it went to another member, or the cache lags. Only the API itself may say so;
+ * while it does not answer, everything stays as it is.
+ */
+export async function lookAfterUnknown(
+  deps: InstanceAgentDeps,
+  name: ObjectName,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const hostName = instanceHostName(name.namespace ?? 'default', name.name);
+  if ((await findStrays(deps, hostName, undefined, signal)).length === 0) {
+    deps.strays.set(hostName, []);
+    return undefined;
+  }
+  const current = await deps.clusterApi.get(resource, name, signal);
+  if (current?.status?.member === deps.memberName) return { recheckMs: cacheRecheckMs };
+  const recheckMs = await lookAfterStrays(deps, hostName, current, signal);
+  return recheckMs === undefined ? undefined : { recheckMs };
+}
+
+/**
+ * Everything under a name on this host but the instance that is placed here. Answers when to look again; undefined when
+ * there is none.
+ */
+export async function lookAfterStrays(
+  deps: InstanceAgentDeps,
+  hostName: string,
+  current: Instance | undefined,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  // Whatever was said to this member, a shared disk stays while the cluster has an instance for it.
+  const currentId = current && volumeName(hostName, current.metadata.uid ?? '');
+  const placedId = current?.status?.member === deps.memberName ? currentId : undefined;
+  const kept: MemberStatusStray[] = [];
+  const waits: number[] = [];
+  for (const found of await findStrays(deps, hostName, placedId, signal)) {
+    const facts = factsOf(deps, found);
+    const stray = { ...found, isForAll: facts.isEnded && found.id !== currentId };
+    const copy =
+      typeof stray.record === 'object' ? judgeCopy(stray.record, current, deps.memberName) : undefined;
+    if (copy !== undefined) {
+      const waitMs = copy === 'remove' ? await remove(deps, hostName, stray, signal) : runningRecheckMs;
+      if (waitMs !== undefined) waits.push(waitMs);
+      continue;
+    }
+    const verdict = judgeStray(facts, current);
+    const waitMs = await carryOut(deps, hostName, stray, verdict, signal);
+    if (waitMs !== undefined) waits.push(waitMs);
+    // Until nothing is left of it: the wish to have it removed goes with the stray.
+    if (verdict.fate !== 'remove' || waitMs !== undefined)
+      kept.push(describeStray(hostName, stray, verdict.reason));
+  }
+  deps.strays.set(hostName, kept);
+  return waits.length === 0 ? undefined : Math.min(...waits);
+}
+
+interface Stray extends Partial<RemovalScope> {
+  readonly id: string;
+  readonly record: FoundRecord | undefined;
+  /** What the driver has of it. */
+  readonly observed: InstanceObservation | undefined;
+}
+
+async function findStrays(
+  deps: InstanceAgentDeps,
+  hostName: string,
+  placedId: string | undefined,
+  signal: AbortSignal,
+): Promise<readonly Stray[]> {
+  const { disks, driver, records } = deps;
+  const found: Stray[] = [];
+  for (const id of await listInstanceIds(deps, hostName, signal)) {
+    if (id === placedId) continue;
+    const observed = await driver.observe(hostName, signal);
+    const isOwner = await ownsContainer(records, observed, hostName, id);
+    const record = await records.get(id);
+    // Written down before its disk was begun, and never made.
+    const isNothing =
+      !isOwner && record !== 'unreadable' && record?.disk?.isMade === false && record.move === undefined;
+    if (isNothing && !(await disks.listOf(hostName, signal)).includes(id)) await records.remove(id);
+    else found.push({ id, record, observed: isOwner ? observed : undefined });
+  }
+  return found;
+}
+
+function factsOf({ informers, memberName }: InstanceAgentDeps, { id, record, observed }: Stray) {
+  const known = record === 'unreadable' ? undefined : record;
+  const discarded = informers.members.get(memberName)?.metadata.annotations?.[discardAnnotation] ?? '';
+  const isDiscarded = discarded.split(',').includes(id);
+  return {
+    uid: known?.uid ?? (observed?.uid === '' ? undefined : observed?.uid),
+    isDeleted: known?.isDeleted === true,
+    isDiscarded,
+    isEnded: isDiscarded || known?.isDeletedForAll === true,
+  };
+}
+
+async function carryOut(
+  deps: InstanceAgentDeps,
+  hostName: string,
+  stray: Stray,
+  { fate }: StrayVerdict,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const { observed } = stray;
+  switch (fate) {
+    case 'remove':
+      return remove(deps, hostName, stray, signal);
+    case 'stop':
+      return (await stopHere(deps, stray, signal)) ?? restingRecheckMs;
+    case 'keep':
+      return observed === undefined || observed.state === 'Stopped' ? restingRecheckMs : runningRecheckMs;
+  }
+}
+
+async function remove(
+  deps: InstanceAgentDeps,
+  hostName: string,
+  { id, record, isForAll = false }: Stray,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const { logger, records } = deps;
+  try {
+    const waitMs =
+      record === undefined || record === 'unreadable'
+        ? await removeFromHost(
+            deps,
+            { hostName, id, isForAll, isForsaken: isForAll && (await isForsaken(deps, id, signal)) },
+            signal,
+          )
+        : await removeCopy(deps, hostName, { ...record, isDeletedForAll: isForAll }, signal);
+    if (waitMs !== undefined) return waitMs;
+  } catch (error) {
+    signal.throwIfAborted();
+    // Another instance of the name, which may be placed here, need not wait for that.
+    logger.warn({ instance: id, err: error }, 'what a deleted instance left here cannot be removed yet');
+    return restingRecheckMs;
+  }
+  if ((await records.get(id)) === undefined) {
+    logger.info({ instance: id }, 'removed what a deleted instance left here');
+  }
+  return undefined;
+}
+
+/** It must not run here, but its data may be the only one there is. Looked at until it stands still: it may be rebooting. */
+async function stopHere(
+  { clock, driver, logger }: InstanceAgentDeps,
+  { observed, record }: Stray,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  if (observed === undefined || observed.state === 'Stopped') return undefined;
+  const { steps, wait } = planRemoval(observed, mayBeTwin(observed, record) ? 0 : stopGraceMs, clock.now());
+  if (steps.length > 0) {
+    logger.warn({ instance: observed.name }, 'stopping an instance that is placed on another member');
+  }
+  for (const step of steps) await driver.apply(step, signal);
+  return wait?.ms;
+}
+
+function describeStray(
+  hostName: string,
+  { id, record, observed }: Stray,
+  reason: MemberStatusStray['reason'],
+): MemberStatusStray {
+  const [namespace = '', name = ''] = hostName.split('_');
+  const state = observed === undefined ? 'Disk' : observed.state === 'Stopped' ? 'Stopped' : 'Running';
+  const isKnown = record !== undefined && record !== 'unreadable';
+  return {
+    id,
+    namespace,
+    name,
+    state,
+    reason,
+    ...(isKnown ? { manifest: JSON.stringify(restoreObject(record)) } : {}),
+  };
+}

@@ -1,0 +1,40 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Instance } from '../../../api/generated/instance.ts';
+import type { MemberStatusStray } from '../../../api/generated/member.ts';
+
+/** What this host has and the cluster has not placed here. The member agent tells it. */
+export interface StrayList {
+  /** All that were found under a name, in place of what was known of it. */
+  set(hostName: string, strays: readonly MemberStatusStray[]): void;
+  has(hostName: string): boolean;
+  list(): readonly MemberStatusStray[];
+  /** Those that run: their networks serve them as before. */
+  listRunning(): readonly Instance[];
+  subscribe(changed: () => void): void;
+}
+
+/** Begins with what was told before: what is still so is found again, and not told as news. */
+export function createStrayList(
+  before: readonly (readonly [hostName: string, stray: MemberStatusStray])[],
+): StrayList {
+  const known = new Map<string, readonly MemberStatusStray[]>();
+  for (const [hostName, stray] of before) known.set(hostName, [...(known.get(hostName) ?? []), stray]);
+  const watchers = new Set<() => void>();
+  const list = (): readonly MemberStatusStray[] =>
+    [...known.values()].flat().toSorted((a, b) => (a.id < b.id ? -1 : 1));
+  return {
+    set(hostName, strays) {
+      if (isDeepStrictEqual(known.get(hostName) ?? [], strays)) return;
+      if (strays.length === 0) known.delete(hostName);
+      else known.set(hostName, strays);
+      for (const tell of watchers) tell();
+    },
+    has: (hostName) => known.has(hostName),
+    list,
+    listRunning: () =>
+      list()
+        .filter(({ manifest, state }) => state === 'Running' && manifest !== undefined)
+        .map(({ manifest = '' }) => JSON.parse(manifest) as Instance), // as this host wrote it
+    subscribe: (changed) => void watchers.add(changed),
+  };
+}

@@ -1,0 +1,29 @@
+import type { UsageSample } from '../../../api/cluster/usage-sample.ts';
+import type { InstanceUsage } from '../driver.ts';
+
+/** The rates between two readings. Without the first, the counters have begun within the time. */
+export function compareUsage(
+  before: InstanceUsage | undefined,
+  after: InstanceUsage,
+  { atMs, seconds }: { readonly atMs: number; readonly seconds: number },
+): UsageSample {
+  const rate = (count: (usage: InstanceUsage) => number): number => {
+    const [from, to] = [before === undefined ? 0 : count(before), count(after)];
+    // Counters begin anew with each start.
+    return (to < from ? to : to - from) / seconds;
+  };
+  const traffic = (direction: 'received' | 'sent'): number =>
+    rate(({ interfaces }) => Object.values(interfaces).reduce((sum, one) => sum + one[direction].bytes, 0));
+  return {
+    atMs,
+    cpuCount: rate(({ cpuSeconds }) => cpuSeconds),
+    memoryBytes: after.memoryBytes,
+    processCount: after.processCount,
+    bytesPerSecond: {
+      read: rate(({ disk }) => disk.readBytes),
+      written: rate(({ disk }) => disk.writtenBytes),
+      received: traffic('received'),
+      sent: traffic('sent'),
+    },
+  };
+}

@@ -1,0 +1,39 @@
+import type { UsageSample } from '../../../api/cluster/usage-sample.ts';
+import { compareUsage } from './compare-usage.ts';
+import type { HostUsage } from './usage-meter.ts';
+
+export const sampleEveryMs = 60_000;
+const keptCount = 60;
+
+interface Round {
+  readonly host: UsageSample;
+  readonly instances: ReadonlyMap<string, UsageSample>;
+}
+
+/** The last hour of this host and its instances. In memory only: for more there is Prometheus. */
+export class UsageHistory {
+  readonly #rounds: Round[] = [];
+  #last: HostUsage | undefined;
+
+  add(usage: HostUsage): void {
+    const before = this.#last;
+    this.#last = usage;
+    // No rate can be told across a clock that was set back.
+    if (before === undefined || usage.atMs <= before.atMs) return;
+    const span = { atMs: usage.atMs, seconds: (usage.atMs - before.atMs) / 1_000 };
+    const instances = Object.entries(usage.instances).map(
+      ([uid, after]) => [uid, compareUsage(before.instances[uid], after, span)] as const,
+    );
+    this.#rounds.push({ host: compareUsage(before.host, usage.host, span), instances: new Map(instances) });
+    if (this.#rounds.length > keptCount) this.#rounds.shift();
+  }
+
+  ofHost(): readonly UsageSample[] {
+    return this.#rounds.map(({ host }) => host);
+  }
+
+  /** Without the minutes in which it did not run here. */
+  ofInstance(uid: string): readonly UsageSample[] {
+    return this.#rounds.flatMap(({ instances }) => instances.get(uid) ?? []);
+  }
+}

@@ -1,0 +1,134 @@
+import type { UsageSample } from '../../../api/cluster/usage-sample.ts';
+import type { DiskSpace } from '../../../api/storage/disk-space.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { createDeadline } from '../../../base/deadline.ts';
+import { orAborted } from '../../../base/or-aborted.ts';
+import { readHostUsage } from '../../member/read-host-usage.ts';
+import type { ReadSpace } from '../../storage/space-reader.ts';
+import type { InstanceDriver, InstanceUsage } from '../driver.ts';
+import { parseInstanceHostName } from '../names.ts';
+import { compareUsage } from './compare-usage.ts';
+
+/** What this host and its instances use. Rates are of the time before `atMs`. */
+export interface HostUsage {
+  readonly atMs: number;
+  readonly windowMs: number;
+  readonly host: InstanceUsage & Load;
+  /** By uid; those that run. */
+  readonly instances: Readonly<Record<string, MeasuredInstance>>;
+}
+
+export type Load = Pick<UsageSample, 'bytesPerSecond' | 'cpuCount' | 'memoryBytes'>;
+
+interface NamedUsage extends InstanceUsage {
+  readonly namespace: string;
+  readonly name: string;
+  readonly type: 'container' | 'virtual-machine';
+  /** Of a container, where its pool counts it. */
+  readonly space?: DiskSpace | undefined;
+}
+
+export type MeasuredInstance = Load & NamedUsage;
+
+interface Reading {
+  readonly atMs: number;
+  readonly monotonicMs: number;
+  readonly host: InstanceUsage;
+  readonly instances: ReadonlyMap<string, NamedUsage>;
+  /** The root file systems of containers, by uid. Of a machine the host sees a file, and not how full the guest finds it. */
+  readonly roots: ReadonlyMap<string, string>;
+}
+
+const longestLookMs = 10_000;
+const freshMs = 5_000; // whoever asks more often is told the same
+const window = { shortestMs: 1_000, longestMs: 120_000 };
+
+/** Looks only when somebody asks, and keeps no more than the last reading. */
+export class UsageMeter {
+  readonly #clock: Clock;
+  readonly #driver: Pick<InstanceDriver, 'list' | 'observe' | 'readUsage'>;
+  readonly #readSpace: ReadSpace;
+  #last: Reading | undefined;
+  #answer: { readonly atMs: number; readonly usage: Promise<HostUsage> } | undefined;
+
+  constructor(
+    clock: Clock,
+    driver: Pick<InstanceDriver, 'list' | 'observe' | 'readUsage'>,
+    readSpace: ReadSpace,
+  ) {
+    this.#clock = clock;
+    this.#driver = driver;
+    this.#readSpace = readSpace;
+  }
+
+  read(): Promise<HostUsage> {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#answer !== undefined && nowMs - this.#answer.atMs < freshMs) return this.#answer.usage;
+    const usage = this.#measure();
+    this.#answer = { atMs: nowMs, usage };
+    usage.catch(() => (this.#answer = undefined));
+    return usage;
+  }
+
+  async #measure(): Promise<HostUsage> {
+    const ageMs = this.#clock.monotonicMs() - (this.#last?.monotonicMs ?? -Infinity);
+    let before = this.#last;
+    if (before === undefined || ageMs > window.longestMs) {
+      before = await this.#look();
+      await this.#clock.sleep(window.shortestMs);
+    }
+    const after = (this.#last = await this.#look());
+    return compareReadings(before, after, await this.#readSpace([...after.roots.values()]));
+  }
+
+  async #look(): Promise<Reading> {
+    using deadline = createDeadline(this.#clock, longestLookMs, 'measuring the instances');
+    const { signal } = deadline;
+    const names = await this.#driver.list(signal);
+    // One that ends meanwhile, or hangs, is left out.
+    const found = await Promise.all(
+      names.map((hostName) => orAborted(this.#lookAt(hostName, signal), signal).catch(() => undefined)),
+    );
+    const running = found.filter((one) => one !== undefined);
+    return {
+      atMs: this.#clock.now(),
+      monotonicMs: this.#clock.monotonicMs(),
+      host: readHostUsage(),
+      instances: new Map(running.map(([uid, usage]) => [uid, usage])),
+      roots: new Map(running.flatMap(([uid, , root]) => (root === undefined ? [] : [[uid, root]]))),
+    };
+  }
+
+  async #lookAt(
+    hostName: string,
+    signal: AbortSignal,
+  ): Promise<readonly [uid: string, NamedUsage, root: string | undefined] | undefined> {
+    const name = parseInstanceHostName(hostName);
+    const usage = await this.#driver.readUsage(hostName);
+    if (name === undefined || usage === undefined) return undefined;
+    const observed = await this.#driver.observe(hostName, signal);
+    const type = observed?.spec?.machine === undefined ? 'container' : 'virtual-machine';
+    const root = type === 'container' ? observed?.runsWith?.rootfs : undefined;
+    return observed && [observed.uid, { ...usage, ...name, type }, root];
+  }
+}
+
+function compareReadings(before: Reading, after: Reading, spaces: ReadonlyMap<string, DiskSpace>): HostUsage {
+  const windowMs = after.monotonicMs - before.monotonicMs;
+  const withLoad = <T extends InstanceUsage>(from: InstanceUsage, to: T): Load & T => {
+    const { cpuCount, bytesPerSecond } = compareUsage(from, to, {
+      atMs: after.atMs,
+      seconds: windowMs / 1_000,
+    });
+    return { ...to, cpuCount, bytesPerSecond };
+  };
+  const instances = [...after.instances].map(([uid, usage]) => {
+    const space = spaces.get(after.roots.get(uid) ?? '');
+    return [uid, withLoad(before.instances.get(uid) ?? usage, { ...usage, space })] as const;
+  });
+  return {
+    ...{ atMs: after.atMs, windowMs },
+    host: withLoad(before.host, after.host),
+    instances: Object.fromEntries(instances),
+  };
+}

@@ -1,0 +1,113 @@
+import { join } from 'node:path';
+import { orAborted } from '../../../base/or-aborted.ts';
+import type { IdMap } from '../../id-map.ts';
+import type { Tell } from '../../jobs.ts';
+import type { PoolRef, VolumeImage, VolumeOrigin } from '../driver.ts';
+import { volumesOf } from '../pool-files.ts';
+import { flushFiles } from './copy-files.ts';
+import { findEntry, lookInto, nameImage, nameSnapshot, withDraft } from './tree-entries.ts';
+import { giveTo, workerOf } from './tree-owners.ts';
+import type { TreeDriver } from './trees.ts';
+import { unpackImage } from './unpack-image.ts';
+
+interface Filling {
+  readonly from: VolumeOrigin;
+  readonly draft: string;
+  readonly own: IdMap;
+  readonly entries: readonly string[];
+}
+
+export async function fill(
+  deps: TreeDriver,
+  pool: PoolRef,
+  { from, draft, own, entries }: Filling,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<void> {
+  const { files, trees } = deps;
+  switch (from.kind) {
+    case 'image':
+      if (trees.areCopiedAtOnce && from.image.isData !== true && from.image.isOfOneHost !== true) {
+        const name = nameImage(from.digest);
+        const kept = entries.includes(name)
+          ? findEntry(pool, entries, name)
+          : await keepImage(deps, pool, { from, ids: own }, tell, signal);
+        await trees.copy(kept, draft, own, signal);
+      } else await unpack(deps, { image: from.image, folder: draft, ids: own }, tell, signal);
+      return;
+    case 'nothing': {
+      const rootfs = join(draft, 'rootfs');
+      await trees.make(draft, signal);
+      await files.run('mkdir', ['--', rootfs], signal);
+      await files.run('chown', [`${trees.rootOf(own)}:${trees.rootOf(own)}`, '--', rootfs], signal);
+      return;
+    }
+    case 'snapshot':
+      await trees.copy(findEntry(pool, entries, nameSnapshot(from)), draft, own, signal);
+      return;
+    case 'volume':
+      await trees.copy(findEntry(pool, entries, from.volume), draft, own, signal);
+  }
+}
+
+interface Unpacking {
+  readonly image: VolumeImage;
+  readonly folder: string;
+  /** Whose files they are to be. */
+  readonly ids: IdMap;
+}
+
+async function unpack(
+  deps: TreeDriver,
+  { image, folder, ids }: Unpacking,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<void> {
+  await deps.trees.make(folder, signal);
+  const target = { folder, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids) };
+  await unpackImage(deps, image, target, tell, signal);
+  // A system can be unpacked again, and each launch would wait for all that others have written.
+  if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, folder, signal);
+}
+
+interface KeptImage {
+  readonly from: Extract<VolumeOrigin, { kind: 'image' }>;
+  readonly ids: IdMap;
+}
+
+/** The folder of an image that volumes are copies of; unpacked by whoever needs it first. */
+async function keepImage(
+  deps: TreeDriver,
+  pool: PoolRef,
+  { from: { digest, image }, ids }: KeptImage,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<string> {
+  const { files, unpacking } = deps;
+  const name = nameImage(digest);
+  const path = join(volumesOf(pool), name);
+  for (;;) {
+    const other = unpacking.get(path);
+    if (other === undefined) break;
+    // Its volume may be given up: then somebody else unpacks it.
+    const ended = other.catch(() => undefined);
+    await orAborted(ended, signal);
+  }
+  const make = async (): Promise<void> => {
+    const { entries } = await lookInto(files, pool, signal);
+    if (entries.includes(name)) return;
+    await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
+      await unpack(deps, { image, folder: draft, ids }, tell, signal);
+      await giveTo(files, { base: 0 }, draft, signal);
+      await files.run('mv', ['-T', '--', draft, path], signal);
+    });
+  };
+  const made = make();
+  unpacking.set(path, made);
+  try {
+    await made;
+    return path;
+  } finally {
+    unpacking.delete(path);
+  }
+}

@@ -1,0 +1,36 @@
+import { join } from 'node:path';
+import { sayBytes } from '../../../api/formats/quantity.ts';
+import { HostError } from '../../exec/host-error.ts';
+import { diskProgram } from '../disk-program.ts';
+import type { PoolRef, StorageStep } from '../driver.ts';
+import type { PoolFiles } from '../pool-files.ts';
+import { findEntry, lookInto } from './tree-entries.ts';
+import { machineDiskFile } from './unpack-disk.ts';
+
+// It waits for what a guest has written.
+const growMs = 120_000;
+
+export async function growDisk(
+  files: PoolFiles,
+  pool: PoolRef,
+  { name, sizeBytes }: Extract<StorageStep, { action: 'growDisk' }>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { entries } = await lookInto(files, pool, signal);
+  await growDiskIn(files, findEntry(pool, entries, name), sizeBytes, signal);
+}
+
+export async function growDiskIn(
+  files: PoolFiles,
+  folder: string,
+  sizeBytes: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const disk = join(folder, 'rootfs', machineDiskFile);
+  const had = Number(await files.run(diskProgram, ['grow', disk, `${sizeBytes}`], signal, growMs));
+  if (had > sizeBytes)
+    throw new HostError(
+      'NotSupported',
+      `sizing a block volume: it has ${sayBytes(had)} and cannot shrink; give it at least that size`,
+    );
+}

@@ -1,0 +1,144 @@
+import { join } from 'node:path';
+import { HostError } from '../../exec/host-error.ts';
+import { withRevert } from '../../exec/revert.ts';
+import type { PoolObservation, PoolRef, SnapshotRef } from '../driver.ts';
+import { volumesOf, type PoolFiles, type PoolPlace } from '../pool-files.ts';
+import { isAbandoned, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
+import type { TreeDriverDeps, TreeDriver } from './trees.ts';
+
+// Names of volumes never start with a dot, and hold no @: that stands between a volume and its snapshot.
+export const draftPrefix = '.new-';
+export const doomedPrefix = '.old-';
+export const imagePrefix = 'image@';
+const digestPrefix = 'sha256:';
+const tidyMs = 10_000;
+
+export function nameImage(digest: string): string {
+  return imagePrefix + digest.slice(digestPrefix.length);
+}
+
+export function nameSnapshot({ volume, snapshot }: SnapshotRef): string {
+  return `${volume}@${snapshot}`;
+}
+
+export function parseSnapshot(name: string): SnapshotRef | undefined {
+  const [volume = '', snapshot] = name.split('@');
+  return snapshot === undefined ? undefined : { volume, snapshot };
+}
+
+/** What the names in a pool stand for. */
+export function describeEntries(
+  entries: readonly string[],
+  volumeOf = volumeOfTransfer,
+): Pick<PoolObservation, 'images' | 'inTransfer' | 'snapshots'> & { readonly volumes: readonly string[] } {
+  const isImage = (name: string): boolean => name.startsWith(imagePrefix);
+  const names = entries.filter((name) => !name.startsWith('.') && !isImage(name));
+  const inTransfer = [...new Set(entries.flatMap((name) => volumeOf(name) ?? []))];
+  return {
+    volumes: names.filter((name) => parseSnapshot(name) === undefined),
+    snapshots: names.map(parseSnapshot).filter((snapshot) => snapshot !== undefined),
+    images: entries.filter(isImage).map((name) => digestPrefix + name.slice(imagePrefix.length)),
+    ...(inTransfer.length === 0 ? {} : { inTransfer }),
+  };
+}
+
+export function requireRoomToRename(snapshots: readonly string[], volume: string, to: string): void {
+  // One that fills its name may have been cut to fit, and would not be found beside a volume of another length.
+  const room = 255 - draftPrefix.length - Math.max(0, to.length - volume.length);
+  const long = snapshots.find((name) => name.length >= room);
+  if (long !== undefined)
+    throw new HostError(
+      'NotSupported',
+      `renaming ${volume}: the name of ${long} is too long; delete it first`,
+    );
+}
+
+/** Renamed first: a deletion that is cut off never leaves half a volume under its name. */
+export async function removeEntry(
+  { files, trees }: TreeDriverDeps,
+  pool: PoolRef,
+  entries: readonly string[],
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const doomed = join(volumesOf(pool), `${doomedPrefix}${name}`);
+  if (entries.includes(`${doomedPrefix}${name}`)) await trees.remove(doomed, signal);
+  if (!entries.includes(name)) return;
+  if ((await trees.removeAtOnce?.(join(volumesOf(pool), name), signal)) === true) return;
+  await files.run('mv', ['-T', '--', join(volumesOf(pool), name), doomed], signal);
+  await trees.remove(doomed, signal);
+}
+
+/** Works beside the final place, so that what has a name is whole. */
+export async function withDraft(
+  { beingMade, trees }: TreeDriver,
+  pool: PoolRef,
+  { name, entries }: { readonly name: string; readonly entries: readonly string[] },
+  signal: AbortSignal,
+  work: (draft: string) => Promise<void>,
+): Promise<void> {
+  const draft = join(volumesOf(pool), `${draftPrefix}${name}`);
+  using _ = holdPath(beingMade, draft);
+  if (entries.includes(`${draftPrefix}${name}`)) await trees.remove(draft, signal);
+  await withRevert(async (revert) => {
+    // Not for long: on a disk that hangs it fails too, and is found again as a leftover.
+    revert.add(() => trees.remove(draft, AbortSignal.timeout(tidyMs)));
+    await work(draft);
+  });
+}
+
+/** They are ours, and volumes that were made from them do not need them. */
+export async function removeImages(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Promise<void> {
+  const { mark, entries } = await deps.files.look(pool, signal);
+  if (mark !== pool.uid || !entries.every((name) => name.startsWith(imagePrefix))) return;
+  for (const name of entries) await removeEntry(deps, pool, entries, name, signal);
+}
+
+export async function removeLeftovers(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Promise<void> {
+  const { mark, entries } = await deps.files.look(pool, signal);
+  if (mark !== pool.uid) return;
+  const failures: unknown[] = [];
+  // One that stays keeps no other.
+  for (const path of findLeftovers(deps, pool, entries))
+    await deps.trees.remove(path, signal).catch((error: unknown) => failures.push(error));
+  if (failures.length > 0) throw failures[0];
+}
+
+export function findLeftovers(
+  { beingMade, clock, trees }: TreeDriver,
+  pool: PoolRef,
+  entries: readonly string[],
+): readonly string[] {
+  return entries
+    .filter(
+      (name) =>
+        (name.startsWith(draftPrefix) && trees.areShared !== true) ||
+        name.startsWith(doomedPrefix) ||
+        isAbandoned(name, clock.now()),
+    )
+    .map((name) => join(volumesOf(pool), name))
+    .filter((path) => !beingMade.has(path));
+}
+
+/** The volume that an entry is removed with, although it is none of its snapshots. */
+export function volumeOfPart({ trees }: TreeDriver, entry: string): string | undefined {
+  const isDraft = trees.areShared === true && entry.startsWith(draftPrefix);
+  return isDraft ? entry.slice(draftPrefix.length).split('@')[0] : volumeOfTransfer(entry);
+}
+
+/** What it holds; never that of another pool, or of a mount point without its disk. */
+export async function lookInto(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<PoolPlace> {
+  const place = await files.look(pool, signal);
+  if (place.mark === pool.uid) return place;
+  throw new HostError('NotFound', `looking for pool ${pool.name}: it is not at ${pool.source}`);
+}
+
+export function findEntry(pool: PoolRef, entries: readonly string[], name: string): string {
+  if (entries.includes(name)) return join(volumesOf(pool), name);
+  throw new HostError('NotFound', `looking for ${name}: it is not in pool ${pool.name}`);
+}
+
+function holdPath(held: Set<string>, path: string): Disposable {
+  held.add(path);
+  return { [Symbol.dispose]: () => held.delete(path) };
+}

@@ -1,0 +1,102 @@
+import { isOverdue } from '../../api/cluster/backup.ts';
+import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import {
+  backupSchedules,
+  cephClusters,
+  clusters,
+  instances,
+  members,
+  storagePools,
+} from '../../api/generated/resources.ts';
+import type { Condition, KubernetesObject } from '../../api/meta.ts';
+import type { StoreView } from '../../apiserver/admission/store-view.ts';
+import { formatMetrics, type MetricFamily } from './format-metrics.ts';
+
+interface Conditioned extends KubernetesObject {
+  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
+}
+
+type Reading<T> = readonly [name: string, help: string, read: (object: T) => boolean | number | undefined];
+
+const holds = (type: string) => (object: Conditioned) => isTrue(object.status, type);
+
+/** What the objects say of the cluster as a whole, in Prometheus' form. For the leader to serve: one view, and a current one. */
+export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number): string {
+  const all = list(members);
+  const voters = all.filter(({ status }) => status?.databaseRole === 'voter');
+  return formatMetrics([
+    ...describe('muster_cluster', list(clusters), undefined, [
+      ['voters', 'Members that have a vote.', () => voters.length],
+      ['voters_online', 'Those of them that are heard from.', () => voters.filter(holds('Online')).length],
+      [
+        'certificates_expiring',
+        'Whether a certificate of a member ends within 30 days.',
+        ({ status }) => findCondition(status, 'CertificatesValid')?.status === 'False',
+      ],
+      [
+        'upgrade_paused',
+        'Whether an upgrade of the hosts has paused.',
+        ({ status }) => status?.upgrade?.state === 'Paused',
+      ],
+    ]),
+    ...describe('muster_cluster_member', all, 'member', [
+      ['online', 'Whether it is heard from.', holds('Online')],
+      ['evacuated', 'Whether it is taken out of service.', ({ spec }) => spec.evacuated === true],
+      ['needs_reboot', 'Whether its host needs a reboot.', holds(needsRebootCondition)],
+    ]),
+    ...describe('muster_cluster_pool', list(storagePools), 'pool', [
+      ['healthy', 'Whether no member warns of it.', holds('Healthy')],
+    ]),
+    ...describe('muster_ceph', list(cephClusters), 'name', [
+      ['ready', 'Whether it serves all data.', holds('Ready')],
+      ['healthy', 'Whether nothing warns of it.', holds('Healthy')],
+    ]),
+    ...describe('muster_instance', list(instances), 'name', [
+      ['ready', 'Whether it is as its spec wants it.', holds('Ready')],
+    ]),
+    ...describe('muster_backup', list(backupSchedules), 'schedule', listBackupReadings(nowMs)),
+  ]);
+}
+
+function listBackupReadings(nowMs: number): readonly Reading<BackupSchedule>[] {
+  return [
+    [
+      'failed',
+      'Whether its last run has made no complete backup.',
+      ({ status }) => (status?.lastRun?.state ?? 'Complete') !== 'Complete',
+    ],
+    [
+      'overdue',
+      'Whether two runs were due since its newest complete backup.',
+      (schedule) => isOverdue(schedule, nowMs),
+    ],
+    [
+      'age_seconds',
+      'How old its newest complete backup is.',
+      ({ status }) =>
+        status?.lastComplete && Math.round((nowMs - Date.parse(status.lastComplete.startedAt)) / 1_000),
+    ],
+    ['size_bytes', 'How large that is.', ({ status }) => status?.lastComplete?.sizeBytes],
+  ];
+}
+
+function describe<T extends KubernetesObject>(
+  prefix: string,
+  objects: readonly T[],
+  label: string | undefined,
+  readings: readonly Reading<T>[],
+): readonly MetricFamily[] {
+  const labelsOf = ({ metadata: { name, namespace } }: T) => ({
+    ...(namespace === undefined ? {} : { namespace }),
+    ...(label === undefined ? {} : { [label]: name }),
+  });
+  return readings.map(([name, help, read]) => ({
+    ...{ name: `${prefix}_${name}`, type: 'gauge', help },
+    samples: objects.map((object) => {
+      const value = read(object);
+      return [labelsOf(object), value === undefined ? undefined : Number(value)];
+    }),
+  }));
+}

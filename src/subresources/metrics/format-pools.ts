@@ -1,0 +1,29 @@
+import type { StoragePool, StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
+import { formatMetrics } from './format-metrics.ts';
+
+type Gauge = readonly [help: string, read: (part: StoragePoolStatusMember) => number | undefined];
+
+const gauges: Readonly<Record<string, Gauge>> = {
+  up: ['Whether the member can use the pool.', ({ state }) => Number(state === 'Created')],
+  size_bytes: ['The size of what it lies on.', ({ totalBytes }) => totalBytes],
+  used_bytes: ['How much of that is taken, to a hundredth of the size.', ({ usedBytes }) => usedBytes],
+  metadata_used_ratio: [
+    "How much of a thin pool's metadata is taken.",
+    ({ metadataPercent }) => (metadataPercent === undefined ? undefined : metadataPercent / 100),
+  ],
+  warnings: ['How many warnings its status has.', ({ warnings = [] }) => warnings.length],
+};
+
+/** One member's parts of the pools, as it has last told them, in Prometheus' form. A scrape asks no disk. */
+export function formatPools(member: string, pools: readonly StoragePool[]): string {
+  const parts = pools.flatMap(({ metadata, spec, status }) => {
+    const part = status?.members?.find((one) => one.name === member);
+    return part === undefined ? [] : [{ part, labels: { member, pool: metadata.name, driver: spec.driver } }];
+  });
+  return formatMetrics(
+    Object.entries(gauges).map(([name, [help, read]]) => ({
+      ...{ name: `muster_pool_${name}`, type: 'gauge', help },
+      samples: parts.map(({ labels, part }) => [labels, read(part)]),
+    })),
+  );
+}

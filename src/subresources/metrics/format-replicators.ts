@@ -1,0 +1,31 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
+import { formatMetrics } from './format-metrics.ts';
+
+type Gauge = readonly [help: string, read: (status: ReplicatorStatus, nowMs: number) => number | undefined];
+
+const gauges: Readonly<Record<string, Gauge>> = {
+  lag_seconds: [
+    'How old the oldest copy is. Absent while something has none.',
+    ({ copiedAt }, nowMs) =>
+      copiedAt === undefined ? undefined : Math.round((nowMs - Date.parse(copiedAt)) / 1_000),
+  ],
+  lagging: [
+    'Whether a copy is older than it may be.',
+    (status) => Number(findCondition(status, 'Fresh')?.status === 'False'),
+  ],
+  failed: ['Whether its last run has failed.', ({ lastRunStatus }) => Number(lastRunStatus === 'Failed')],
+};
+
+/** In Prometheus' form. Every member says the same. */
+export function formatReplicators(replicators: readonly Replicator[], nowMs: number): string {
+  return formatMetrics(
+    Object.entries(gauges).map(([name, [help, read]]) => ({
+      ...{ name: `muster_replicator_${name}`, type: 'gauge', help },
+      samples: replicators.map(({ metadata, spec, status = {} }) => [
+        { namespace: metadata.namespace ?? '', name: metadata.name, cluster: spec.cluster },
+        read(status, nowMs),
+      ]),
+    })),
+  );
+}

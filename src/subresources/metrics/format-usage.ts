@@ -1,0 +1,101 @@
+import { totalmem } from 'node:os';
+import type { DiskSpace } from '../../api/storage/disk-space.ts';
+import type { InstanceUsage, Traffic } from '../../hostagent/instance/driver.ts';
+import type { HostUsage } from '../../hostagent/instance/usage/usage-meter.ts';
+import { formatMetrics, type MetricFamily } from './format-metrics.ts';
+
+type Sample = readonly [value: number, device?: string];
+
+interface Family extends Omit<MetricFamily, 'samples'> {
+  readonly samples: (instance: InstanceUsage) => readonly Sample[];
+}
+
+const traffic = (direction: 'received' | 'sent', figure: keyof Traffic): Family['samples'] => {
+  return ({ interfaces }) =>
+    Object.entries(interfaces).map(([name, usage]) => [usage[direction][figure], name]);
+};
+const directions = { receive: 'received', transmit: 'sent' } as const;
+const figures = { bytes: 'bytes', packets: 'packets', errs: 'errors', drop: 'dropped' } as const;
+
+/** By the names that LXD has for them, after their prefix. */
+const families: readonly Family[] = [
+  {
+    ...{ name: 'cpu_seconds_total', type: 'counter', help: 'CPU time.' },
+    samples: ({ cpuSeconds }) => [[cpuSeconds]],
+  },
+  {
+    ...{ name: 'memory_MemTotal_bytes', type: 'gauge', help: 'Memory that it may have.' },
+    samples: (instance) => [[memoryOf(instance)]],
+  },
+  {
+    ...{ name: 'memory_MemAvailable_bytes', type: 'gauge', help: 'Memory that it may still take.' },
+    samples: (instance) => [[memoryOf(instance) - instance.memoryBytes]],
+  },
+  {
+    ...{ name: 'disk_read_bytes_total', type: 'counter', help: 'Bytes read from disks.' },
+    samples: ({ disk }) => [[disk.readBytes]],
+  },
+  {
+    ...{ name: 'disk_written_bytes_total', type: 'counter', help: 'Bytes written to disks.' },
+    samples: ({ disk }) => [[disk.writtenBytes]],
+  },
+  {
+    ...{ name: 'procs_total', type: 'gauge', help: 'Processes and threads.' },
+    samples: ({ processCount }) => [[processCount]],
+  },
+  ...Object.entries(directions).flatMap(([word, direction]) =>
+    Object.entries(figures).map(([unit, figure]): Family => {
+      const name = `network_${word}_${unit}_total`;
+      return {
+        name,
+        type: 'counter',
+        help: `Network: ${figure} ${direction}.`,
+        samples: traffic(direction, figure),
+      };
+    }),
+  ),
+];
+
+const spaceGauges: Readonly<Record<string, readonly [help: string, read: (space: DiskSpace) => number]>> = {
+  size: ['What its root disk may hold.', ({ sizeBytes }) => sizeBytes],
+  free: ['What of that is not used.', ({ sizeBytes, usedBytes }) => Math.max(0, sizeBytes - usedBytes)],
+  avail: ['What it can still write there.', ({ availableBytes }) => availableBytes],
+};
+
+function memoryOf({ memoryLimitBytes = Infinity }: InstanceUsage): number {
+  return Math.min(memoryLimitBytes, totalmem());
+}
+
+interface Measured {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly usage: InstanceUsage;
+}
+
+/** One member and its instances, in Prometheus' form. */
+export function formatUsage(member: string, all: HostUsage | undefined): string {
+  if (all === undefined) return '';
+  const instances = Object.values(all.instances).map((usage) => ({
+    labels: { name: usage.name, project: usage.namespace, type: usage.type },
+    usage,
+  }));
+  const host = { labels: { member }, usage: all.host };
+  const spaces = Object.entries(spaceGauges).map(([name, [help, read]]): MetricFamily => ({
+    ...{ name: `lxd_filesystem_${name}_bytes`, type: 'gauge', help },
+    samples: instances.map(({ labels, usage: { space } }) => [
+      { ...labels, mountpoint: '/' },
+      space && read(space),
+    ]),
+  }));
+  return formatMetrics([...measure('lxd', instances), ...spaces, ...measure('muster_member', [host])]);
+}
+
+function measure(prefix: string, measured: readonly Measured[]): readonly MetricFamily[] {
+  return families.map(({ name, samples, ...family }) => ({
+    ...{ ...family, name: `${prefix}_${name}` },
+    samples: measured.flatMap(({ labels, usage }) =>
+      samples(usage).map(
+        ([value, device]) => [device === undefined ? labels : { ...labels, device }, value] as const,
+      ),
+    ),
+  }));
+}
