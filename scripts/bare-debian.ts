@@ -5,8 +5,7 @@ import { spawnSync } from 'node:child_process';
 
 import { copyDebianTree, removeDebianTree } from './lab/debian-tree.ts';
 import { runCommand } from './lab/run-command.ts';
-
-const root = path.join(import.meta.dirname, '..');
+import { root } from './root.ts';
 
 // A tree is entered by pivot_root: in a chroot the kernel makes no user namespace, so that no container would start.
 // Installing needs the machine's network; everything else has one of its own, so that names and addresses are free there.

@@ -6,8 +6,8 @@ import { findDeadLinks } from './docs/find-dead-links.ts';
 import { readNavigation } from './docs/read-navigation.ts';
 import { stagePages } from './docs/stage-pages.ts';
 import { runCommand } from './lab/run-command.ts';
+import { root } from './root.ts';
 
-const root = path.join(import.meta.dirname, '..');
 const [site, work] = [path.join(root, 'build/site'), path.join(root, 'build/site-source')];
 const pages = path.join(work, 'docs');
 

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { runCommand } from './lab/run-command.ts';
+import { root } from './root.ts';
 
-const root = path.join(import.meta.dirname, '..');
 const busybox = '/bin/busybox';
 // Applets that Linux expects at fixed places; all others go to /bin.
 const inSbin = new Set(['init', 'udhcpc', 'ip', 'ifconfig', 'route', 'getty', 'halt', 'poweroff', 'reboot']);

@@ -5,8 +5,8 @@ import path from 'node:path';
 import { fillRootfs } from './build-image.ts';
 import { writeGuestKernel } from './lab/guest-kernel.ts';
 import { runCommand } from './lab/run-command.ts';
+import { root } from './root.ts';
 
-const root = path.join(import.meta.dirname, '..');
 const modules = [
   'virtio_pci',
   'virtio_blk',

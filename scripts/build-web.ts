@@ -6,7 +6,8 @@ import { brotliCompress, constants, gzip } from 'node:zlib';
 
 import { build, type Metafile } from 'esbuild';
 
-const root = path.join(import.meta.dirname, '..');
+import { root } from './root.ts';
+
 const folder = path.join(root, 'build', 'web');
 const assets = path.join(folder, 'assets');
 const limits = { firstLoadBytes: 100_000, lazyPartBytes: 150_000 };

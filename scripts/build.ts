@@ -5,8 +5,8 @@ import path from 'node:path';
 import { build } from 'esbuild';
 
 import { bundleOptions } from './bundle-options.ts';
+import { root } from './root.ts';
 
-const root = path.join(import.meta.dirname, '..');
 const appFolder = path.join(root, 'build', 'app');
 const binFolder = path.join(root, 'build', 'bin');
 

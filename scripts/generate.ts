@@ -5,8 +5,8 @@ import { buildCommandPages } from './generate/build-command-pages.ts';
 import { buildKindPages } from './generate/build-kind-pages.ts';
 import { buildModules, findStaleModules, readKinds } from './generate/build-modules.ts';
 import { buildSchemas } from './generate/build-schemas.ts';
+import { root } from './root.ts';
 
-const root = join(import.meta.dirname, '..');
 const kinds = await readKinds(join(root, 'crds'));
 const keep = process.argv.includes('--check') ? check : write;
 await keep('src/api/generated', await buildModules(kinds));

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { addVisitorHost, launchChromium, startForwarder } from '../test/support/browser/chromium.ts';
 import { Visit } from '../test/support/browser/visit.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
+import { root } from './root.ts';
 import { setScene } from './screenshots/scene.ts';
 import { readFlags } from './read-flags.ts';
 
@@ -85,7 +86,6 @@ const flags = readFlags({
   kubeconfig: { type: 'string', default: '' },
   only: { type: 'string', default: '' },
 });
-const root = path.join(import.meta.dirname, '..');
 const [folder, docsFolder] = [path.join(root, 'build', 'screenshots'), path.join(root, 'docs', 'pictures')];
 
 await using cleanUp = new AsyncDisposableStack();

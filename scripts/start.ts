@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { describeError } from '../src/base/describe-error.ts';
 import { createClusterApi } from '../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../src/membership/client/read-kubeconfig.ts';
-import { createDemoLab, linkManifests, provideImage, root } from './demo/demo-lab.ts';
+import { createDemoLab, linkManifests, provideImage } from './demo/demo-lab.ts';
 import { readDemoObjects } from './demo/demo-objects.ts';
 import type { DemoTargets } from './demo/demo-state.ts';
 import { kubeconfigPath, writeKubeconfig } from './demo/kubeconfig.ts';
@@ -13,6 +13,7 @@ import { formatSummary } from './demo/summary.ts';
 import { waitUntilPrepared, waitUntilReady } from './demo/wait-until-ready.ts';
 import type { Lab } from './lab/lab.ts';
 import { maxDemoMembers } from './lab/spec.ts';
+import { root } from './root.ts';
 
 const votersFromThreeMembersOn = 3;
 const usage = `Usage: npm start -- [--members N] [--detach]

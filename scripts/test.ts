@@ -1,7 +1,7 @@
 import { glob } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
-import path from 'node:path';
 
+import { root } from './root.ts';
 import { levels } from './test/levels.ts';
 import { planRuns, type Run } from './test/plan-runs.ts';
 import { findFailures, runMocha, type Outcome } from './test/run-mocha.ts';
@@ -19,7 +19,6 @@ if (process.getuid?.() !== 0) {
   process.exit(2);
 }
 
-const root = path.join(import.meta.dirname, '..');
 const files = await Array.fromAsync(glob('test/**/*.test.ts', { cwd: root }));
 const chosen = levels.filter(({ name, isLong = false }) =>
   wanted.length === 0 ? !isLong : wanted.includes(name),

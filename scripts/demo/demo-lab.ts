@@ -5,8 +5,8 @@ import path from 'node:path';
 
 import { buildBusyboxImage } from '../build-image.ts';
 import { createLab, type Lab } from '../lab/lab.ts';
+import { root } from '../root.ts';
 
-export const root = path.join(import.meta.dirname, '..', '..');
 /** Where `npm start` keeps everything; removed by `npm run stop -- --purge`. */
 export const demoDirectory = path.join(root, '.muster');
 const imageFile = path.join(root, 'build', 'images', 'busybox.tar.xz');

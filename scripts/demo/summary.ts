@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 
 import { formatTable } from '../../src/base/format-table.ts';
+import { root } from '../root.ts';
 import type { DemoState } from './demo-state.ts';
 import { kubeconfigPath } from './kubeconfig.ts';
-import { root } from './demo-lab.ts';
 
 export function formatSummary(state: DemoState): string {
   const members = state.members.map(({ metadata, spec, status }) => [

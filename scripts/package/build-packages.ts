@@ -2,12 +2,13 @@ import { chmod, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 
 import { runCommand } from '../lab/run-command.ts';
+import { root } from '../root.ts';
 import { buildPrograms } from './build-programs.ts';
 import { formatCopyright, ownCopyright } from './format-copyright.ts';
 import { cloudPrograms, listRecommended, memberPrograms, suggested } from './relations.ts';
 import { stageHelp, stageNotices, type Edition } from './stage-documents.ts';
 import { readVersionOf, stageRelease } from './stage-release.ts';
-import { checkout, packagesFolder, type Target } from './target.ts';
+import { packagesFolder, type Target } from './target.ts';
 import { writePackage } from './write-package.ts';
 
 export interface Packages {
@@ -36,11 +37,7 @@ This metapackage brings the programs with which "muster cloud init" gives a
 cluster shared storage and networks that span its hosts.`;
 
 /** Packs the programs of `tree`, which is set up, with the packaging of this checkout. */
-export async function buildPackages(
-  target: Target,
-  tree = checkout,
-  folder = packagesFolder,
-): Promise<Packages> {
+export async function buildPackages(target: Target, tree = root, folder = packagesFolder): Promise<Packages> {
   const edition = {
     version: `${await readVersionOf(tree)}~${target.suite}`,
     suite: target.suite,
@@ -89,7 +86,7 @@ async function packCloud({ edition, folder, stage }: Build): Promise<string> {
 
 /** What ties the release into the system. */
 async function stageSystem(stage: string): Promise<void> {
-  const packaging = path.join(checkout, 'packaging');
+  const packaging = path.join(root, 'packaging');
   await cp(path.join(packaging, 'muster.service'), path.join(stage, 'usr/lib/systemd/system/muster.service'));
   for (const script of [
     'DEBIAN/postinst',
@@ -107,7 +104,7 @@ async function stageSystem(stage: string): Promise<void> {
 
 /** Who answers for the package: as for Debian's own tools, and else the author of the last commit. */
 async function readOrigin(): Promise<Pick<Edition, 'maintainer' | 'date'>> {
-  const last = await runCommand('git', ['-C', checkout, 'log', '-1', '--format=%an%n%ae%n%cI']);
+  const last = await runCommand('git', ['-C', root, 'log', '-1', '--format=%an%n%ae%n%cI']);
   const [author = '', address = '', date = ''] = last.split('\n');
   const { DEBFULLNAME: name = author, DEBEMAIL: email = address } = process.env;
   return { maintainer: `${name} <${email}>`, date: new Date(date) };

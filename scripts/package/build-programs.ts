@@ -5,7 +5,8 @@ import path from 'node:path';
 
 import { ensureBase, ensureLayer, runOnStack } from '../lab/debian-layers.ts';
 import { runCommand } from '../lab/run-command.ts';
-import { checkout, describeArchitecture, type Target } from './target.ts';
+import { root } from '../root.ts';
+import { describeArchitecture, type Target } from './target.ts';
 
 export interface Programs {
   /** Has `node` and `muster-*`. */
@@ -54,12 +55,12 @@ export async function buildPrograms(tree: string, target: Target): Promise<Progr
 async function placeNode(target: Target, folder: string): Promise<void> {
   const { node, isOwn } = describeArchitecture(target);
   const name = `node-linux-${node}`;
-  const lock = JSON.parse(await readFile(path.join(checkout, 'package-lock.json'), 'utf8')) as Lock; // npm's own file
+  const lock = JSON.parse(await readFile(path.join(root, 'package-lock.json'), 'utf8')) as Lock; // npm's own file
   const { version = '', integrity = '' } = lock.packages[`node_modules/${name}`] ?? {};
   const stamp = path.join(folder, 'node-version');
   if (existsSync(stamp) && (await readFile(stamp, 'utf8')) === version) return;
 
-  if (isOwn) await runCommand('cp', [path.join(checkout, 'node_modules', name, 'bin', 'node'), folder]);
+  if (isOwn) await runCommand('cp', [path.join(root, 'node_modules', name, 'bin', 'node'), folder]);
   else {
     const words = ['pack', '--json', '--pack-destination', folder, `${name}@${version}`];
     const [packed] = JSON.parse(await runCommand('npm', words, { timeoutMs: 600_000 })) as Packed[]; // as npm documents it

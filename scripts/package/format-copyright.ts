@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { glob, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { checkout } from './target.ts';
+import { root } from '../root.ts';
 
 interface Manifest {
   readonly name: string;
@@ -25,7 +25,7 @@ The programs and the web page contain what follows.
 `;
 
 export async function formatCopyright(tree: string, release: string): Promise<string> {
-  const node = path.join(checkout, 'node_modules', `node-linux-${process.arch}`);
+  const node = path.join(root, 'node_modules', `node-linux-${process.arch}`);
   const folders = new Set([node, ...(await listInPrograms(tree, release)), ...(await listInPage(tree))]);
   const notices = await Promise.all([...folders].toSorted().map(formatNotice));
   return [preface, ...new Set(notices)].join(`\n${'-'.repeat(78)}\n`);

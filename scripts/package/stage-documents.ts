@@ -6,8 +6,8 @@ import { gzipSync } from 'node:zlib';
 import { buildProgram as buildMuster } from '../../src/cli/program/build-program.ts';
 import { completionScripts } from '../../src/cli/program/completion-commands.ts';
 import { buildProgram as buildMusterd } from '../../src/daemon/build-program.ts';
+import { root } from '../root.ts';
 import { formatManuals } from './format-manual.ts';
-import { checkout } from './target.ts';
 
 export interface Edition {
   readonly name: string;
@@ -31,7 +31,7 @@ export async function stageNotices(stage: string, edition: Edition, copyright: s
   const entry = `${name} (${version}) ${suite}; urgency=medium\n\n  * What has changed is in NEWS.gz.\n\n${signature}\n`;
   await put(stage, `doc/${name}/copyright`, copyright);
   await put(stage, `doc/${name}/changelog.gz`, entry);
-  await put(stage, `doc/${name}/NEWS.gz`, await readFile(path.join(checkout, 'CHANGELOG.md'), 'utf8'));
+  await put(stage, `doc/${name}/NEWS.gz`, await readFile(path.join(root, 'CHANGELOG.md'), 'utf8'));
 }
 
 async function put(stage: string, name: string, text: string): Promise<void> {

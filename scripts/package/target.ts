@@ -1,5 +1,7 @@
 import path from 'node:path';
 
+import { root } from '../root.ts';
+
 /** The system that a package is for. */
 export interface Target {
   readonly suite: string;
@@ -9,8 +11,7 @@ export interface Target {
   readonly mirror?: string | undefined;
 }
 
-export const checkout = path.join(import.meta.dirname, '..', '..');
-export const packagesFolder = path.join(checkout, 'build', 'packages');
+export const packagesFolder = path.join(root, 'build', 'packages');
 
 const architectures = new Map([
   ['amd64', { node: 'x64', triplet: 'x86_64-linux-gnu' }],

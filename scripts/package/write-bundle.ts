@@ -4,9 +4,10 @@ import path from 'node:path';
 
 import { ensureBase, runOnStack } from '../lab/debian-layers.ts';
 import { runCommand } from '../lab/run-command.ts';
+import { root } from '../root.ts';
 import type { Packages } from './build-packages.ts';
 import { listRecommended } from './relations.ts';
-import { checkout, type Target } from './target.ts';
+import type { Target } from './target.ts';
 import { needIndexer } from './write-repository.ts';
 
 // As if nothing were installed: nobody knows what the host has.
@@ -43,7 +44,7 @@ export async function writeBundle(
     await mkdir(folder, { recursive: true });
     for (const own of isSmall ? [packages.muster] : [packages.muster, packages.cloud])
       await copyFile(own, path.join(folder, path.basename(own)));
-    await copyFile(path.join(checkout, 'packaging', 'install-bundle'), path.join(work, name, 'install'));
+    await copyFile(path.join(root, 'packaging', 'install-bundle'), path.join(work, name, 'install'));
     const args = [architecture, ...(isSmall ? [] : listRecommended(suite, architecture))];
     await runOnStack(await ensureBase(suite, mirror), downloadScript, { shared: folder, args });
     await runCommand('sh', ['-euc', packScript, 'pack', work, name], { timeoutMs: 600_000 });

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
+import { root } from '../root.ts';
 import type { Level } from './levels.ts';
 import type { Run } from './plan-runs.ts';
 
-const root = path.join(import.meta.dirname, '..', '..');
 const c8 = path.join(root, 'node_modules', 'c8', 'bin', 'c8.js');
 const leastCoveredPercent = 90;
 const mocha = path.join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { isRecord } from '../base/is-record.ts';
+import { isJsonObject } from '../base/json-object.ts';
 import { labelFormat, type BackupIndex, type BackupLabel, type StoredFile } from './backup-index.ts';
 import type { BackupKey } from './encryption.ts';
 import type { Chunks, Shelf } from './shelf.ts';
@@ -68,8 +68,8 @@ export class BackupFolder {
   async readIndex(signal: AbortSignal): Promise<BackupIndex> {
     const index = await parseJson(await this.#open(indexFile, signal), mostIndexBytes);
     if (
-      isRecord(index) &&
-      isRecord(index['store']) &&
+      isJsonObject(index) &&
+      isJsonObject(index['store']) &&
       Array.isArray(index['items']) &&
       Array.isArray(index['missing'])
     )
@@ -85,7 +85,7 @@ export class BackupFolder {
   async readLabel(signal: AbortSignal): Promise<BackupLabel | undefined> {
     const chunks = await this.#shelf.open(this.#id, labelFile, signal);
     const label = chunks && (await parseJson(chunks, mostLabelBytes));
-    const isOurs = isRecord(label) && label['format'] === labelFormat && label['id'] === this.#id;
+    const isOurs = isJsonObject(label) && label['format'] === labelFormat && label['id'] === this.#id;
     return isOurs ? (label as unknown as BackupLabel) : undefined; // whoever writes the format writes all of it
   }
 

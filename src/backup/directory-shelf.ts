@@ -2,6 +2,7 @@ import { constants } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { systemCodeOf } from '../base/system-code-of.ts';
 import type { Shelf } from './shelf.ts';
 
 const readAtOnceBytes = 1024 * 1024;
@@ -63,7 +64,7 @@ export function openDirectoryShelf(directory: string): Shelf {
 }
 
 function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && 'code' in error && codes.includes(String(error.code));
+  return codes.includes(systemCodeOf(error) ?? '');
 }
 
 function ignore(...codes: readonly string[]): (error: unknown) => undefined {

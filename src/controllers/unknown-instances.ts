@@ -7,7 +7,7 @@ import { looksKnown, sayUnknown } from '../reconcilers/instance/unknown.ts';
 import { commit } from '../runtime/commit.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createWorkQueue } from '../runtime/work-queue.ts';
-import type { Controller, ControllerTools } from './controller.ts';
+import { type Controller, type ControllerTools, createQueueController } from './controller.ts';
 import type { World } from './views/world.ts';
 
 const name = 'unknown-instances';
@@ -41,14 +41,5 @@ export function createUnknownInstancesController(
       isUnheard(after) && !isUnheard(before) ? ledger.keysOn(key) : [],
     ),
   );
-  return {
-    name,
-    get counts() {
-      return queue.counts;
-    },
-    async run(signal) {
-      keys.feed(queue, signal);
-      await queue.run(signal);
-    },
-  };
+  return createQueueController(name, queue, keys);
 }

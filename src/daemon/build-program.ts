@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { isRecord } from '../base/is-record.ts';
+import { isJsonObject } from '../base/json-object.ts';
 import type { LogLevel } from '../base/logger.ts';
 import { readVersion } from '../base/release-root.ts';
 import { parseAddress } from '../membership/client/address.ts';
@@ -230,7 +230,7 @@ function checkAddress(value: string): string {
 function readPoolSpec(text: string): object {
   try {
     const spec: unknown = JSON.parse(text);
-    if (isRecord(spec) && typeof spec['driver'] === 'string') return spec;
+    if (isJsonObject(spec) && typeof spec['driver'] === 'string') return spec;
   } catch {
     // Answered below, like all else that is no spec.
   }

@@ -1,7 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hostErrorFrom, systemCodeOf } from './exec/host-error.ts';
+import { systemCodeOf } from '../base/system-code-of.ts';
+import { hostErrorFrom } from './exec/host-error.ts';
 import { listDirectory } from './exec/list-directory.ts';
 import { writeFileAtomic } from './exec/write-file-atomic.ts';
 

@@ -1,9 +1,9 @@
-import { createHash } from 'node:crypto';
 import { isApiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { manifestAnnotation } from '../api/names.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
-import { isRecord } from '../base/is-record.ts';
+import { isJsonObject } from '../base/json-object.ts';
+import { sha256Hex } from '../base/sha256-hex.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { isSameWish } from '../runtime/commit.ts';
 
@@ -93,7 +93,7 @@ export function buildDesired({
   const text = JSON.stringify({ ...rest, metadata: { ...metadata, annotations } });
   const stamps = {
     [manifestAnnotation]: origin,
-    ...(policy === 'seed' ? { [seedAnnotation]: createHash('sha256').update(text).digest('hex') } : {}),
+    ...(policy === 'seed' ? { [seedAnnotation]: sha256Hex(text) } : {}),
   };
   return { ...rest, metadata: { ...metadata, annotations: { ...annotations, ...stamps } } };
 }
@@ -113,7 +113,7 @@ function dropField<T extends object>(object: T, path: string): T {
   if (name === undefined) return object;
   const below = path.slice(name.length + 1);
   const { [name]: value, ...others } = object as Readonly<Record<string, unknown>>;
-  const rest = isRecord(value) && below !== '' ? { [name]: dropField(value, below) } : {};
+  const rest = isJsonObject(value) && below !== '' ? { [name]: dropField(value, below) } : {};
   return { ...others, ...rest } as T; // the same object with less in it
 }
 

@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto';
 import { watch } from 'chokidar';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
+import { sha256Hex } from '../base/sha256-hex.ts';
 import { backoffMs, isAborted, pause, type Random } from '../runtime/backoff.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
@@ -77,7 +77,7 @@ async function trySync(
     // Read first: what is written meanwhile, and be it by ourselves, is compared the next time.
     const before = revision();
     const files = await readDirectory(source.directory);
-    const digest = createHash('sha256').update(JSON.stringify(files)).digest('hex');
+    const digest = sha256Hex(JSON.stringify(files));
     // To compare every object once a minute would be much of what a member at rest does.
     if (before === settled.revision && digest === settled.digest) return true;
     const { problems, inventory } = await syncDirectory({ clusterApi, logger }, { ...source, files }, signal);

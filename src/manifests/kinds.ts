@@ -3,7 +3,7 @@ import * as generated from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace } from '../api/names.ts';
 import type { Resource } from '../api/resource.ts';
-import { isRecord } from '../base/is-record.ts';
+import { isJsonObject } from '../base/json-object.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import type { ObjectRef } from './object-ref.ts';
 
@@ -30,11 +30,11 @@ export async function readKinds(
 
 /** What an object serves, if it is a CustomResourceDefinition. Nobody need have checked it yet. */
 export function listDefined(object: KubernetesObject & { readonly spec?: unknown }): readonly AnyResource[] {
-  if (object.kind !== builtin.customResourceDefinitions.kind || !isRecord(object.spec)) return [];
+  if (object.kind !== builtin.customResourceDefinitions.kind || !isJsonObject(object.spec)) return [];
   const { group, names, scope, versions } = object.spec;
-  const { kind, plural } = isRecord(names) ? names : {};
+  const { kind, plural } = isJsonObject(names) ? names : {};
   if (!isName(group) || !isName(kind) || !isName(plural)) return [];
-  return (Array.isArray(versions) ? versions : []).filter(isRecord).flatMap(({ name, served }) => {
+  return (Array.isArray(versions) ? versions : []).filter(isJsonObject).flatMap(({ name, served }) => {
     if (served !== true || !isName(name)) return [];
     return [{ apiVersion: `${group}/${name}`, kind, plural, namespaced: scope === 'Namespaced' }];
   });

@@ -1,6 +1,6 @@
 import { CORE_SCHEMA, loadAll, mergeTag, YAMLException } from 'js-yaml';
 import type { KubernetesObject } from '../api/meta.ts';
-import { isRecord } from '../base/is-record.ts';
+import { isJsonObject } from '../base/json-object.ts';
 
 export interface ManifestObject {
   readonly object: KubernetesObject;
@@ -63,20 +63,20 @@ function fitsInto(room: Room, value: unknown, depth: number): boolean {
 /** A document that holds only comments is null; a List stands for its items. */
 function expandList(document: unknown): readonly unknown[] {
   if (document === null || document === undefined) return [];
-  if (isRecord(document) && document['kind'] === 'List' && Array.isArray(document['items'])) {
+  if (isJsonObject(document) && document['kind'] === 'List' && Array.isArray(document['items'])) {
     return document['items'];
   }
   return [document];
 }
 
 function findProblem(value: unknown): string | undefined {
-  if (!isRecord(value)) return 'a manifest has to be a mapping with apiVersion, kind and metadata';
+  if (!isJsonObject(value)) return 'a manifest has to be a mapping with apiVersion, kind and metadata';
   const { apiVersion, kind, metadata } = value;
   if (!isText(apiVersion)) return 'apiVersion is missing';
   if (!isText(kind)) return 'kind is missing';
-  if (!isRecord(metadata) || !isText(metadata['name'])) return `${kind}: metadata.name is missing`;
+  if (!isJsonObject(metadata) || !isText(metadata['name'])) return `${kind}: metadata.name is missing`;
   const { namespace, labels, annotations } = metadata;
-  if (![labels, annotations].every((marks) => isRecord(marks ?? {})))
+  if (![labels, annotations].every((marks) => isJsonObject(marks ?? {})))
     return `${kind}: metadata.labels and metadata.annotations have to be mappings`;
   if (namespace !== undefined && !isText(namespace)) return `${kind}: metadata.namespace is no text`;
   return undefined;

@@ -1,10 +1,10 @@
-import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { load } from 'js-yaml';
 import { customResourceDefinitions, type CustomResourceDefinition } from '../api/builtin.ts';
+import { isJsonObject } from '../base/json-object.ts';
 import type { Logger } from '../base/logger.ts';
-import { isRecord } from '../base/is-record.ts';
+import { sha256Hex } from '../base/sha256-hex.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 
 /** Of the release whose definition it is: a leader of an older release leaves it alone. */
@@ -70,7 +70,7 @@ export function createCrdSync({ clusterApi, logger, featureLevel }: SyncCrdsDeps
 
 function withAnnotations(definition: CustomResourceDefinition, level: number): CustomResourceDefinition {
   const { metadata } = definition;
-  const hash = createHash('sha256').update(JSON.stringify(definition)).digest('hex');
+  const hash = sha256Hex(JSON.stringify(definition));
   const annotations = {
     ...metadata.annotations,
     [levelAnnotation]: String(level),
@@ -85,6 +85,8 @@ export function containsAll(found: unknown, wanted: unknown): boolean {
     if (!Array.isArray(found) || found.length !== wanted.length) return false;
     return wanted.every((item, index) => containsAll(found[index], item));
   }
-  if (!isRecord(wanted)) return Object.is(found, wanted);
-  return isRecord(found) && Object.entries(wanted).every(([name, value]) => containsAll(found[name], value));
+  if (!isJsonObject(wanted)) return Object.is(found, wanted);
+  return (
+    isJsonObject(found) && Object.entries(wanted).every(([name, value]) => containsAll(found[name], value))
+  );
 }

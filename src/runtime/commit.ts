@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
-import { isRecord } from '../base/is-record.ts';
+import { isJsonObject } from '../base/json-object.ts';
 import type { ClusterWriter } from './cluster-api.ts';
 
 export interface Commit<T extends KubernetesObject> {
@@ -61,7 +61,7 @@ function mergeMetadata(patch: unknown, metadata: object): object {
  */
 export function mergeDiff(before: unknown, after: unknown): unknown {
   if (before === after) return undefined;
-  if (!isRecord(before) || !isRecord(after)) {
+  if (!isJsonObject(before) || !isJsonObject(after)) {
     if (isSameList(before, after)) return undefined;
     return after === undefined ? null : after;
   }

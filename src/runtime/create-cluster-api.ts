@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
 import { resourcePath } from '../api/resource.ts';
 import { systemClock } from '../base/clock.ts';
-import { isRecord } from '../base/is-record.ts';
+import { isJsonObject } from '../base/json-object.ts';
 import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
 import type { ClusterApi, ListOptions } from './cluster-api.ts';
 import { createRequester } from './request.ts';
@@ -56,7 +56,7 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       const path = resourcePath(resource, namespaceOf(listOptions));
       const query = selectors(listOptions);
       const { metadata, items } = await send<ListBody<T>>({ method: 'GET', path, query }, signal);
-      if (!items.every(isRecord)) throw new Error(`the list at ${path} has an item that is no object`);
+      if (!items.every(isJsonObject)) throw new Error(`the list at ${path} has an item that is no object`);
       // The items of a list carry no type of their own.
       const { apiVersion, kind } = resource;
       return {

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { apiError, isApiError } from '../api/api-error.ts';
 import { events, type Event } from '../api/builtin.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
@@ -7,6 +6,7 @@ import type { ObjectName } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
+import { sha256Hex } from '../base/sha256-hex.ts';
 import type { Random } from './backoff.ts';
 import type { ClusterApi } from './cluster-api.ts';
 import { createWorkQueue } from './work-queue.ts';
@@ -129,7 +129,7 @@ function buildEvent(
   const message = fullMessage.slice(0, messageCharsMax);
   const now = formatTimestamp(clock.now());
   const identity = [component, host, about.kind, uid ?? name, type, reason, message].join('\n');
-  const digest = createHash('sha256').update(identity).digest('hex').slice(0, 16);
+  const digest = sha256Hex(identity).slice(0, 16);
   return {
     apiVersion: 'v1',
     kind: 'Event',

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 
 import { tryCommand } from '../../scripts/lab/run-command.ts';
+import { root } from '../../scripts/root.ts';
 
-const root = path.join(import.meta.dirname, '..', '..');
 const limitMs = 30 * 60_000;
 
 describe('long: a machine that has nothing but Debian with git and npm', function () {

@@ -5,7 +5,7 @@ import path from 'node:path';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { buildPackages } from '../../scripts/package/build-packages.ts';
-import { checkout } from '../../scripts/package/target.ts';
+import { root } from '../../scripts/root.ts';
 import type { BareHost } from '../support/bare-hosts/bare-host.ts';
 import { BareHosts, uplinkGateway } from '../support/bare-hosts/bare-hosts.ts';
 import { importBusybox } from '../support/bare-hosts/form-cluster.ts';
@@ -37,7 +37,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
   let nameServer: ChildProcess | undefined;
 
   async function readSteps(heading: string): Promise<readonly Step[]> {
-    const sections = (await readFile(path.join(checkout, page), 'utf8')).split(/^## /m);
+    const sections = (await readFile(path.join(root, page), 'utf8')).split(/^## /m);
     return parsePage(page, sections.find((one) => one.startsWith(heading)) ?? '').steps;
   }
   const hostOf = ({ place }: Step): BareHost => lab.host(Number(place?.slice(1) ?? 1));

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { buildPackages } from '../../scripts/package/build-packages.ts';
+import { root } from '../../scripts/root.ts';
 import type { BareHost } from '../support/bare-hosts/bare-host.ts';
 import { BareHosts } from '../support/bare-hosts/bare-hosts.ts';
 import { formCluster, importBusybox } from '../support/bare-hosts/form-cluster.ts';
@@ -11,7 +12,6 @@ import { runPage } from '../support/docs/run-page.ts';
 import { eventually } from '../support/eventually.ts';
 
 const page = 'docs/how-to/upgrade.md';
-const root = path.join(import.meta.dirname, '../..');
 
 /** The second version restarts musterd, as Muster's own package does; it fails or asks for a reboot where a file says so. */
 const makeRepository = `

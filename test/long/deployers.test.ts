@@ -5,6 +5,7 @@ import path from 'node:path';
 import { load } from 'js-yaml';
 
 import { tryCommand, type CommandResult } from '../../scripts/lab/run-command.ts';
+import { root } from '../../scripts/root.ts';
 import { instances } from '../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { createTestClient, type TestBody, type TestClient } from '../support/apiserver/api-client.ts';
@@ -13,7 +14,6 @@ import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance } from '../support/workloads/instances.ts';
 
-const root = path.join(import.meta.dirname, '../..');
 const fixtures = path.join(root, 'test/fixtures/deployers');
 
 /** They change something, wait by their own rules, and tell people that it is done: then it has to be. */

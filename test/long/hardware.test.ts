@@ -6,9 +6,9 @@ import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { buildBusyboxImage } from '../../scripts/build-image.ts';
 import { writeGuestKernel } from '../../scripts/lab/guest-kernel.ts';
+import { root } from '../../scripts/root.ts';
 
 const run = promisify(execFile);
-const root = join(import.meta.dirname, '../..');
 const limitMs = 900_000;
 const modules = [
   'virtio_pci',

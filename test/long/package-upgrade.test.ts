@@ -9,7 +9,7 @@ import { loadAll } from 'js-yaml';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { buildPackages } from '../../scripts/package/build-packages.ts';
 import { readVersionOf } from '../../scripts/package/stage-release.ts';
-import { checkout } from '../../scripts/package/target.ts';
+import { root } from '../../scripts/root.ts';
 import { ownFeatureLevels } from '../../src/api/cluster/feature-level.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { readVersion } from '../../src/base/release-root.ts';
@@ -144,12 +144,12 @@ describe('long: three members go from the package of the release before to this 
     }));
 
   it('serves the kinds of this release through every member', async () => {
-    for (const { metadata, spec } of await readCrds(path.join(checkout, 'crds')))
+    for (const { metadata, spec } of await readCrds(path.join(root, 'crds')))
       await eventually(metadata.name, waitMs, async () => {
         const stored: unknown = JSON.parse(await kubectl('get', 'crd', metadata.name, '-o=json'));
         assert(containsAll(stored, { spec }));
       });
-    const names = (await readCrds(path.join(checkout, 'crds'))).map(({ metadata }) => metadata.name);
+    const names = (await readCrds(path.join(root, 'crds'))).map(({ metadata }) => metadata.name);
     for (const server of servers) {
       const served = await ask(server, 'api-resources', '--api-group=muster.dev', '-o=name');
       assert.deepEqual(
@@ -160,7 +160,7 @@ describe('long: three members go from the package of the release before to this 
   });
 
   it('has the default roles of this release', async () => {
-    const files = globSync(path.join(checkout, 'manifests/default/*.yaml'));
+    const files = globSync(path.join(root, 'manifests/default/*.yaml'));
     const texts = await Promise.all(files.map((file) => readFile(file, 'utf8')));
     const objects = texts.flatMap((text) => loadAll(text)) as (KubernetesObject & { rules?: unknown })[]; // our own files
     const roles = objects.filter(({ kind, rules }) => kind === 'ClusterRole' && rules !== undefined);

@@ -11,9 +11,9 @@ import { describeTestFolder } from '../../scripts/lab/checkout.ts';
 import { ensureBase, ensureLayer, runOnStack } from '../../scripts/lab/debian-layers.ts';
 import { runCommand, tryCommand } from '../../scripts/lab/run-command.ts';
 import { buildPackages, type Packages } from '../../scripts/package/build-packages.ts';
-import { checkout } from '../../scripts/package/target.ts';
 import { writeBundle } from '../../scripts/package/write-bundle.ts';
 import { writeRepository } from '../../scripts/package/write-repository.ts';
+import { root } from '../../scripts/root.ts';
 import { readVersion } from '../../src/base/release-root.ts';
 import { BareHosts } from '../support/bare-hosts/bare-hosts.ts';
 import { describeContainers, formCluster, importBusybox } from '../support/bare-hosts/form-cluster.ts';
@@ -98,7 +98,7 @@ describe('long: packages', function () {
       const target = { suite, architecture: 'amd64' };
       let packages: Packages;
       before(async () => {
-        packages = await buildPackages(target, checkout, work);
+        packages = await buildPackages(target, root, work);
       });
 
       it('is installed from a file, runs a container, and leaves only the audit log', async () => {
@@ -175,7 +175,7 @@ describe('long: packages', function () {
     });
 
   it('has programs for arm64 that start', async () => {
-    const { muster } = await buildPackages({ suite: 'trixie', architecture: 'arm64' }, checkout, work);
+    const { muster } = await buildPackages({ suite: 'trixie', architecture: 'arm64' }, root, work);
     await runCommand('dpkg-deb', ['--extract', muster, path.join(work, 'arm64')]);
     const libraries = ['libdqlite0', 'liblxc1t64', 'libmnl0', 'libssl3t64', 'libstdc++6'].map(
       (name) => `${name}:arm64`,
@@ -185,9 +185,7 @@ describe('long: packages', function () {
       runOnStack(stack, script, { shared: path.join(work, 'arm64/usr/lib/muster') });
     for (const name of ['muster', 'musterd'])
       assert.equal(await run(`qemu-aarch64 ./node build/app/${name}.js --version`), `${readVersion()}\n`);
-    const helpers = (await readdir(path.join(checkout, 'build'))).filter((name) =>
-      name.startsWith('muster-'),
-    );
+    const helpers = (await readdir(path.join(root, 'build'))).filter((name) => name.startsWith('muster-'));
     for (const name of helpers) {
       // Without arguments each refuses, or waits for input; a program that cannot be loaded ends with 127 or 255.
       const said = await run(
@@ -201,7 +199,7 @@ describe('long: packages', function () {
 
 /** The steps of the page, by the heading that they stand under. */
 async function readSections() {
-  const text = await readFile(path.join(checkout, page), 'utf8');
+  const text = await readFile(path.join(root, page), 'utf8');
   const lines = text.split('\n');
   const headingOf = (line: number) =>
     lines

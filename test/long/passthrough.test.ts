@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { writeGuestKernel } from '../../scripts/lab/guest-kernel.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
+import { root } from '../../scripts/root.ts';
 
-const root = join(import.meta.dirname, '../..');
 const limitMs = 900_000;
 const modules =
   'virtio_pci virtio_blk 9pnet_virtio 9p crc32c_generic ext4 xhci_pci vfio_iommu_type1 vfio_pci'.split(' ');

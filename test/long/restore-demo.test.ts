@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { root } from '../../scripts/demo/demo-lab.ts';
 import { readDemoObjects } from '../../scripts/demo/demo-objects.ts';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
+import { root } from '../../scripts/root.ts';
 import { backupSchedules, images, instances, members, snapshots } from '../../src/api/generated/resources.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';

@@ -7,12 +7,12 @@ import { stopMember } from '../../scripts/lab/member-process.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
+import { root } from '../../scripts/root.ts';
 import type { Member } from '../../src/api/generated/member.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { findLeader, waitForRoles } from '../support/observers/member-roles.ts';
 
-const root = path.join(import.meta.dirname, '..', '..');
 const limitMs = 30 * 60_000;
 const onOther = ['n3', 'n4'];
 const allRoles = { 'database-leader': 1, 'database-standby': 1, 'database-voter': 2 };

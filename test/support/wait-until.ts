@@ -1,15 +1,24 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { retry } from './retry.ts';
 
 /** Tries until the check passes; at the limit it fails with what it saw last. */
-export async function waitUntil(check: () => Promise<void> | void, limitMs = 15_000): Promise<void> {
-  const endMs = performance.now() + limitMs;
-  for (;;) {
-    try {
-      await check();
-      return;
-    } catch (error) {
-      if (performance.now() > endMs) throw error;
-      await delay(25);
-    }
+export function waitUntil(check: () => Promise<void> | void, limitMs = 15_000): Promise<void> {
+  return retry(check, limitMs, 25);
+}
+
+/** Looks until the answer is not undefined; the error's cause is what was seen last. */
+export async function waitUntilFound<T>(
+  what: string,
+  look: () => Promise<T | undefined>,
+  limitMs = 40_000,
+): Promise<T> {
+  const find = async (): Promise<T> => {
+    const found = await look();
+    if (found === undefined) throw new Error('nothing was found');
+    return found;
+  };
+  try {
+    return await retry(find, limitMs, 50);
+  } catch (cause) {
+    throw new Error(`not in ${limitMs} ms: ${what}`, { cause });
   }
 }

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { Instance, InstanceStatus, InstanceStatusStandby } from '../generated/instance.ts';
 import type { SnapshotOf } from '../generated/snapshot.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
@@ -43,10 +43,7 @@ export function readLineage({ rebuilt, restored }: Pick<InstanceStatus, 'rebuilt
   string | undefined {
   return (rebuilt ?? restored) === undefined
     ? undefined
-    : createHash('sha256')
-        .update(JSON.stringify([rebuilt, restored?.snapshot, restored?.request]))
-        .digest('hex')
-        .slice(0, 16);
+    : sha256Hex(JSON.stringify([rebuilt, restored?.snapshot, restored?.request])).slice(0, 16);
 }
 
 /** Whether it holds what a restore or a rebuild has thrown away since, of the root disk or of one of these volumes. */

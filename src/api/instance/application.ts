@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { InstanceApplication } from '../generated/instance.ts';
 
 /** What a container without an init runs. Its image says so, and its Instance may say otherwise. */
@@ -18,7 +18,7 @@ export const registrySecret = 'registry-credentials';
 
 /** Throws a sentence where it is not what the OCI image specification describes. */
 export function parseApplication(config: unknown): Application {
-  if (!isRecord(config)) throw new Error('it is no mapping');
+  if (!isJsonObject(config)) throw new Error('it is no mapping');
   const [user, group] = readText(config, 'User')?.split(':') ?? [];
   const variables = (readWords(config, 'Env') ?? []).flatMap((entry) => {
     const at = entry.indexOf('=');

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /**
  * Also the name of the host's end of a network card, for which the kernel allows 15 characters. The digest keeps one name per
@@ -15,5 +15,5 @@ export function nicHwaddr(instanceUid: string, device: string): string {
 }
 
 function digest(...parts: readonly string[]): string {
-  return createHash('sha256').update(parts.join('\n')).digest('hex');
+  return sha256Hex(parts.join('\n'));
 }

@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
 import { compareText } from '../../base/compare-text.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { InstanceSet } from '../generated/instance-set.ts';
 import { instances, instanceSets } from '../generated/resources.ts';
@@ -36,11 +36,11 @@ export function buildReplica(set: InstanceSet, name: string): Instance {
 /** Another hash costs every instance its disk: the order of keys must not count, and this must never change. */
 export function hashTemplate({ spec: { template } }: InstanceSet): string {
   const text = JSON.stringify([template.metadata?.labels ?? {}, template.spec], (_key, value: unknown) =>
-    isRecord(value)
+    isJsonObject(value)
       ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => compareText(a, b)))
       : value,
   );
-  return createHash('sha256').update(text).digest('hex').slice(0, 10);
+  return sha256Hex(text).slice(0, 10);
 }
 
 export function findOwningSet({ metadata }: Instance): OwnerReference | undefined {

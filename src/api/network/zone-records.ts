@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import { reverseNameOf } from '../../base/net/reverse-name.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { NetworkPort } from '../generated/network-port.ts';
 import type { NetworkZone } from '../generated/network-zone.ts';
 import { defaultNamespace } from '../names.ts';
@@ -30,7 +30,7 @@ export function buildZoneContent(
     ...records.map(({ name, ttlSeconds, type, value }) => `${name} ${ttlSeconds ?? ''} ${type} ${value}`),
     ...new Set(found.toSorted()),
   ];
-  return { lines, digest: createHash('sha256').update(lines.join('\n')).digest('hex').slice(0, 16) };
+  return { lines, digest: sha256Hex(lines.join('\n')).slice(0, 16) };
 }
 
 function listAddresses(zone: NetworkZone, ports: readonly NetworkPort[]): readonly string[] {

@@ -1,7 +1,7 @@
+import { mebibyte } from '../../base/sizes.ts';
 import type { ClusterPlacement } from '../generated/cluster.ts';
 import type { Member } from '../generated/member.ts';
 
-const mebibyte = 1024 * 1024;
 // musterd, its database and an ordinary system need some 250 MB; page cache and helpers grow with the host.
 const leastKeptBytes = 256 * mebibyte;
 const mostKeptBytes = 8 * 1024 * mebibyte;

@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import { mergeSubnets, parseRange } from '../../base/net/address-ranges.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { NetworkAddressSet } from '../generated/network-address-set.ts';
 import { selects, type Labels, type AclPeer } from '../label-selector.ts';
 import { Allowance } from './allowance.ts';
@@ -94,5 +94,5 @@ export function findBadEntry({ spec }: NetworkAddressSet): string | undefined {
 }
 
 export function nameAfter(value: unknown): string {
-  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 24);
+  return sha256Hex(JSON.stringify(value)).slice(0, 24);
 }

@@ -19,7 +19,7 @@ import { replicaModeLabel } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
@@ -75,5 +75,5 @@ function isNew(stored: unknown, object: unknown, path: readonly string[]): boole
 }
 
 function readAt(object: unknown, path: readonly string[]): unknown {
-  return path.reduce((value, key) => (isRecord(value) ? value[key] : undefined), object);
+  return path.reduce((value, key) => (isJsonObject(value) ? value[key] : undefined), object);
 }

@@ -1,4 +1,5 @@
 import type { User } from '../authn/user.ts';
+import { pathCovers } from '../authz/policy-rule.ts';
 import type { RequestInfo } from '../http/request-info.ts';
 
 /** How much of a request is written down; each level has what the one before has. */
@@ -64,7 +65,7 @@ function fits(rule: AuditRule, { user, info }: AuditSubject): boolean {
   if (info === undefined) return false;
   return info.isResource
     ? saysResources && fitsResource(rule, info)
-    : rule.nonResourceURLs.some((pattern) => fitsPath(pattern, info.path));
+    : rule.nonResourceURLs.some((pattern) => pathCovers(pattern, info.path));
 }
 
 function fitsUser({ users, userGroups }: AuditRule, { name, groups }: User): boolean {
@@ -86,8 +87,4 @@ function fitsResource(
       (wanted.resources.length === 0 || wanted.resources.some((one) => patterns.includes(one))) &&
       (wanted.resourceNames.length === 0 || wanted.resourceNames.includes(name)),
   );
-}
-
-function fitsPath(pattern: string, path: string): boolean {
-  return pattern.endsWith('*') ? path.startsWith(pattern.slice(0, -1)) : pattern === path;
 }

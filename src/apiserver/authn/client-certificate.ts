@@ -1,7 +1,8 @@
-import { X509Certificate, createHash } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { readPeerCertificate, type Certified } from '../../base/net/read-peer-certificate.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { Identities } from './identities.ts';
 import { type User, anonymousUser, authenticatedGroup, unauthorized } from './user.ts';
 
@@ -146,9 +147,7 @@ function checkStillGood(
 }
 
 export function keyFingerprint({ publicKey }: X509Certificate): string {
-  return createHash('sha256')
-    .update(publicKey.export({ type: 'spki', format: 'der' }))
-    .digest('hex');
+  return sha256Hex(publicKey.export({ type: 'spki', format: 'der' }));
 }
 
 // The same words for every cause: who tries certificates learns nothing.

@@ -50,7 +50,7 @@ function listCovers(list: readonly string[], value: string): boolean {
   return list.includes('*') || list.includes(value);
 }
 
-function pathCovers(pattern: string, path: string): boolean {
+export function pathCovers(pattern: string, path: string): boolean {
   return pattern.endsWith('*') ? path.startsWith(pattern.slice(0, -1)) : pattern === path;
 }
 

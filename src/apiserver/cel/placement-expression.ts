@@ -1,6 +1,6 @@
 import type { CompileExpression, ProgramInput } from '../../api/placement/placement-program.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { CelBudget } from './cel-budget.ts';
 import { CelCompileError } from './cel-error.ts';
 import { compileCel, type CelProgram } from './cel-program.ts';
@@ -67,7 +67,7 @@ function declare<Name extends 'instance' | 'member'>(
 
 function toCelValue(value: unknown): CelValue {
   if (Array.isArray(value)) return value.map(toCelValue);
-  if (isRecord(value)) return new Fields(value);
+  if (isJsonObject(value)) return new Fields(value);
   return typeof value === 'number' ? BigInt(value) : String(value);
 }
 

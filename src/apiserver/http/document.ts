@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { Answer } from './answer.ts';
 import { type Exchange, headerOf } from './exchange.ts';
 
@@ -12,7 +12,7 @@ export interface CachedDocument {
 
 /** 304 when the client already has it. */
 export function documentAnswer(exchange: Exchange, document: CachedDocument): Answer {
-  const { contentType, body, hash = createHash('sha256').update(body).digest('hex') } = document;
+  const { contentType, body, hash = sha256Hex(body) } = document;
   const etag = `"${hash}"`;
   const headers = { etag, vary: 'Accept, Accept-Encoding' };
   const known = (headerOf(exchange.request, 'if-none-match') ?? '').split(',').map((tag) => tag.trim());

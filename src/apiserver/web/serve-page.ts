@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { extname, join } from 'node:path';
 import { webPaths } from '../../api/access/web-session.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { parseAccept } from '../http/accept.ts';
 import { type Answer, textAnswer, unknownPath } from '../http/answer.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
@@ -98,7 +99,7 @@ async function readIfThere(folder: string | undefined, file: string): Promise<Bu
   try {
     return folder === undefined ? undefined : await readFile(join(folder, file));
   } catch (error) {
-    const { code = '' } = error as NodeJS.ErrnoException; // what the file system throws
+    const code = systemCodeOf(error) ?? '';
     if (['ENOENT', 'EISDIR', 'ENOTDIR'].includes(code)) return undefined;
     throw error;
   }

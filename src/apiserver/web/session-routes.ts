@@ -1,7 +1,7 @@
 import type { SessionState, SignInCode } from '../../api/access/web-session.ts';
 import { apiError, isApiError } from '../../api/api-error.ts';
 import { sessions as resource } from '../../api/generated/resources.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { readCookie } from '../../base/net/read-cookie.ts';
 import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
@@ -144,9 +144,9 @@ async function checkToken(token: string, { authenticateToken }: SessionRouteDeps
 async function readSecrets(exchange: Exchange): Promise<{ readonly code?: string; readonly token?: string }> {
   const isJson = parseMediaType(headerOf(exchange.request, 'content-type') ?? '').type === 'application/json';
   const body = isJson ? parseJson((await readBody(exchange)).toString()) : undefined;
-  const given = isRecord(body) ? ['code', 'token'].filter((key) => body[key] !== undefined) : [];
+  const given = isJsonObject(body) ? ['code', 'token'].filter((key) => body[key] !== undefined) : [];
   const [key = ''] = given;
-  const value = isRecord(body) ? body[key] : undefined;
+  const value = isJsonObject(body) ? body[key] : undefined;
   if (given.length === 1 && typeof value === 'string' && value.length <= mostSecretLength)
     return { [key]: value.trim() };
   throw apiError('BadRequest', 'to sign in, send {"code": "..."} or {"token": "..."} as application/json');

@@ -1,9 +1,10 @@
-import { createHash, randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { sessions } from '../../api/generated/resources.ts';
 import type { Session } from '../../api/generated/session.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import { sessionCookie } from './cookies.ts';
@@ -116,5 +117,5 @@ export class Sessions {
 }
 
 export function nameOf(use: Use, secret: string): string {
-  return createHash('sha256').update(`${use} ${secret}`).digest('hex').slice(0, 40);
+  return sha256Hex(`${use} ${secret}`).slice(0, 40);
 }

@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { Described, Values } from '../lxd/lxd-objects.ts';
 import { keptKey } from '../lxd/translate-config.ts';
 
@@ -15,7 +15,7 @@ const changedKeys = /^(boot\.autostart|linux\.kernel_modules|raw\.qemu|ipv[46]\.
 export function readKept({ config }: Pick<Described, 'config'>): Kept | undefined {
   try {
     const kept: unknown = JSON.parse(config?.[keptKey] ?? '');
-    if (!isRecord(kept) || !isRecord(kept['config'])) return undefined;
+    if (!isJsonObject(kept) || !isJsonObject(kept['config'])) return undefined;
     const values = Object.entries(kept['config']).filter(
       (entry): entry is [string, string] => changedKeys.test(entry[0]) && typeof entry[1] === 'string',
     );

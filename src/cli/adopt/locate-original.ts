@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { Described } from '../lxd/lxd-objects.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
@@ -38,7 +38,7 @@ export function readIdBase({ config }: Pick<Described, 'config'>): number | unde
   );
   const offsets = new Set(
     (Array.isArray(ranges) ? ranges : [])
-      .filter(isRecord)
+      .filter(isJsonObject)
       .map((range) => Number(range['Hostid']) - Number(range['Nsid'])),
   );
   const [offset = 0] = offsets;

@@ -3,6 +3,7 @@ import { open, rename, rm } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { backupHeader, backupPath, type BackupSummary } from '../../api/cluster/backup.ts';
+import { mebibyte } from '../../base/sizes.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
 import { refusalFrom } from '../../runtime/to-api-error.ts';
 import { withCluster } from '../cluster-connection.ts';
@@ -10,7 +11,6 @@ import type { GlobalFlags } from '../program/flags.ts';
 
 const limitMs = 3_600_000;
 const tellEveryBytes = 16 * 1024 * 1024;
-const mebibyte = 1024 * 1024;
 
 /** Writes a backup of the cluster into a file, which is there whole or not at all. */
 export async function takeBackup(file: string, { kubeconfig }: GlobalFlags): Promise<void> {

@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { UsageError } from '../usage-error.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -13,7 +13,7 @@ const reference = /\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:(:?)([-+?])((?:[^{}
 export function interpolate(value: unknown, variables: Variables, note: Note, path = ''): unknown {
   if (typeof value === 'string') return fill(value, variables, (why) => note(path, why));
   if (Array.isArray(value)) return value.map((one) => interpolate(one, variables, note, path));
-  if (!isRecord(value)) return value;
+  if (!isJsonObject(value)) return value;
   return Object.fromEntries(
     listEntries(value).map(([key, one]) => [
       key,
@@ -27,7 +27,7 @@ function listEntries({
   '<<': merged,
   ...own
 }: Readonly<Record<string, unknown>>): readonly [string, unknown][] {
-  return [...[merged].flat().filter(isRecord).toReversed().flatMap(listEntries), ...Object.entries(own)];
+  return [...[merged].flat().filter(isJsonObject).toReversed().flatMap(listEntries), ...Object.entries(own)];
 }
 
 function fill(text: string, variables: Variables, note: (why: string) => void): string {

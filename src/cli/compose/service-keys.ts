@@ -1,6 +1,6 @@
 import { explainConfig, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { setByPath } from '../lxd/key-tables.ts';
 import {
   publishForm,
@@ -108,7 +108,7 @@ function flatten(
 ): readonly (readonly [string, unknown])[] {
   return Object.entries(fields).flatMap(([name, value]) => {
     const key = `${prefix}${name}`;
-    return isRecord(value) && rules.keys().some((known) => known.startsWith(`${key}.`))
+    return isJsonObject(value) && rules.keys().some((known) => known.startsWith(`${key}.`))
       ? flatten(value, `${key}.`)
       : [[key, value] as const];
   });
@@ -139,7 +139,7 @@ function readSeconds(value: unknown): number | undefined {
 
 function readEnvFiles(value: unknown, sheet: Sheet): void {
   for (const entry of [value].flat()) {
-    const path = String(isRecord(entry) ? entry['path'] : entry);
+    const path = String(isJsonObject(entry) ? entry['path'] : entry);
     const variables = sheet.readEnvFile(path);
     if (variables === undefined) sheet.note(`${path} cannot be read`);
     else readEnvironment(variables, sheet);
@@ -148,7 +148,7 @@ function readEnvFiles(value: unknown, sheet: Sheet): void {
 
 /** One without a value has that of whoever runs the command. */
 function readEnvironment(value: unknown, { set, note, variables }: Sheet): void {
-  const entries = isRecord(value)
+  const entries = isJsonObject(value)
     ? Object.entries(value)
     : [value].flat().map((line) => String(line).split(/=(.*)/s));
   for (const [name = '', given] of entries) {
@@ -172,13 +172,13 @@ function devices(read: (entry: unknown) => NamedDevice | undefined, form: string
 }
 
 function readPort(entry: unknown): NamedDevice | undefined {
-  if (!isRecord(entry)) return readPublish(String(entry));
+  if (!isJsonObject(entry)) return readPublish(String(entry));
   const { host_ip: address = '0.0.0.0', published, target, protocol = 'tcp' } = entry;
   return readPublish(`${[address, published, target].join(':')}/${String(protocol)}`);
 }
 
 function readVolume(entry: unknown): NamedDevice | undefined {
-  if (!isRecord(entry)) return readMount(String(entry));
+  if (!isJsonObject(entry)) return readMount(String(entry));
   const { type: _type, source, target, read_only: isReadOnly, ...more } = entry;
   return Object.keys(more).length > 0
     ? undefined

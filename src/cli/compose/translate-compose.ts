@@ -4,7 +4,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { imageRemotes, images, instances, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameRemoteImage } from '../../api/image/remote-word.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { toName } from '../instances/docker-words.ts';
 import { UsageError } from '../usage-error.ts';
 import { interpolate, type Note } from './interpolate.ts';
@@ -39,7 +39,7 @@ export function translateCompose(document: unknown, wishes: ComposeWishes): Comp
     version: _version,
     ...others
   } = fieldsOf(interpolate(document, wishes.variables, note));
-  if (!isRecord(services)) throw new UsageError('it has no services, and is no Compose file');
+  if (!isJsonObject(services)) throw new UsageError('it has no services, and is no Compose file');
   for (const key of Object.keys(others)) if (!key.startsWith('x-')) note(key, 'has no counterpart');
   const project = toName(String(name).slice(0, 63)) || 'compose';
   const made = Object.entries(services).flatMap(([service, fields]) =>
@@ -128,5 +128,5 @@ function headOf({ apiVersion, kind }: { readonly apiVersion: string; readonly ki
 }
 
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
-  return isRecord(value) ? value : {};
+  return isJsonObject(value) ? value : {};
 }

@@ -1,3 +1,4 @@
+import { gibibyte } from '../../base/sizes.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 
 /** What was read of this host; undefined where it could not be. */
@@ -21,7 +22,6 @@ export interface HostReading {
 }
 
 const idsOfAContainer = 65_536;
-const gibibyte = 1024 ** 3;
 const slowSyncMs = 20;
 const tooSlowSyncMs = 100;
 

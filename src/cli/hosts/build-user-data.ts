@@ -1,3 +1,4 @@
+import { quoteForShell } from '../../base/quote-for-shell.ts';
 import { isArmored, type Download, type Installation } from './read-installation.ts';
 
 export type HostRole =
@@ -19,7 +20,9 @@ export function buildUserData(installation: Installation, role: HostRole): strin
 
 function listInstallSteps({ repository, bundle, files, names }: Installation): readonly string[] {
   if (files.length + names.length === 0) return [];
-  const wanted = [...files.map((_, index) => `"$folder/${index}.deb"`), ...names.map(quote)].join(' ');
+  const wanted = [...files.map((_, index) => `"$folder/${index}.deb"`), ...names.map(quoteForShell)].join(
+    ' ',
+  );
   const fromBundle = (file: Download) => [
     download(file, 'bundle.tar'),
     'tar --extract --file "$folder/bundle.tar" --directory "$folder"',
@@ -43,7 +46,7 @@ function listInstallSteps({ repository, bundle, files, names }: Installation): r
 /** By apt, which every such host has, and which knows its proxy. */
 function download({ url, sha256 }: Download, name: string): string {
   const check = sha256 === undefined ? '' : ` SHA256:${sha256}`;
-  return `/usr/lib/apt/apt-helper -o Acquire::Retries=5 download-file ${quote(url)} "$folder/${name}"${check}`;
+  return `/usr/lib/apt/apt-helper -o Acquire::Retries=5 download-file ${quoteForShell(url)} "$folder/${name}"${check}`;
 }
 
 function listRepositorySteps({ url, key }: NonNullable<Installation['repository']>): readonly string[] {
@@ -53,7 +56,7 @@ function listRepositorySteps({ url, key }: NonNullable<Installation['repository'
     '. /etc/os-release',
     'mkdir -p /etc/apt/keyrings',
     `echo ${key.toString('base64')} | base64 --decode >${keyring}`,
-    `printf '${entry}' ${quote(url)} "$VERSION_CODENAME" ${keyring} >/etc/apt/sources.list.d/muster.sources`,
+    `printf '${entry}' ${quoteForShell(url)} "$VERSION_CODENAME" ${keyring} >/etc/apt/sources.list.d/muster.sources`,
   ];
 }
 
@@ -61,14 +64,10 @@ function listMemberSteps(role: HostRole): readonly string[] {
   const own = 'token' in role ? { cluster_token: role.token } : { server_name: role.name };
   const preseed = JSON.stringify({ cluster: { enabled: true, ...own } });
   return [
-    `init() { printf %s ${quote(preseed)} | muster init --preseed -; }`,
+    `init() { printf %s ${quoteForShell(preseed)} | muster init --preseed -; }`,
     // It goes on where it was: the cluster may be between two leaders, or this host slow.
     'tries=1',
     'until init; do [ $((tries += 1)) -le 8 ]; sleep 5; done',
-    ...('token' in role ? [] : [`printf %s ${quote(role.handOverKey)} | muster host hand-over`]),
+    ...('token' in role ? [] : [`printf %s ${quoteForShell(role.handOverKey)} | muster host hand-over`]),
   ];
-}
-
-function quote(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
 }

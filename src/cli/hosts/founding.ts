@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { link, readFile, rm, writeFile } from 'node:fs/promises';
 import { describeError } from '../../base/describe-error.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Goal } from './bring-up.ts';
@@ -77,7 +77,7 @@ async function writeAnew(file: string, text: string): Promise<void> {
 function parseFields(text: string): Readonly<Record<string, unknown>> {
   try {
     const fields: unknown = JSON.parse(text);
-    return isRecord(fields) ? fields : {};
+    return isJsonObject(fields) ? fields : {};
   } catch {
     return {}; // The parser's message would quote the key.
   }

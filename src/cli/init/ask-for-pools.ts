@@ -1,3 +1,4 @@
+import { gibibyte } from '../../base/sizes.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Asker } from './asker.ts';
 import type { PreseedPool } from './preseed.ts';
@@ -6,7 +7,6 @@ import type { HostSurvey } from './survey-host.ts';
 type Values = PreseedPool['config'];
 
 const remoteDrivers = ['ceph', 'cephfs'];
-const gibibyte = 1024 ** 3;
 
 /** LXD's questions for the pools "local" and "remote". */
 export async function askForPools(asker: Asker, survey: HostSurvey): Promise<readonly PreseedPool[]> {

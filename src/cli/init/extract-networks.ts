@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
 import type { Network } from '../../api/generated/network.ts';
 import { defaultNamespace } from '../../api/names.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import { UsageError } from '../usage-error.ts';
 import { integer } from '../lxd/key-tables.ts';
 import type { Preseed, PreseedProfile } from './preseed.ts';
@@ -81,5 +81,5 @@ function grantTo(device: Values, type: Spec['type'], instances: string[]): Parti
 
 function nameOf(words: string): string {
   if (/^[a-z][a-z0-9.-]{0,13}[a-z0-9]$/.test(words)) return words;
-  return `${words.replace(/-.*/, '')}-${createHash('sha256').update(words).digest('hex').slice(0, 6)}`;
+  return `${words.replace(/-.*/, '')}-${sha256Hex(words).slice(0, 6)}`;
 }

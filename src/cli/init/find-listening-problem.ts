@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { describeError } from '../../base/describe-error.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { parseAddress } from '../../membership/client/address.ts';
 
 /** Why no member of this host can be reached at `host:port`, and what would be right; undefined when it will do. */
@@ -19,7 +20,7 @@ export async function findListeningProblem(address: string): Promise<string | un
     await tryListening(port, isName ? undefined : host);
     return undefined;
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException; // what listen() fails with
+    const code = systemCodeOf(error);
     if (code === 'EADDRNOTAVAIL') return `this host has no address ${host}; it has ${listAddresses()}`;
     if (code === 'EADDRINUSE')
       return `another program listens on port ${port} already; stop it, or name another port, as ADDRESS:PORT`;

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 export const namedKinds = [
   'acl',
@@ -33,7 +33,7 @@ export function mapName(kind: NamedKind, name: string, isMarked = false): string
   const isBegun = plain.length >= fewest && (mayBeginWithDigit.includes(kind) || /^[a-z]/.test(plain));
   const whole = isBegun ? plain : [kind, ...words].join('-');
   if (whole.length <= most && words.length > 0 && !isMarked) return whole;
-  const mark = createHash('sha256').update(name).digest('hex').slice(0, 4);
+  const mark = sha256Hex(name).slice(0, 4);
   return `${whole.slice(0, most - 5).replace(/-+$/, '')}-${mark}`;
 }
 

@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 
 /** As much of OpenAPI as it takes to tell a field of Muster from a key that somebody has made up. */
 export interface Schema {
@@ -105,7 +105,7 @@ export const eventSchema: Schema = {
 export function keepAllowed(value: unknown, schema: Schema | undefined, tally: Tally, field = ''): unknown {
   if (schema === undefined) return withhold(value, tally);
   if (Array.isArray(value)) return value.map((item) => keepAllowed(item, schema.items, tally, field));
-  if (isRecord(value)) return keepFields(value, schema, tally);
+  if (isJsonObject(value)) return keepFields(value, schema, tally);
   if (typeof value !== 'string' || sentenceFields.has(field)) return value;
   if (schema.enum === undefined && schema.format !== 'date-time' && !plainFields.has(field))
     return withhold(value, tally);

@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { Tally } from './keep-allowed.ts';
 
 export type Scrub = (text: string) => string;
@@ -64,7 +64,7 @@ function scrubEntry(line: string, scrub: Scrub): string {
     const known = logFields
       .filter((name) => typeof entry[name] !== 'object')
       .map((name) => [name, entry[name]]);
-    const error = isRecord(entry['err']) ? String(entry['err']['message']) : undefined;
+    const error = isJsonObject(entry['err']) ? String(entry['err']['message']) : undefined;
     return formatScrubbed({ ...Object.fromEntries(known), error }, scrub, 0);
   } catch {
     return `${mark}\n`; // cut off

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, ServerResponse, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { UsageError } from '../usage-error.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse, head?: Buffer) => Promise<void>;
@@ -44,7 +45,7 @@ async function listen(host: string, port: number): Promise<Server | undefined> {
     await once(server, 'listening');
     return server;
   } catch (error) {
-    const { code = '' } = error as NodeJS.ErrnoException; // what listening throws
+    const code = systemCodeOf(error) ?? '';
     if (['EADDRNOTAVAIL', 'EAFNOSUPPORT'].includes(code)) return undefined;
     throw new UsageError(`cannot listen at port ${port} of ${host}; take another with --port`, {
       cause: error,

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 export const backupFormat = 'muster-backup/1';
 export const manifestName = 'manifest.json';
@@ -29,5 +29,5 @@ export interface BackupFile {
 
 export function describeFile(name: string, content: Uint8Array | string): BackupFile {
   const bytes = Buffer.from(content);
-  return { name, sizeBytes: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') };
+  return { name, sizeBytes: bytes.length, sha256: sha256Hex(bytes) };
 }

@@ -1,6 +1,7 @@
-import { createHash, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 export interface TlsMaterial {
   readonly certPem: string;
@@ -24,7 +25,7 @@ export function presentedKey(socket: TLSSocket): string | undefined {
 export function publicKeySha256(certificate: X509Certificate | string): string {
   const parsed = typeof certificate === 'string' ? new X509Certificate(certificate) : certificate;
   const der = parsed.publicKey.export({ type: 'spki', format: 'der' });
-  return createHash('sha256').update(der).digest('hex');
+  return sha256Hex(der);
 }
 
 /**

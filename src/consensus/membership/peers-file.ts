@@ -2,6 +2,7 @@ import { open, readFile, rename } from 'node:fs/promises';
 
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { Peer, PeerDirectory } from './membership.ts';
 
@@ -10,7 +11,7 @@ export async function readPeersFile(path: string): Promise<readonly Peer[]> {
   try {
     return JSON.parse(await readFile(path, 'utf8')) as readonly Peer[];
   } catch (cause) {
-    if (cause instanceof Error && 'code' in cause && cause.code === 'ENOENT') return [];
+    if (systemCodeOf(cause) === 'ENOENT') return [];
     throw new ConsensusError('Closed', `reading the list of members in ${path}`, { cause });
   }
 }

@@ -1,6 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { checkClosedSegment, checkOpenSegment } from './check-segment.ts';
 import { findSnapshotDataProblem, findSnapshotMetaProblem } from './check-snapshot.ts';
 
@@ -52,7 +53,7 @@ async function listFiles(directory: string): Promise<readonly string[]> {
   try {
     return await readdir(directory);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return [];
+    if (systemCodeOf(error) === 'ENOENT') return [];
     throw error;
   }
 }

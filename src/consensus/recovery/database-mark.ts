@@ -1,6 +1,8 @@
 import { mkdir, open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { systemCodeOf } from '../../base/system-code-of.ts';
+
 /** Lies in the database directory and goes when that goes. */
 const insideName = 'muster.id';
 /** Lies beside it and stays, so that the loss is noticed. */
@@ -29,7 +31,7 @@ async function readText(path: string): Promise<string | undefined> {
   try {
     return (await readFile(path, 'utf8')).trim();
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (systemCodeOf(error) === 'ENOENT') return undefined;
     throw error;
   }
 }

@@ -1,6 +1,8 @@
 import { readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
+import { systemCodeOf } from '../../base/system-code-of.ts';
+
 const keptCount = 3;
 
 /**
@@ -14,7 +16,7 @@ export async function setAside(directory: string, nowMs: number): Promise<string
   try {
     await rename(directory, target);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (systemCodeOf(error) === 'ENOENT') return undefined;
     throw error;
   }
   const earlier = (await readdir(parent)).filter((name) => name.startsWith(prefix)).toSorted();

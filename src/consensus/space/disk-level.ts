@@ -1,3 +1,5 @@
+import { mebibyte } from '../../base/sizes.ts';
+
 /** What a member's disk still allows: `low` refuses growth, `full` everything but what makes room. */
 export type DiskLevel = 'full' | 'low' | 'ok';
 
@@ -16,7 +18,6 @@ export interface DiskReport extends DiskMeasure {
   readonly neededBytes: number;
 }
 
-const mebibyte = 1024 * 1024;
 export const segmentBytes = 8 * mebibyte;
 // libraft sets aside up to three segments before it writes to them.
 export const segmentsBytes = 3 * segmentBytes;

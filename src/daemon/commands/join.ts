@@ -4,9 +4,9 @@ import { decodeJoinToken, type JoinToken } from '../../api/formats/join-token.ts
 import { systemClock } from '../../base/clock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { readVersion } from '../../base/release-root.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { writePeersFile } from '../../consensus/membership/peers-file.ts';
 import type { MemberConfigEntry } from '../../membership/client/join-protocol.ts';
-import { isMissing } from '../../membership/files/config.ts';
 import type { DataDir } from '../../membership/files/data-dir.ts';
 import { writeFileAtomically } from '../../membership/files/write-file.ts';
 import { removeMember, writeMember } from '../../membership/files/write-member.ts';
@@ -62,7 +62,7 @@ async function ensureKey({ memberKey }: DataDir): Promise<string> {
   try {
     return await readFile(memberKey, 'utf8');
   } catch (error) {
-    if (!isMissing(error)) throw error;
+    if (systemCodeOf(error) !== 'ENOENT') throw error;
   }
   const keyPem = createPrivateKeyPem();
   await writeFileAtomically(memberKey, keyPem, 0o600);

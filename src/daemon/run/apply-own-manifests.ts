@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import path from 'node:path';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import { keepApplied, type KeepAppliedDeps } from '../../manifests/keep-applied.ts';
 import type { ManifestSource } from '../../manifests/sync-directory.ts';
 import type { MemberContext } from './member-context.ts';
@@ -19,6 +19,6 @@ export async function applyOwnManifests(
 /** The same directory of the same member is the same source after a restart. */
 function describeSource(memberName: string, directory: string): ManifestSource {
   const full = path.resolve(directory);
-  const digest = createHash('sha256').update(full).digest('hex').slice(0, 8);
+  const digest = sha256Hex(full).slice(0, 8);
   return { id: `${memberName}-${digest}`, directory: full, policy: 'enforce' };
 }

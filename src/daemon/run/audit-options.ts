@@ -2,11 +2,10 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { AuditOptions } from '../../apiserver/audit/audit-log.ts';
 import { parseAuditPolicy } from '../../apiserver/audit/parse-audit-policy.ts';
-import { isMissing } from '../../membership/files/config.ts';
+import { mebibyte } from '../../base/sizes.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { DataDir } from '../../membership/files/data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
-
-const mebibyte = 1024 * 1024;
 
 /** The log of who changed what, in the data directory; `audit-policy.yaml` beside it says otherwise where it is there. */
 export async function describeAudit({ root }: Pick<DataDir, 'root'>): Promise<AuditOptions> {
@@ -15,7 +14,7 @@ export async function describeAudit({ root }: Pick<DataDir, 'root'>): Promise<Au
   try {
     return { ...options, policy: parseAuditPolicy(await readFile(file, 'utf8'), file) };
   } catch (error) {
-    if (isMissing(error)) return options;
+    if (systemCodeOf(error) === 'ENOENT') return options;
     throw new OperatorError(`cannot use the audit policy ${file}`, { cause: error });
   }
 }

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isThere } from '../../base/is-there.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { identifyProcess, type ProcessIdentity } from '../exec/process-identity.ts';
@@ -11,7 +12,6 @@ import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { HostPlaces } from '../host-places.ts';
-import { isThere } from '../is-there.ts';
 import type { SpeakerSpec } from './plan-speaker.ts';
 import { renderSpeaker, type Setting } from './render-speaker.ts';
 import { Vty } from './vty.ts';
@@ -138,10 +138,12 @@ function parseTold(text: string): Told | undefined {
 
 function parseEstablished(text: string): ReadonlySet<string> {
   const summary: unknown = JSON.parse(text);
-  const peers = Object.values(isRecord(summary) ? summary : {}).flatMap((family) =>
-    isRecord(family) && isRecord(family['peers']) ? Object.entries(family['peers']) : [],
+  const peers = Object.values(isJsonObject(summary) ? summary : {}).flatMap((family) =>
+    isJsonObject(family) && isJsonObject(family['peers']) ? Object.entries(family['peers']) : [],
   );
   return new Set(
-    peers.filter(([, peer]) => isRecord(peer) && peer['state'] === 'Established').map(([address]) => address),
+    peers
+      .filter(([, peer]) => isJsonObject(peer) && peer['state'] === 'Established')
+      .map(([address]) => address),
   );
 }

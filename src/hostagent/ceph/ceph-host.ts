@@ -1,9 +1,9 @@
 import { mkdir, rm } from 'node:fs/promises';
+import { isThere } from '../../base/is-there.ts';
 import { HostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
-import { isThere } from '../is-there.ts';
 import { placeOf, type CephTools } from './ceph-tools.ts';
 import { Daemons } from './daemons.ts';
 import { configFileOf, formatConfig, formatKeyring, type CephConfig } from './format-config.ts';

@@ -4,9 +4,9 @@ import type { CephCluster, CephClusterStatusReport } from '../../api/generated/c
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { cephClusters as resource } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { isThere } from '../../base/is-there.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, type AgentTools, type Reconcile } from '../agent-tools.ts';
-import { isThere } from '../is-there.ts';
 import { askCeph, placeOf, type CephTools } from './ceph-tools.ts';
 import {
   chooseLayout,

@@ -1,8 +1,8 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CephClusterStatusMonitor } from '../../api/generated/ceph-cluster.ts';
+import { isThere } from '../../base/is-there.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
-import { isThere } from '../is-there.ts';
 import { askCeph, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
 import { formatMonitorAddress } from './format-config.ts';

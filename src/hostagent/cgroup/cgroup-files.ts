@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { HostError, hostErrorFrom, systemCodeOf } from '../exec/host-error.ts';
+import { HostError, hostErrorFrom } from '../exec/host-error.ts';
 
 export interface CgroupSetting {
   readonly version: 'v1' | 'v2';
@@ -116,7 +117,7 @@ export async function isFrozen(directories: Directories): Promise<boolean> {
       return (await readFile(path, 'utf8')).trim() !== thawed;
     } catch (error) {
       // The cgroup goes when its container ends or reboots, before the file is opened or after.
-      if (isRecord(error) && (error['code'] === 'ENOENT' || error['code'] === 'ENODEV')) return false;
+      if (isJsonObject(error) && (error['code'] === 'ENOENT' || error['code'] === 'ENODEV')) return false;
       throw error;
     }
   }

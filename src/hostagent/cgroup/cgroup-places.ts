@@ -1,11 +1,12 @@
-import { createHash } from 'node:crypto';
 import { readdir, readFile, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hostErrorFrom, systemCodeOf } from '../exec/host-error.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
+import { hostErrorFrom } from '../exec/host-error.ts';
 
 /** Members may share a machine and its cgroups; no two share a directory. */
 export function cgroupBaseOf(directory: string): string {
-  return `muster/${createHash('sha256').update(directory).digest('hex').slice(0, 12)}`;
+  return `muster/${sha256Hex(directory).slice(0, 12)}`;
 }
 
 /** Below the cgroup of a container: that of its processes, beside the one of liblxc's. */

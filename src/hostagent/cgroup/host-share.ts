@@ -3,7 +3,7 @@ import { totalmem } from 'node:os';
 import { basename, join } from 'node:path';
 import { allocatableMemoryBytes } from '../../api/placement/allocatable.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { isThere } from '../is-there.ts';
+import { isThere } from '../../base/is-there.ts';
 
 /** What all instances of this member may take together; the rest is the host's own. */
 export interface InstancesShare {

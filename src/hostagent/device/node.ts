@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
-import { systemCodeOf } from '../exec/host-error.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { DeviceDriver, ResolvedNode } from './driver.ts';
 
 export function resolveNode(

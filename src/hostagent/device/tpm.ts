@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import type { InstanceDeviceTpm } from '../../api/generated/instance.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { ResolvedTpm, TpmAttachment, TpmSpec } from './driver.ts';
 
 export function resolveTpm(
@@ -8,7 +8,7 @@ export function resolveTpm(
   { path = '/dev/tpm0', resourceManagerPath = '/dev/tpmrm0' }: InstanceDeviceTpm = {},
 ): ResolvedTpm {
   // By the device's name, which a copy of the instance shares. That name may hold anything, slashes too.
-  const stateFile = `tpm-${createHash('sha256').update(device).digest('hex').slice(0, 12)}`;
+  const stateFile = `tpm-${sha256Hex(device).slice(0, 12)}`;
   return { type: 'tpm', spec: { type: 'tpm', id, stateFile, path, resourceManagerPath } };
 }
 

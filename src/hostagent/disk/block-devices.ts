@@ -1,7 +1,8 @@
 import { constants } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { HostError, systemCodeOf } from '../exec/host-error.ts';
+import { HostError } from '../exec/host-error.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
 import { blankDisk } from '../storage/pool-ground.ts';
 

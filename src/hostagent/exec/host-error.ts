@@ -1,3 +1,5 @@
+import { systemCodeOf } from '../../base/system-code-of.ts';
+
 export type HostErrorCode =
   | 'Busy'
   | 'CommandFailed'
@@ -57,10 +59,4 @@ export function hostErrorFrom(error: unknown, doing: string): HostError {
 
 export function isDiskFull(error: unknown): boolean {
   return isHostError(error, 'NoSpace') || systemCodes[systemCodeOf(error) ?? ''] === 'NoSpace';
-}
-
-/** The `ENOENT` of an error that Node's own functions threw. */
-export function systemCodeOf(error: unknown): string | undefined {
-  if (!(error instanceof Error) || !('code' in error)) return undefined;
-  return typeof error.code === 'string' ? error.code : undefined;
 }

@@ -1,5 +1,6 @@
 import { readdir } from 'node:fs/promises';
-import { hostErrorFrom, systemCodeOf } from './host-error.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
+import { hostErrorFrom } from './host-error.ts';
 
 /** The names in a directory; none when it is not there. One that cannot be read is not an empty one. */
 export async function listDirectory(directory: string): Promise<readonly string[]> {

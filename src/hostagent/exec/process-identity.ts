@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { readOnce } from '../../base/read-once.ts';
-import { systemCodeOf } from './host-error.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 
 /** A process id is used again some day; with the start time it names one process for ever (in one boot). */
 export interface ProcessIdentity {

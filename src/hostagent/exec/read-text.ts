@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import { hostErrorFrom, systemCodeOf } from './host-error.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
+import { hostErrorFrom } from './host-error.ts';
 
 /** Empty when there is no such file, or no such process any more. A file that cannot be read is not an empty one. */
 export async function readText(path: string): Promise<string> {

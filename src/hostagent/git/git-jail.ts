@@ -4,6 +4,7 @@ import { chown, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { GitError, type GitErrorReason, type GitRequest } from '../../api/cluster/git.ts';
 import { briefLine } from '../../base/plain-line.ts';
+import { mebibyte } from '../../base/sizes.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError, type HostError } from '../exec/host-error.ts';
 import { vmProgram } from '../exec/jail.ts';
@@ -28,7 +29,6 @@ export interface GitJail extends AsyncDisposable {
   run(step: JailedStep): Promise<string>;
 }
 
-const mebibyte = 1024 * 1024;
 export const limits = { packMiB: 64, outputMiB: 4, memoryMiB: 768, seconds: 60 };
 // Above the range that containers are usually given, and below what some programs take for negative.
 const users = { first: 2_000_000_000, end: 2_100_000_000 };

@@ -1,5 +1,5 @@
 import { toKernelArchitecture } from '../../api/image/architecture.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { limitMemory } from '../exec/limit-memory.ts';
@@ -102,12 +102,12 @@ export function parseImageMetadata(text: string, parseYaml: (text: string) => un
 }
 
 function toTemplates(described: unknown): Pick<ImageMetadata, 'templates'> {
-  const entries = isRecord(described) ? Object.entries(described) : [];
+  const entries = isJsonObject(described) ? Object.entries(described) : [];
   if (entries.length > mostTemplates) {
     throw new HostError('NotSupported', `reading metadata.yaml: it has more than ${mostTemplates} templates`);
   }
   const templates = entries.map(([path, entry]): ImageTemplate => {
-    const { template: file, when, create_only: createOnly, properties } = isRecord(entry) ? entry : {};
+    const { template: file, when, create_only: createOnly, properties } = isJsonObject(entry) ? entry : {};
     if (typeof file !== 'string' || !/^\w[\w.+@-]{0,88}$/.test(file) || !/^[^\0]{1,1024}$/.test(path)) {
       const problem = `the template for ${path.slice(0, longestName)} has to name a file in templates/, without slashes or spaces`;
       throw new HostError('NotSupported', `reading metadata.yaml: ${problem}`);
@@ -129,7 +129,7 @@ function toTemplates(described: unknown): Pick<ImageMetadata, 'templates'> {
 function readYaml(text: string, parseYaml: (text: string) => unknown): Readonly<Record<string, unknown>> {
   try {
     const document = parseYaml(text);
-    if (isRecord(document)) return document;
+    if (isJsonObject(document)) return document;
   } catch (error) {
     throw new HostError('NotSupported', 'reading metadata.yaml: it is not YAML', { cause: error });
   }
@@ -137,7 +137,7 @@ function readYaml(text: string, parseYaml: (text: string) => unknown): Readonly<
 }
 
 function toProperties(properties: unknown): Readonly<Record<string, string>> {
-  if (!isRecord(properties)) return {};
+  if (!isJsonObject(properties)) return {};
   const texts = Object.entries(properties).flatMap(([key, value]) => {
     const isPlain = typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
     return isPlain && key.length <= longestName

@@ -2,7 +2,8 @@ import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { HostError, hostErrorFrom, systemCodeOf } from '../exec/host-error.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
+import { HostError, hostErrorFrom } from '../exec/host-error.ts';
 
 export interface ImportFile {
   readonly namespace: string;

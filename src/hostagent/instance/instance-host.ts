@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { constants } from 'node:fs';
+import { isThere } from '../../base/is-there.ts';
 import { type IdMap, parseIdMap } from '../id-map.ts';
-import { isThere } from '../is-there.ts';
 import { type InstancesShare, readShare } from '../cgroup/host-share.ts';
 
 /** What the generated configuration needs to know about the host and the member's own places. */

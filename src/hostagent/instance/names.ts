@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /** An instance's name on this host. Neither part can hold an underscore. */
 export function instanceHostName(namespace: string, name: string): string {
@@ -15,7 +15,7 @@ export function parseInstanceHostName(
 
 /** Carries the uid: a volume of an earlier instance of the same name must never be taken for this one's. */
 export function volumeName(hostName: string, instanceUid: string): string {
-  return `${hostName}_${createHash('sha256').update(instanceUid).digest('hex').slice(0, 12)}`;
+  return `${hostName}_${sha256Hex(instanceUid).slice(0, 12)}`;
 }
 
 /** In the place of an instance's name on this host, and never one: those have no more than two parts. */

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { NetworkHost, RenderedText } from './driver.ts';
 import { digestChainPrefix, dropTable, toHex } from './nft-table.ts';
 
@@ -45,7 +45,7 @@ export function buildPortRules(id: string, addresses: PortAddresses, rates: Port
 }
 
 function sign(build: (digest: string) => string): RenderedText {
-  const digest = createHash('sha256').update(build('')).digest('hex').slice(0, 16);
+  const digest = sha256Hex(build('')).slice(0, 16);
   return { text: build(digest), digest };
 }
 

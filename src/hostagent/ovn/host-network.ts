@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { digestChainPrefix, dropTable } from '../network/nft-table.ts';
 
@@ -29,10 +29,7 @@ export interface Table {
 
 /** `salt` is what the rules depend on besides their text: they hold the numbers of interfaces, not their names. */
 export function buildTable(name: string, chains: readonly string[], salt = ''): Table {
-  const digest = createHash('sha256')
-    .update([...chains, salt].join('\n'))
-    .digest('hex')
-    .slice(0, 16);
+  const digest = sha256Hex([...chains, salt].join('\n')).slice(0, 16);
   const all = [`chain ${digestChainPrefix}${digest} {\n}`, ...chains];
   return { name, digest, text: `${dropTable(name)}table ${name} {\n${all.join('\n')}\n}\n` };
 }

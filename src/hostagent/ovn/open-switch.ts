@@ -1,7 +1,7 @@
 import { readlink, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isThere } from '../../base/is-there.ts';
 import { readText } from '../exec/read-text.ts';
-import { isThere } from '../is-there.ts';
 import { findDaemon, keepDaemon, type OvnTools } from './daemons.ts';
 
 /** An Open vSwitch that runs. */

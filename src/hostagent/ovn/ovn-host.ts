@@ -1,11 +1,11 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { geneveBytes } from '../../api/defaults.ts';
 import type { MemberStatusOvn } from '../../api/generated/member.ts';
+import { isThere } from '../../base/is-there.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { Turns } from '../../base/turns.ts';
 import { HostError } from '../exec/host-error.ts';
-import { isThere } from '../is-there.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';
 import { listLinks } from '../network/list-links.ts';
 import { keepChassis, removeChassis, type ChassisWish } from './chassis.ts';

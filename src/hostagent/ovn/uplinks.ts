@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
 import { physicalName } from '../../api/network/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';
 import { listLinks, type Link } from '../network/list-links.ts';
@@ -59,7 +59,7 @@ export async function keepUplinks(
 }
 
 function bridgeOf({ name, parent }: Uplink): string {
-  return `mu${createHash('sha256').update(`${name}\n${parent}`).digest('hex').slice(0, 12)}`;
+  return `mu${sha256Hex(`${name}\n${parent}`).slice(0, 12)}`;
 }
 
 async function connect(deps: UplinkDeps, bridge: string, parent: Link, signal: AbortSignal): Promise<void> {

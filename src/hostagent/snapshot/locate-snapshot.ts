@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import { uidOf } from '../agent-tools.ts';
 import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
@@ -15,7 +15,7 @@ export function locateSnapshot(snapshot: Snapshot): SnapshotRef | undefined {
   const { namespace = 'default' } = snapshot.metadata;
   const { name, uid } = snapshot.spec.renamedFrom ?? { name: snapshot.metadata.name, uid: uidOf(snapshot) };
   // A later one of the same name holds something else.
-  const digest = createHash('sha256').update(uid).digest('hex').slice(0, 12);
+  const digest = sha256Hex(uid).slice(0, 12);
   const nameOwner = snapshot.spec.of.kind === 'Instance' ? instanceHostName : storageVolumeName;
   const volume = volumeName(nameOwner(namespace, source.name), source.uid);
   const room = mostBytes - volume.length - `_${digest}`.length;

@@ -1,6 +1,7 @@
 import { sayBytes } from '../../api/formats/quantity.ts';
+import { isThere } from '../../base/is-there.ts';
+import { gibibyte } from '../../base/sizes.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
-import { isThere } from '../is-there.ts';
 import type { PoolRef } from './driver.ts';
 import type { PoolFiles } from './pool-files.ts';
 
@@ -15,7 +16,6 @@ export function lieOn(source: string): Ground {
 const blankBytes = 4 * 1024 ** 2;
 const unknownContent = 'data';
 const blankMs = 60_000;
-const gibibyte = 1024 ** 3;
 // As LXD: a fifth of what is free, within these.
 const leastBytes = 5 * gibibyte;
 const mostBytes = 30 * gibibyte;

@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import { HostError } from '../exec/host-error.ts';
 
 /**
@@ -91,12 +91,12 @@ export interface Reception {
 const endMs = 5_000;
 
 export function tagReceiver(name: string): string {
-  return createHash('sha256').update(name).digest('hex').slice(0, 12);
+  return sha256Hex(name).slice(0, 12);
 }
 
 export async function readOffer(source: VolumeSource, signal: AbortSignal): Promise<VolumeOffer> {
   const offer = await json(source({ kind: 'offer' }, signal));
-  const { snapshots, isShared, hasState, hasDisk, format, sizeBytes } = isRecord(offer) ? offer : {};
+  const { snapshots, isShared, hasState, hasDisk, format, sizeBytes } = isJsonObject(offer) ? offer : {};
   if (!Array.isArray(snapshots))
     throw new HostError('NotSupported', 'reading the offer of a volume: it lists no snapshots');
   return {
@@ -121,7 +121,7 @@ export function aboutSnapshot(call: TransferCall, snapshot: string): TransferCal
 
 export function parseCall(text: string): TransferCall {
   const call: unknown = JSON.parse(text);
-  const { kind, snapshot, tag, parent, isChanging, isInPlace, isCompared } = isRecord(call) ? call : {};
+  const { kind, snapshot, tag, parent, isChanging, isInPlace, isCompared } = isJsonObject(call) ? call : {};
   switch (kind) {
     case 'offer':
       return { kind };

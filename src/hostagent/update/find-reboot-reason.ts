@@ -1,6 +1,6 @@
 import { release } from 'node:os';
+import { isThere } from '../../base/is-there.ts';
 import { listDirectory } from '../exec/list-directory.ts';
-import { isThere } from '../is-there.ts';
 
 const mark = '/run/reboot-required';
 

@@ -1,7 +1,7 @@
+import { isThere } from '../../base/is-there.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { readText } from '../exec/read-text.ts';
-import { isThere } from '../is-there.ts';
 import type { UpdateRun } from './plan-update.ts';
 
 /** The packages and the power of this host. No word of it comes from the API. */

@@ -1,8 +1,8 @@
 import { access, constants, mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { systemCodeOf } from '../exec/host-error.ts';
 import { findService, stopService } from '../exec/service.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { HostLink, VirtualAddressDriver } from './driver.ts';

@@ -1,9 +1,8 @@
 import { parseBytes } from '../../api/formats/quantity.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { mebibyte } from '../../base/sizes.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { roomForDisk } from '../storage/room-for-disk.ts';
-
-const mebibyte = 1024 ** 2;
 
 /** Of a block volume, in whole MiB. */
 export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']): number | undefined {

@@ -1,13 +1,13 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
+import { isThere } from '../../base/is-there.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
-import { isThere } from '../is-there.ts';
 import { buildServerConfig, knotUser } from './knot-config.ts';
 
 export interface ServedZone {

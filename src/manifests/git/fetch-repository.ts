@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { secrets } from '../../api/builtin.ts';
 import { GitError, syncRequestAnnotation, type GitFetcher } from '../../api/cluster/git.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
@@ -6,6 +5,7 @@ import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 import { isManifest } from '../read-directory.ts';
 import type { Fetched, RepositoryState } from './repository-state.ts';
@@ -23,9 +23,7 @@ export async function fetchRepository(
 ): Promise<Fetched> {
   const { spec, metadata } = repository;
   const { url, branch, tag, commit, path, signedBy, secretName } = spec;
-  const asked = createHash('sha256')
-    .update(JSON.stringify([url, branch, tag, commit, path, signedBy]))
-    .digest('hex');
+  const asked = sha256Hex(JSON.stringify([url, branch, tag, commit, path, signedBy]));
   const wish = {
     asked,
     path,

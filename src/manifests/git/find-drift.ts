@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { wishOf } from '../../runtime/commit.ts';
 import { describeRef, refOf } from '../object-ref.ts';
@@ -37,7 +37,7 @@ export function describeDrift({ fields, managers }: Drift): string {
 function* listDifferences(left: unknown, right: unknown, path: string): Generator<string> {
   if (isDeepStrictEqual(left, right)) return;
   const [one, other] = [left ?? {}, right ?? {}];
-  if (!isRecord(one) || !isRecord(other) || isDeepStrictEqual(one, other)) {
+  if (!isJsonObject(one) || !isJsonObject(other) || isDeepStrictEqual(one, other)) {
     yield path;
     return;
   }
@@ -47,8 +47,10 @@ function* listDifferences(left: unknown, right: unknown, path: string): Generato
 }
 
 function listOwners({ metadata: { managedFields = [] } }: KubernetesObject) {
-  return managedFields.filter(isRecord).flatMap(({ manager, operation, subresource, fieldsV1: owned }) => {
-    if (typeof manager !== 'string' || manager === gitFieldManager || subresource === 'status') return [];
-    return [{ key: JSON.stringify([manager, operation, subresource]), manager, owned }];
-  });
+  return managedFields
+    .filter(isJsonObject)
+    .flatMap(({ manager, operation, subresource, fieldsV1: owned }) => {
+      if (typeof manager !== 'string' || manager === gitFieldManager || subresource === 'status') return [];
+      return [{ key: JSON.stringify([manager, operation, subresource]), manager, owned }];
+    });
 }

@@ -4,7 +4,7 @@ import { encodeSecretText } from '../../api/formats/secret-text.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { buildDesired } from '../apply-manifest.ts';
 import type { Inventory } from '../inventory.ts';
 import { listDefined, type Kinds } from '../kinds.ts';
@@ -72,8 +72,8 @@ function stamp(repository: Named, { object, file }: DesiredObject): KubernetesOb
 /** Nobody owns what the server makes of `stringData`: a key that leaves the file would stay in the Secret. */
 function withEncodedData(object: Secret): Secret {
   const { stringData, ...rest } = object;
-  if (object.kind !== 'Secret' || object.apiVersion !== 'v1' || !isRecord(stringData)) return object;
-  if (!isRecord(rest.data ?? {})) return object;
+  if (object.kind !== 'Secret' || object.apiVersion !== 'v1' || !isJsonObject(stringData)) return object;
+  if (!isJsonObject(rest.data ?? {})) return object;
   const entries = Object.entries<unknown>(stringData);
   if (!entries.every((entry): entry is [string, string] => typeof entry[1] === 'string')) return object;
   const encoded = entries.map(([key, value]) => [key, encodeSecretText(value)] as const);

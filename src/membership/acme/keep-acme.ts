@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { isApiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
 import { acmeSettings, type AcmeSettings } from '../../api/cluster/acme.ts';
@@ -8,6 +7,7 @@ import { clusters } from '../../api/generated/resources.ts';
 import { clusterName, controllerComponent } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import {
   planAcme,
   renewalMs,
@@ -148,5 +148,5 @@ function announce({ events, logger }: PassDeps, stored: Cluster, saying: Saying)
 }
 
 function digestOf(settings: AcmeSettings): string {
-  return createHash('sha256').update(JSON.stringify(settings)).digest('hex').slice(0, 16);
+  return sha256Hex(JSON.stringify(settings)).slice(0, 16);
 }

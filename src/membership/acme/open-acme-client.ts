@@ -2,7 +2,7 @@ import { Agent } from 'node:https';
 import type { Client } from 'acme-client';
 import type { AcmeSettings } from '../../api/cluster/acme.ts';
 import type { Clock } from '../../base/clock.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 
 /** The authority has asked for a pause. */
 export class LimitedError extends Error {
@@ -51,7 +51,8 @@ export async function openAcmeClient(
     const body: unknown = answer.data;
     const retryAfterMs = readRetryAfterMs(String(headers['retry-after'] ?? ''), clock.now());
     if (status !== 429 && (status !== 503 || retryAfterMs === undefined)) return answer;
-    const detail = isRecord(body) && typeof body['detail'] === 'string' ? body['detail'] : `HTTP ${status}`;
+    const detail =
+      isJsonObject(body) && typeof body['detail'] === 'string' ? body['detail'] : `HTTP ${status}`;
     throw new LimitedError(`the authority asks for a pause: ${detail}`, retryAfterMs ?? unsaidLimitMs);
   });
   return {

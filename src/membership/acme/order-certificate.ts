@@ -3,7 +3,7 @@ import type { AcmeSettings } from '../../api/cluster/acme.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { CertificateFiles } from '../client/api-certificate-secret.ts';
 import { createPrivateKeyPem } from '../pki/keys.ts';
@@ -133,7 +133,7 @@ async function explain(authority: Client, order: Order): Promise<string> {
     order.error,
   ];
   const detail = errors
-    .map((error) => (isRecord(error) ? error['detail'] : undefined))
+    .map((error) => (isJsonObject(error) ? error['detail'] : undefined))
     .find((one) => typeof one === 'string');
   return `the authority has refused the order: ${detail ?? 'it does not say why'}`;
 }

@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:net';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { ignoreAcceptErrors } from '../../consensus/link/front-door.ts';
 import { formatDoor, type Door } from './plan-doors.ts';
 
@@ -62,7 +63,7 @@ async function openDoor(
 }
 
 function explain(error: unknown): string {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  const code = systemCodeOf(error);
   if (code === 'EADDRINUSE') return 'another program listens there';
   return code === 'EADDRNOTAVAIL' ? 'no interface of this host has this address' : describeError(error);
 }

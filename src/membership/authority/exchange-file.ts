@@ -1,5 +1,5 @@
 import { readFile, rm } from 'node:fs/promises';
-import { isMissing } from '../files/config.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { DataDir } from '../files/data-dir.ts';
 import { writeFileAtomically } from '../files/write-file.ts';
 import { parseExchange, type OpenExchange } from './exchange-record.ts';
@@ -13,7 +13,7 @@ export async function readExchangeFile({ exchange }: DataDir): Promise<OpenExcha
   try {
     text = await readFile(exchange, 'utf8');
   } catch (error) {
-    if (isMissing(error)) return undefined;
+    if (systemCodeOf(error) === 'ENOENT') return undefined;
     throw error;
   }
   return parseExchange(text, exchange) as OpenExchange; // written by this member

@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto';
 import type { Secret } from '../../api/builtin.ts';
 import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import { systemNamespace } from '../../api/names.ts';
 import type { ObjectName } from '../../api/resource.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import { fingerprintOf } from '../pki/keys.ts';
 
 /** What the cluster keeps of a join token: enough to recognise it, not enough to use it. */
@@ -69,5 +69,5 @@ export function isOfAuthority(
 }
 
 export function hashJoinSecret(secret: string): string {
-  return createHash('sha256').update(secret).digest('hex');
+  return sha256Hex(secret);
 }

@@ -1,5 +1,5 @@
 import { parseLinkServerName } from '../../api/link/link.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { parseAddress } from './address.ts';
 
 /** What one cluster needs to link itself to another, in one line that a person can paste. */
@@ -71,7 +71,7 @@ function isHex(value: unknown): value is string {
 function parseFields(text: string): Readonly<Record<string, unknown>> {
   try {
     const fields: unknown = JSON.parse(Buffer.from(text, 'base64').toString());
-    return isRecord(fields) ? fields : {};
+    return isJsonObject(fields) ? fields : {};
   } catch {
     return {}; // A parser's message would quote the token.
   }

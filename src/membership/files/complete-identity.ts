@@ -1,5 +1,6 @@
-import { access, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import type { Clock } from '../../base/clock.ts';
+import { isThere } from '../../base/is-there.ts';
 import type { DataDir } from './data-dir.ts';
 import { writeFileAtomically } from './write-file.ts';
 import { signControllerCertificate } from '../pki/certificates.ts';
@@ -17,14 +18,4 @@ export async function completeIdentity(dataDir: DataDir, name: string, clock: Cl
   const request = { name, publicKeyPem: publicKeyPemOf(memberKeyPem) };
   const signed = await signControllerCertificate({ certPem, keyPem }, request, clock.now());
   await writeFileAtomically(dataDir.controllerCert, signed, 0o644);
-}
-
-async function isThere(file: string): Promise<boolean> {
-  try {
-    await access(file);
-    return true;
-  } catch {
-    // Not there, or not to be read: `readIdentity` says which.
-    return false;
-  }
 }

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { DataDir } from './data-dir.ts';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import { OperatorError } from '../../base/operator-error.ts';
@@ -51,7 +52,7 @@ export async function readConfig({ config }: DataDir): Promise<MemberConfig | un
   try {
     text = await readFile(config, 'utf8');
   } catch (error) {
-    if (isMissing(error)) return undefined;
+    if (systemCodeOf(error) === 'ENOENT') return undefined;
     throw new OperatorError(`cannot read ${config}`, { cause: error });
   }
   return parseConfig(text, config);
@@ -104,8 +105,4 @@ function checkTiming(timing: object, file: string): void {
       `${file}: timing.${name} has to be a number from ${least} to ${most}, not ${JSON.stringify(value)}`,
     );
   }
-}
-
-export function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
 }

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { dump, load } from 'js-yaml';
-import { isMissing } from './config.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { writeFileAtomically } from './write-file.ts';
 
 /** The administrator's kubeconfig of this host. Several parts keep some of it up to date: one change at a time. */
@@ -23,7 +23,7 @@ export function createKubeconfigEditor(path: string): KubeconfigEditor {
     try {
       text = await readFile(path, 'utf8');
     } catch (error) {
-      if (isMissing(error)) return false;
+      if (systemCodeOf(error) === 'ENOENT') return false;
       throw error;
     }
     const changed = await change(load(text) as T); // written by us

@@ -4,7 +4,7 @@ import { readProvenKey } from '../../apiserver/authn/links.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { readText } from '../../runtime/request.ts';
 import { dialMember, StrangerError, type LinkTrust } from './dial-link.ts';
@@ -62,7 +62,7 @@ async function exchange(
     const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // what the event carries
     const { statusCode: code = 0 } = response;
     const said: unknown = JSON.parse(await readText(response, mostBytes));
-    const body = isRecord(said) ? said : {};
+    const body = isJsonObject(said) ? said : {};
     if (code === 200) return { kind: 'answered', body, key };
     const message =
       typeof body['message'] === 'string' ? briefLine(body['message'], mostSaidChars) : `it answers ${code}`;

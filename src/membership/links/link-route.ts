@@ -12,8 +12,8 @@ import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
 import { connectionOf, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
-import { isRecord } from '../../base/is-record.ts';
 import { isSameSecret } from '../../base/is-same-secret.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -105,7 +105,7 @@ async function activate(
 }
 
 function parseActivation(body: unknown): Activation {
-  const { secret, type, serverName, addresses } = isRecord(body) ? body : {};
+  const { secret, type, serverName, addresses } = isJsonObject(body) ? body : {};
   const isTaking = type === 'bidirectional' || type === 'unidirectional';
   if (typeof secret === 'string' && isTaking && isLinkServerName(serverName) && isAddressList(addresses)) {
     return { secret, type, serverName, addresses };

@@ -1,11 +1,12 @@
 import {
-  createHash,
   createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
   X509Certificate,
   type KeyObject,
 } from 'node:crypto';
+
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /** ECDSA P-256: small, fast, and understood by every TLS client. */
 export function createPrivateKeyPem(): string {
@@ -20,7 +21,7 @@ export function publicKeyPemOf(privateKeyPem: string): string {
 
 /** The identity of a member: SHA-256 of its public key (DER SubjectPublicKeyInfo), lower-case hex. */
 export function pinOfKey(key: KeyObject): string {
-  return sha256(key.export({ type: 'spki', format: 'der' }));
+  return sha256Hex(key.export({ type: 'spki', format: 'der' }));
 }
 
 /** Reads a public key in PEM; undefined when it is none, or not of the one kind that members use. */
@@ -37,9 +38,5 @@ export function parsePublicKey(pem: string): KeyObject | undefined {
 
 /** SHA-256 of a certificate (DER), of several in PEM the first one, lower-case hex: what a join token carries. */
 export function fingerprintOf(certificate: X509Certificate | string): string {
-  return sha256((typeof certificate === 'string' ? new X509Certificate(certificate) : certificate).raw);
-}
-
-function sha256(data: Buffer): string {
-  return createHash('sha256').update(data).digest('hex');
+  return sha256Hex((typeof certificate === 'string' ? new X509Certificate(certificate) : certificate).raw);
 }

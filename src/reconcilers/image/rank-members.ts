@@ -1,19 +1,12 @@
-import { createHash } from 'node:crypto';
 import type { Image } from '../../api/generated/image.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /** An order of its own for each image, so that copies spread over the members. */
 export function rankMembers(
   { metadata: { uid, name } }: Image,
   members: readonly string[],
 ): readonly string[] {
-  const weights = new Map(
-    members.map((member) => [
-      member,
-      createHash('sha256')
-        .update(`${uid ?? name}\n${member}`)
-        .digest('hex'),
-    ]),
-  );
+  const weights = new Map(members.map((member) => [member, sha256Hex(`${uid ?? name}\n${member}`)]));
   const weightOf = (member: string): string => weights.get(member) ?? '';
   return members.toSorted((a, b) => (weightOf(a) < weightOf(b) ? -1 : 1));
 }

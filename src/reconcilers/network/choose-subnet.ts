@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import ipaddr from 'ipaddr.js';
 import { formatIpv4, type Ipv4Range } from '../../base/net/ipv4-ranges.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /**
  * The gateway of a free subnet of `10.0.0.0/8`, in CIDR form. The search starts at a place that the seed alone decides,
@@ -27,7 +28,7 @@ export function chooseIpv4Subnet(
 
 /** The gateway of a unique local `/64`; its 48 bits of the seed make a search for a free one pointless. */
 export function chooseIpv6Subnet(seed: string): string {
-  const digest = createHash('sha256').update(seed).digest('hex');
+  const digest = sha256Hex(seed);
   return `fd42:${digest.slice(0, 4)}:${digest.slice(4, 8)}:${digest.slice(8, 12)}::1/64`;
 }
 

@@ -8,6 +8,7 @@ import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { deriveIpv6 } from '../../base/net/eui64.ts';
 import { formatIpv4, isInRanges, lendableRanges, walkRangesDown } from '../../base/net/ipv4-ranges.ts';
 import { hostOfCidr } from '../../base/net/subnets.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Outcome, type Step } from '../step.ts';
 import { withoutPort } from '../../base/net/without-port.ts';
@@ -86,9 +87,7 @@ function listNodes(network: Draft<Network>, members: readonly Member[], claims: 
 
 /** Of those that are nobody's to sell, and not of the cards' prefix. */
 function nodeHwaddr(networkUid: string, { metadata }: Member): string {
-  const digest = createHash('sha256')
-    .update(`${networkUid}\n${metadata.uid ?? ''}\n${metadata.name}`)
-    .digest('hex');
+  const digest = sha256Hex(`${networkUid}\n${metadata.uid ?? ''}\n${metadata.name}`);
   return `0e${digest.slice(0, 10).replaceAll(/../g, ':$&')}`;
 }
 

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /** The tables of the northbound database in which Muster has rows. */
 export const tables = [
@@ -66,5 +66,5 @@ export function matchAny(side: 'dst' | 'src', subnets: readonly string[]): strin
 }
 
 export function hashOf(...parts: readonly string[]): string {
-  return createHash('sha256').update(parts.join('\n')).digest('hex');
+  return sha256Hex(parts.join('\n'));
 }

@@ -3,7 +3,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { volumeFinalizer } from '../../api/names.ts';
 import type { Draft } from '../draft.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
-import { settled, type Outcome, type Step } from '../step.ts';
+import { blocked, type Outcome, settled, type Step } from '../step.ts';
 
 export interface VolumeDeps {
   readonly hasMember: (name: string) => boolean;
@@ -75,8 +75,4 @@ function chooseMember(
 
 function placed(member: string): Outcome {
   return { kind: 'settled', reason: 'Placed', message: `on member ${member}` };
-}
-
-function blocked(reason: string, message: string): Outcome {
-  return { kind: 'blocked', reason, message };
 }

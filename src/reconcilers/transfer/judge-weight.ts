@@ -1,7 +1,7 @@
 import { instanceProfiles } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { isRecord } from '../../base/is-record.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { Origin } from './judge-plan.ts';
 
 // No schema has judged what another cluster answers. To lay profiles over one another takes the product of these numbers,
@@ -21,7 +21,7 @@ const layered = [
 
 /** Where a map is copied, each letter of a text would become an entry: gigabytes, for one answer. */
 export function judgeShape(object: unknown): string | undefined {
-  const open = (value: unknown) => (isRecord(value) ? value : {});
+  const open = (value: unknown) => (isJsonObject(value) ? value : {});
   const { metadata, spec } = open(object);
   const { labels, annotations } = open(metadata);
   const parts = [...layered, 'standby'].map((key) => open(spec)[key]);

@@ -1,15 +1,15 @@
-import { createHash } from 'node:crypto';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /** On a Snapshot of what a transfer has overwritten. It stays where it is. */
 export const overwrittenLabel = 'muster.dev/overwritten';
 
 export function digestOf(...words: readonly (string | undefined)[]): string {
-  return createHash('sha256').update(JSON.stringify(words)).digest('hex').slice(0, 12);
+  return sha256Hex(JSON.stringify(words)).slice(0, 12);
 }
 
 export function nameOwnSnapshot({ kind, name }: SnapshotOf, own: string): string {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { loadAll } from 'js-yaml';
 
-const root = join(import.meta.dirname, '../../..');
+import { root } from '../../../scripts/root.ts';
 
 const resources = `
 {apiVersion: muster.dev/v1alpha1, kind: Image, metadata: {name: base}, spec: {source: {file: a.tar, member: n1}}}

@@ -9,7 +9,8 @@ import type { Profile } from '../../../src/api/generated/profile.ts';
 import { clusters, instances, members, profiles } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const archive = path.join(import.meta.dirname, '../../fixtures/muster-first-release/member.tar.gz');
 const limitMs = 20_000;
@@ -32,7 +33,7 @@ describe('daemon: the data of a former release', function () {
     cluster = await DaemonCluster.create();
     await unpack(cluster.dataDir('n1'));
     await cluster.start('n1', [], 'sim');
-    await eventually('the member is online', async () => {
+    await waitUntilFound('the member is online', async () => {
       const member = await api().get(members, { name: 'n1' }, limit());
       return member?.status?.state === 'Online' ? member : undefined;
     });
@@ -62,14 +63,14 @@ describe('daemon: the data of a former release', function () {
   });
 
   it('is brought to the kinds and the feature level of this release', async () => {
-    await eventually('the kinds of this release', async () => {
+    await waitUntilFound('the kinds of this release', async () => {
       const { items } = await api().list(customResourceDefinitions, {}, limit());
       const names = items.map(({ metadata }) => metadata.name);
       return names.includes('identities.muster.dev') && names.includes('widgets.example.com')
         ? names
         : undefined;
     });
-    await eventually('the feature level', async () => {
+    await waitUntilFound('the feature level', async () => {
       const stored = await api().get(clusters, { name: 'cluster' }, limit());
       return stored?.status?.featureLevel;
     });
@@ -94,7 +95,7 @@ describe('daemon: the data of a former release', function () {
     assert.equal(answer.spec.description, 'Smaller');
 
     await api().delete(instances, web('front'), {}, limit());
-    await eventually('the instance is gone', async () => {
+    await waitUntilFound('the instance is gone', async () => {
       return (await api().get(instances, web('front'), limit())) === undefined ? true : undefined;
     });
     await api().delete(widgets, web('gear'), {}, limit());
@@ -104,7 +105,7 @@ describe('daemon: the data of a former release', function () {
   it('is there after another start', async () => {
     await cluster.stop('n1');
     await cluster.start('n1', [], 'sim');
-    const small = await eventually('the profile', () => api().get(profiles, web('small'), limit()));
+    const small = await waitUntilFound('the profile', () => api().get(profiles, web('small'), limit()));
     assert.equal(small.spec.description, 'Smaller');
   });
 });

@@ -9,7 +9,8 @@ import { configMaps } from '../../../src/api/builtin.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { createClient, type Kubectl, type KubectlResult } from '../../support/clients/run-kubectl.ts';
 import { fillDisk, freeDisk, mountSmallDisk } from '../../support/disks/small-disk.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const diskMebibytes = 240;
 const mebibyte = 1024 * 1024;
@@ -29,7 +30,7 @@ describe('daemon: a disk that runs full', function () {
     await cluster.start('n1');
     const kubeconfig = path.join(cluster.dataDir('n1'), 'admin.kubeconfig');
     kubectl = createClient('kubectl', cluster.root, ['--kubeconfig', kubeconfig]);
-    await eventually('room that is set aside', async () => {
+    await waitUntilFound('room that is set aside', async () => {
       const { size } = await stat(path.join(cluster.dataDir('n1'), 'reserve'));
       return size >= 32 * mebibyte ? size : undefined;
     });
@@ -65,7 +66,7 @@ describe('daemon: a disk that runs full', function () {
 
   it('refuses what grows, says why everywhere, still deletes, and recovers by itself', async () => {
     for (let number = 1; number <= 5; number += 1) {
-      await eventually('a create that is taken', async () => {
+      await waitUntilFound('a create that is taken', async () => {
         const { code, stderr } = await create(`old-${number}`);
         assert.equal(code, 0, stderr);
         return true;
@@ -73,13 +74,13 @@ describe('daemon: a disk that runs full', function () {
     }
     await fillDisk(cluster.dataDir('n1'), 0);
 
-    const refused = await eventually('a create that is refused', async () => {
+    const refused = await waitUntilFound('a create that is refused', async () => {
       const result = await create(`new-${Math.random()}`);
       return result.code === 0 ? undefined : result;
     });
     assert.match(refused.stderr, /the store has no room: .*the disk of n1 is nearly full/);
     // The look at the disk that the first refusal comes from may be of a moment at which it was still being filled.
-    await eventually('a refusal by the full disk', async () => {
+    await waitUntilFound('a refusal by the full disk', async () => {
       const metadata = { name: `new-${Math.random()}`, namespace: 'default' };
       const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata };
       await assert.rejects(cluster.api('n1').create(configMaps, map, signal), (error) => {
@@ -94,7 +95,7 @@ describe('daemon: a disk that runs full', function () {
       return true;
     });
 
-    await eventually('a Member that tells of it', async () => {
+    await waitUntilFound('a Member that tells of it', async () => {
       const condition = await readDiskCondition();
       return condition?.reason === 'DiskFull' && condition.status === 'True' ? condition : undefined;
     });
@@ -108,19 +109,19 @@ describe('daemon: a disk that runs full', function () {
     await cluster.stop('n1');
     await cluster.start('n1');
     for (const number of [3, 4, 5]) {
-      await eventually('a deletion after a start on the full disk', async () => {
+      await waitUntilFound('a deletion after a start on the full disk', async () => {
         await succeed(['delete', 'configmap', `old-${number}`, '--ignore-not-found']);
         return true;
       });
     }
 
     await freeDisk(cluster.dataDir('n1'));
-    await eventually('a create after it', async () => {
+    await waitUntilFound('a create after it', async () => {
       const { code, stderr } = await create('after');
       assert.equal(code, 0, stderr);
       return true;
     });
-    await eventually('a Member that is well', async () => {
+    await waitUntilFound('a Member that is well', async () => {
       const condition = await readDiskCondition();
       return condition?.status === 'False' ? condition : undefined;
     });

@@ -3,7 +3,8 @@ import { chmod, copyFile, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Agent, request } from 'undici';
 import { clusters, members, storagePools } from '../../../src/api/generated/resources.ts';
-import { DaemonCluster, eventually, runMusterd } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 // mocha's limit for each test ends what hangs; a limit for the whole file would depend on the files before it.
 const { signal } = new AbortController();
@@ -27,7 +28,7 @@ describe('daemon: starts that meet trouble', function () {
 
   async function waitUntilOnline(): Promise<void> {
     const clusterApi = cluster.api('n1');
-    await eventually('n1 is online', async () => {
+    await waitUntilFound('n1 is online', async () => {
       const member = await clusterApi.get(members, { name: 'n1' }, signal);
       return member?.status?.state === 'Online' ? member : undefined;
     });
@@ -55,7 +56,7 @@ describe('daemon: starts that meet trouble', function () {
     assert.equal((await cluster.init('n2', ['--pool-source', source])).code, 0);
     await cluster.start('n2');
     const clusterApi = cluster.api('n2');
-    const made = await eventually('the pool is made', async () => {
+    const made = await waitUntilFound('the pool is made', async () => {
       const stored = await clusterApi.get(storagePools, { name: 'local' }, signal);
       return stored?.status?.members === undefined ? undefined : stored;
     });
@@ -68,7 +69,7 @@ describe('daemon: starts that meet trouble', function () {
     assert.equal((await cluster.init('n3', ['--pool-spec', '{"driver": "btrfs", "size": "big"}'])).code, 0);
     await cluster.start('n3');
     const clusterApi = cluster.api('n3');
-    await eventually('n3 is online', async () =>
+    await waitUntilFound('n3 is online', async () =>
       (await clusterApi.get(members, { name: 'n3' }, signal))?.status?.state === 'Online' ? true : undefined,
     );
     assert.equal(await clusterApi.get(storagePools, { name: 'local' }, signal), undefined);

@@ -5,7 +5,8 @@ import { text } from 'node:stream/consumers';
 import { provideImage } from '../../../scripts/demo/demo-lab.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { images, storagePools } from '../../../src/api/generated/resources.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 const manifests = [path.join(import.meta.dirname, '..', '..', '..', 'manifests', 'default')];
@@ -35,7 +36,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     await cluster.start('n1', manifests, 'sim');
     const head = { apiVersion: 'muster.dev/v1alpha1', metadata: { name: 'busybox', namespace: 'default' } };
     const spec = { source: { file: 'busybox.tar.xz', member: 'n1' } };
-    await eventually(
+    await waitUntilFound(
       'an image',
       () => cluster.api('n1').create(images, { ...head, kind: 'Image', spec }, signal),
       60_000,
@@ -58,7 +59,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     await succeed('launch busybox web');
     await succeed('storage volume create fast data size=1GiB');
     await succeed('storage volume attach fast data web /srv');
-    await eventually(
+    await waitUntilFound(
       'a volume in use',
       async () => {
         assert.match(await succeed('volume list fast'), /^fast +data +1GiB +n1 +True +True/m);
@@ -130,7 +131,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     for (const volume of ['fast data', 'local now', 'local past'])
       await succeed(`storage volume delete ${volume}`);
     await succeed('storage delete fast');
-    await eventually(
+    await waitUntilFound(
       'no pool any more',
       async () => {
         assert.doesNotMatch(await succeed('storage list'), /fast/);
@@ -155,7 +156,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     await succeed('storage create second btrfs');
     assert.match(await succeed('launch busybox stay --no-start'), /stay is made on n1/);
     await succeed('device override stay root pool=second');
-    await eventually(
+    await waitUntilFound(
       'a word about the pool',
       async () => {
         assert.match(

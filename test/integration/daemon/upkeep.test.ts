@@ -11,7 +11,8 @@ import type { Resource } from '../../../src/api/resource.ts';
 import { parseTar } from '../../../src/base/tar.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 
@@ -44,7 +45,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
     cluster = await DaemonCluster.create();
     await cluster.init('a');
     await cluster.start('a', [], 'sim');
-    await eventually(
+    await waitUntilFound(
       'the member',
       async () => (await cluster.api('a').get(members, { name: 'a' }, signal))?.status?.kernel,
     );
@@ -85,12 +86,12 @@ describe('daemon: backups, upgrades and support bundles', function () {
     await create(backupSchedules, 'yearly', { spec: { to, member: 'a', schedule: '0 0 1 1 *' } });
     const api = cluster.api('a');
     const read = async () => (await api.get(backupSchedules, { name: 'yearly' }, signal))?.status;
-    await eventually('its next time', async () => (await read())?.nextRunAt);
+    await waitUntilFound('its next time', async () => (await read())?.nextRunAt);
     const patch = { status: { nextRunAt: '2020-01-01T00:00:00Z' } };
     await api.mergePatch(backupSchedules, { name: 'yearly' }, patch, { subresource: 'status' }, signal);
     await cluster.stop('a');
     await cluster.start('a', [], 'sim');
-    const { state, message } = await eventually('its run', async () => (await read())?.lastRun);
+    const { state, message } = await waitUntilFound('its run', async () => (await read())?.lastRun);
     assert.equal(state, 'Complete', message);
   });
 
@@ -101,7 +102,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
     );
     const api = cluster.api('a');
     await api.mergePatch(members, { name: 'a' }, { spec: { update: 'now' } }, {}, signal);
-    const told = await eventually(
+    const told = await waitUntilFound(
       'an answer',
       async () => (await api.get(members, { name: 'a' }, signal))?.status?.update,
     );

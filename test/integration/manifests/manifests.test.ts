@@ -4,7 +4,8 @@ import path from 'node:path';
 import { configMaps, events } from '../../../src/api/builtin.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 // mocha's limit for each test ends what hangs; a limit for the whole file would depend on the files before it.
 const { signal } = new AbortController();
@@ -41,13 +42,13 @@ describe('daemon: a directory of manifests', function () {
     (await clusterApi.get(configMaps, { name, namespace: 'default' }, signal))?.data?.['value'];
 
   async function waitForValue(name: string, want: string | undefined): Promise<void> {
-    await eventually(`${name} is ${String(want)}`, async () =>
+    await waitUntilFound(`${name} is ${String(want)}`, async () =>
       (await valueOf(name)) === want ? true : undefined,
     );
   }
 
   async function waitForWarning(pattern: RegExp): Promise<void> {
-    await eventually(`a warning like ${String(pattern)}`, async () => {
+    await waitUntilFound(`a warning like ${String(pattern)}`, async () => {
       const { items } = await clusterApi.list(events, { namespace: 'muster-system' }, signal);
       return items.find(({ type, message }) => type === 'Warning' && pattern.test(message ?? ''));
     });
@@ -112,7 +113,7 @@ describe('daemon: a directory of manifests', function () {
     await rm(path.join(directory, 'f.yaml'));
     await write('g.yaml', configMap('seven', '1'));
     await waitForValue('seven', '1');
-    await eventually('the file is forgotten', async () => {
+    await waitUntilFound('the file is forgotten', async () => {
       const { items } = await clusterApi.list(configMaps, { namespace: 'muster-system' }, signal);
       return items.every(({ data }) => data?.['inventory.json']?.includes('f.yaml') !== true) || undefined;
     });
@@ -124,7 +125,7 @@ describe('daemon: a directory of manifests', function () {
     await rm(path.join(directory, 'g.yaml'));
     await cluster.start('n1', [directory]);
     clusterApi = cluster.api('n1');
-    await eventually('seven is gone', async () => {
+    await waitUntilFound('seven is gone', async () => {
       try {
         return (await valueOf('seven')) === undefined || undefined;
       } catch (error) {

@@ -6,7 +6,8 @@ import path from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { describeAudit } from '../../../src/daemon/run/audit-options.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 interface AuditLine {
   readonly user: { readonly username: string };
@@ -42,7 +43,7 @@ describe('daemon: logins and the audit log', function () {
     const admin = path.join(cluster.dataDir('n1'), 'admin.kubeconfig');
     // A login names the members, and the first one makes its own Member a moment after it serves.
     const clusterApi = cluster.api('n1');
-    await eventually('the Member', () =>
+    await waitUntilFound('the Member', () =>
       clusterApi.get(members, { name: 'n1' }, new AbortController().signal),
     );
     const { stdout: config } = await muster(admin, 'auth', 'add', 'olga', '-g', 'system:masters');
@@ -52,7 +53,7 @@ describe('daemon: logins and the audit log', function () {
     const made = await muster(file, 'cluster', 'group', 'create', 'fast');
     assert.match(made.stderr, /Group fast created/);
     const log = path.join(cluster.dataDir('n1'), 'audit', 'audit.log');
-    const line = await eventually('line of the audit log', async () => {
+    const line = await waitUntilFound('line of the audit log', async () => {
       const lines = (await readFile(log, 'utf8')).trimEnd().split('\n');
       return lines
         .map((text) => JSON.parse(text) as AuditLine)

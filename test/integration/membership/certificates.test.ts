@@ -28,7 +28,8 @@ import {
   type CertificateFiles,
 } from '../../../src/membership/client/api-certificate-secret.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 const yearMs = 365 * 24 * 3_600_000;
@@ -70,7 +71,7 @@ describe('daemon: certificates', function () {
 
   async function waitForMember(name: string): Promise<void> {
     const clusterApi = cluster.api('n1');
-    await eventually(
+    await waitUntilFound(
       `${name} is online`,
       async () => {
         const member = await clusterApi.get(members, { name }, signal);
@@ -98,7 +99,7 @@ describe('daemon: certificates', function () {
 
   async function waitUntilShown(name: string, { certPem }: CertificateFiles): Promise<void> {
     const expected = new X509Certificate(certPem).toString();
-    await eventually(
+    await waitUntilFound(
       `${name} shows it`,
       async () => ((await shownBy(name)) === expected ? true : undefined),
       30_000,
@@ -107,7 +108,7 @@ describe('daemon: certificates', function () {
 
   /** The kubeconfig of a member follows its certificate a moment later. */
   async function waitUntilTrusted(name: string): Promise<void> {
-    await eventually(`the kubeconfig of ${name} is good`, () =>
+    await waitUntilFound(`the kubeconfig of ${name} is good`, () =>
       cluster.api(name).get(members, { name }, signal),
     );
   }
@@ -148,7 +149,7 @@ describe('daemon: certificates', function () {
     const wrong = { ...(await issueChain('third.example.test')), keyPem: createPrivateKeyPem() };
     const { data } = buildApiCertificateSecret(wrong);
     await cluster.api('n2').mergePatch(secrets, apiCertificatePlace, { data }, {}, signal);
-    await eventually('the Member says so', async () => {
+    await waitUntilFound('the Member says so', async () => {
       const member = await cluster.api('n2').get(members, { name: 'n1' }, signal);
       const condition = findCondition(member?.status, 'APICertificateValid');
       return condition?.reason === 'Refused' && /does not belong to the certificate/.test(condition.message)
@@ -173,11 +174,11 @@ describe('daemon: certificates', function () {
     }
     await expireAdmin('n1');
     await Promise.all(names.map((name) => cluster.start(name)));
-    await eventually('the administrator of n1 can log in again', () =>
+    await waitUntilFound('the administrator of n1 can log in again', () =>
       cluster.api('n1').get(members, { name: 'n1' }, signal),
     );
     for (const name of names) {
-      await eventually(
+      await waitUntilFound(
         `${name} has another certificate`,
         async () => {
           const { validToDate } = new X509Certificate(await shownOnDisk(name));
@@ -185,7 +186,7 @@ describe('daemon: certificates', function () {
         },
         40_000,
       );
-      await eventually(`${name} shows it`, async () =>
+      await waitUntilFound(`${name} shows it`, async () =>
         (await shownBy(name)) === new X509Certificate(await shownOnDisk(name)).toString() ? true : undefined,
       );
     }
@@ -193,7 +194,7 @@ describe('daemon: certificates', function () {
   });
 
   it('renews the certificate of the authority on every member, and goes on letting hosts in', async () => {
-    const certificate = await eventually(
+    const certificate = await waitUntilFound(
       'all have the same one, for years',
       async () => {
         const all = await Promise.all(['n1', 'n2', 'n3'].map((name) => readAuthority(name)));
@@ -205,7 +206,9 @@ describe('daemon: certificates', function () {
     );
     const { caPem } = readKubeconfig(describeDataDir(cluster.dataDir('n1')).adminKubeconfig);
     assert.equal(caPem, certificate);
-    await eventually('its kubeconfig is good', () => cluster.api('n1').get(members, { name: 'n1' }, signal));
+    await waitUntilFound('its kubeconfig is good', () =>
+      cluster.api('n1').get(members, { name: 'n1' }, signal),
+    );
     await add('n4');
     assert.equal((await readAuthority('n4')).certPem, certificate);
 

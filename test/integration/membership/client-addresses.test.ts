@@ -9,8 +9,9 @@ import { peerProtocol } from '../../../src/consensus/link/pinned-tls.ts';
 import { chooseEndpoint } from '../../../src/cli/choose-endpoint.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig, readKubeconfigAccess } from '../../../src/membership/client/read-kubeconfig.ts';
-import { DaemonCluster, eventually, runMusterd } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 
@@ -52,7 +53,7 @@ describe('daemon: addresses for clients', function () {
   }
 
   function conditionOf(wanted: 'False' | 'True') {
-    return eventually(`Listening is ${wanted}`, async () => {
+    return waitUntilFound(`Listening is ${wanted}`, async () => {
       const member = await cluster.api('n1').get(members, { name: 'n1' }, signal);
       const found = member?.status?.conditions?.find(({ type }) => type === 'Listening');
       return found?.status === wanted ? found : undefined;
@@ -80,7 +81,7 @@ describe('daemon: addresses for clients', function () {
   });
 
   it('gives clients that address in the kubeconfig', async () => {
-    await eventually('the kubeconfig is current', async () => {
+    await waitUntilFound('the kubeconfig is current', async () => {
       const text = await readFile(kubeconfig, 'utf8');
       return text.includes(`https://${clientAddress}`) && text.includes('name: muster-n1') ? text : undefined;
     });
@@ -89,8 +90,8 @@ describe('daemon: addresses for clients', function () {
   it('opens and closes addresses while it runs', async () => {
     const other = `127.0.0.6:${await findFreePort()}`;
     await setAddresses([other]);
-    await eventually('the new address serves', () => listAt(other));
-    await eventually('the old one is closed', async () =>
+    await waitUntilFound('the new address serves', () => listAt(other));
+    await waitUntilFound('the old one is closed', async () =>
       listAt(clientAddress).then(
         () => undefined,
         () => true,
@@ -117,7 +118,7 @@ describe('daemon: addresses for clients', function () {
 
   it('lets a client find a member that answers when the first one of its kubeconfig does not', async () => {
     await setAddresses(null);
-    const text = await eventually('the kubeconfig is current', async () => {
+    const text = await waitUntilFound('the kubeconfig is current', async () => {
       const found = await readFile(kubeconfig, 'utf8');
       return found.includes('127.0.0.7') ? undefined : found;
     });

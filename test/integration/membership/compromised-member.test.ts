@@ -27,8 +27,9 @@ import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-co
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { buildTrustPasswordSecret } from '../../../src/membership/client/trust-password.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
 import { InMemoryStore } from '../../support/consensus/in-memory-store.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 const password = 'four words and a number 7';
@@ -80,7 +81,7 @@ describe('daemon: a member removed as compromised', function () {
   });
 
   async function waitForMember(name: string): Promise<void> {
-    await eventually(
+    await waitUntilFound(
       `${name} is online`,
       async () => {
         const member = await cluster.api('n1').get(members, { name }, signal);
@@ -250,12 +251,12 @@ describe('daemon: a member removed as compromised', function () {
     console.log(`closed after ${Math.round(performance.now() - startedMs)} ms`);
     assert.equal(await tryDoor('asking for the database'), false);
     // A member cuts it when its own files have the new keys, a moment after the doors are closed.
-    await eventually('a watch that it had opened before is cut', () =>
+    await waitUntilFound('a watch that it had opened before is cut', () =>
       Promise.resolve(watching.isCut || undefined),
     );
     await removing;
     for (const name of ['n1', 'n2']) {
-      const { items } = await eventually('the API answers', () =>
+      const { items } = await waitUntilFound('the API answers', () =>
         cluster.api(name).list(members, {}, signal),
       );
       assert.deepEqual(

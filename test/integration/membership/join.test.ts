@@ -7,7 +7,8 @@ import { clusters, members, storagePools } from '../../../src/api/generated/reso
 import { systemClock } from '../../../src/base/clock.ts';
 import { lookUpQuestions } from '../../../src/membership/client/approach-cluster.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
-import { DaemonCluster, eventually, runMusterd } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 // mocha's limit for each test ends what hangs; a limit for the whole file would depend on the files before it.
 const { signal } = new AbortController();
@@ -30,7 +31,7 @@ describe('daemon: init, token, join', function () {
 
   async function waitForMember(name: string): Promise<void> {
     const clusterApi = cluster.api('n1');
-    await eventually(`${name} is online`, async () => {
+    await waitUntilFound(`${name} is online`, async () => {
       const member = await clusterApi.get(members, { name }, signal);
       return member?.status?.state === 'Online' ? member : undefined;
     });
@@ -214,7 +215,7 @@ describe('daemon: init, token, join', function () {
       signal,
     );
     const place = { namespace: 'muster-system', name: 'join-token-n11' };
-    const token = await eventually('the token of n11', async () => {
+    const token = await waitUntilFound('the token of n11', async () => {
       const data = (await clusterApi.get(secrets, place, signal))?.data ?? {};
       return data['token'] === undefined ? undefined : Buffer.from(data['token'], 'base64').toString();
     });
@@ -248,12 +249,12 @@ describe('daemon: init, token, join', function () {
   it('goes on where it was after a stop of the leader', async () => {
     await cluster.stop('n1');
     const clusterApi = cluster.api('n2');
-    await eventually('the others accept writes', () =>
+    await waitUntilFound('the others accept writes', () =>
       clusterApi.mergePatch(clusters, { name: 'cluster' }, { spec: { maxStandby: 1 } }, {}, signal),
     );
     await cluster.start('n1');
     const again = cluster.api('n1');
-    await eventually('the first member knows it', async () => {
+    await waitUntilFound('the first member knows it', async () => {
       const found = await again.get(clusters, { name: 'cluster' }, signal);
       return found?.spec?.maxStandby === 1 ? found : undefined;
     });

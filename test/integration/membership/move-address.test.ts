@@ -5,8 +5,9 @@ import path from 'node:path';
 import { members } from '../../../src/api/generated/resources.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 
@@ -31,7 +32,7 @@ describe('daemon: moving a member to another address', function () {
   });
 
   async function waitForState(name: string): Promise<void> {
-    await eventually(`${name} is online`, async () => {
+    await waitUntilFound(`${name} is online`, async () => {
       const member = await cluster.api('n1').get(members, { name }, signal);
       return member?.status?.state === 'Online' ? true : undefined;
     });
@@ -73,7 +74,7 @@ describe('daemon: moving a member to another address', function () {
   }
 
   function refusal(name: string, pattern: RegExp) {
-    return eventually(`a condition like ${pattern.source}`, async () => {
+    return waitUntilFound(`a condition like ${pattern.source}`, async () => {
       const member = await cluster.api('n1').get(members, { name }, signal);
       const found = member?.status?.conditions?.find(({ type }) => type === 'Listening');
       return found?.status === 'False' && pattern.test(found.message) ? found.message : undefined;
@@ -84,7 +85,9 @@ describe('daemon: moving a member to another address', function () {
     const before = (await cluster.config('n2')).address;
     const after = `127.0.0.12:${await findFreePort()}`;
     await moveTo('n2', after);
-    await eventually('the old address is closed', async () => ((await isOpen(before)) ? undefined : true));
+    await waitUntilFound('the old address is closed', async () =>
+      (await isOpen(before)) ? undefined : true,
+    );
     // The certificate is good for it, and nothing was restarted.
     assert.equal(await listAt(after), 2);
     assert.equal((await cluster.config('n2')).address, after);
@@ -111,7 +114,7 @@ describe('daemon: moving a member to another address', function () {
     taken.close();
     assert.equal(await listAt(address), 2);
     await moveTo('n2', address);
-    await eventually('it is content again', async () => {
+    await waitUntilFound('it is content again', async () => {
       const member = await cluster.api('n1').get(members, { name: 'n2' }, signal);
       return member?.status?.conditions?.some(
         ({ type, status }) => type === 'Listening' && status === 'True',
@@ -126,7 +129,7 @@ describe('daemon: moving a member to another address', function () {
     await refusal('n2', /^the name gone\.invalid has no address; it goes on at /);
     for (const to of [address, named, address]) {
       await moveTo('n2', to);
-      await eventually(
+      await waitUntilFound(
         `n2 is at ${to}`,
         async () => (await cluster.config('n2')).address === to || undefined,
       );
@@ -145,7 +148,9 @@ describe('daemon: moving a member to another address', function () {
     const before = (await cluster.config('n1')).address;
     const after = `127.0.0.14:${await findFreePort()}`;
     await moveTo('n1', after);
-    await eventually('the old address is closed', async () => ((await isOpen(before)) ? undefined : true));
+    await waitUntilFound('the old address is closed', async () =>
+      (await isOpen(before)) ? undefined : true,
+    );
     assert.equal(await listAt(after), 2);
   });
 });

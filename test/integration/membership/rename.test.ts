@@ -7,8 +7,9 @@ import { isTrue } from '../../../src/api/conditions.ts';
 import { images, instances, members, storagePools } from '../../../src/api/generated/resources.ts';
 import { renameMember } from '../../../src/cli/commands/cluster/cluster-rename.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
 import { MemberProcesses } from '../../support/members/member-processes.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 const { apiVersion } = members;
@@ -45,7 +46,7 @@ describe('daemon: renaming a member', function () {
   });
 
   async function waitForMember(name: string): Promise<void> {
-    await eventually(
+    await waitUntilFound(
       `${name} is online`,
       async () => {
         const member = await clusterApi.get(members, { name }, signal);
@@ -72,7 +73,7 @@ describe('daemon: renaming a member', function () {
     const spec = { image: 'small', profiles: ['default'], placement: { member: 'n2' } };
     const instance = { apiVersion, kind: 'Instance', metadata: { ...metadata, name: 'c1' }, spec };
     await clusterApi.create(instances, instance, signal);
-    await eventually('the instance runs', async () => (await readPid()) ?? undefined, 40_000);
+    await waitUntilFound('the instance runs', async () => (await readPid()) ?? undefined, 40_000);
   }
 
   async function readPid(): Promise<number | undefined> {
@@ -95,7 +96,7 @@ describe('daemon: renaming a member', function () {
     const image = await clusterApi.get(images, { namespace: 'default', name: 'small' }, signal);
     assert.equal(image?.spec.source.member, 'west');
     // A controller that sees the new entry before the new Member drops it, and the member writes it again.
-    await eventually('the image and the pool on the renamed member', async () => {
+    await waitUntilFound('the image and the pool on the renamed member', async () => {
       const { status } =
         (await clusterApi.get(images, { namespace: 'default', name: 'small' }, signal)) ?? {};
       const isReady = status?.members?.some(({ name, state }) => name === 'west' && state === 'Ready');
@@ -117,7 +118,7 @@ describe('daemon: renaming a member', function () {
   it('is the same member under its new name: it writes its status, and takes its instances down', async () => {
     const place = { namespace: 'default', name: 'c1' };
     await clusterApi.mergePatch(instances, place, { spec: { running: false } }, {}, signal);
-    await eventually('the instance is stopped', async () => {
+    await waitUntilFound('the instance is stopped', async () => {
       const found = await clusterApi.get(instances, place, signal);
       return found?.status?.state === 'Stopped' ? found : undefined;
     });
@@ -132,7 +133,7 @@ describe('daemon: renaming a member', function () {
   it('says on the Member why a wish was refused that somebody has written himself', async () => {
     const metadata = { annotations: { 'muster.dev/rename-to': 'n1' } };
     await clusterApi.mergePatch(members, { name: 'west' }, { metadata }, {}, signal);
-    const refused = await eventually('the wish is refused, and then taken away', async () => {
+    const refused = await waitUntilFound('the wish is refused, and then taken away', async () => {
       const member = await clusterApi.get(members, { name: 'west' }, signal);
       return member?.metadata.annotations?.['muster.dev/rename-to'] === undefined ? member : undefined;
     });
@@ -162,7 +163,7 @@ describe('daemon: renaming a member', function () {
     // As if it had ended after the store had the new name, and before it wrote it down.
     await writeFile(file, JSON.stringify({ ...config, name: 'n2' }));
     processes.start('n2', cluster.dataDir('n2'));
-    await eventually('it takes its name', async () =>
+    await waitUntilFound('it takes its name', async () =>
       (await cluster.config('n2')).name === 'west' ? true : undefined,
     );
     await waitForMember('west');
@@ -204,7 +205,7 @@ describe('daemon: renaming a member', function () {
         await sleep(killAfterMs);
         await processes.stop('n2', 'SIGKILL');
         processes.start('n2', cluster.dataDir('n2'));
-        await eventually(
+        await waitUntilFound(
           `it is ${to}`,
           async () => {
             const member = await clusterApi.get(members, { name: to }, signal);

@@ -25,7 +25,8 @@ import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-co
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { createRequester } from '../../../src/runtime/request.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 const names = ['n1', 'n2', 'n3'];
@@ -68,7 +69,7 @@ describe("daemon: exchanging the cluster's authority", function () {
   }
 
   async function waitForMember(name: string): Promise<void> {
-    await eventually(
+    await waitUntilFound(
       `${name} is online`,
       async () => {
         const member = await askAs(adminOf('n1'), name);
@@ -153,7 +154,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     const endpoint = readKubeconfig(adminOf('n1'));
     const url = '/api/v1/namespaces/default/serviceaccounts/default/token';
     const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} };
-    const issued = await eventually('a token', () =>
+    const issued = await waitUntilFound('a token', () =>
       send<{ status: { token: string } }>(endpoint, 'POST', url, body),
     );
     return issued.status.token;
@@ -211,7 +212,7 @@ describe("daemon: exchanging the cluster's authority", function () {
       assert(!existsSync(describeDataDir(cluster.dataDir(name)).exchange));
     }
     assert.equal((await askAs(person(), 'n1'))?.metadata.name, 'n1');
-    await eventually('it has finished', async () => (await viewOf()).finishedAt);
+    await waitUntilFound('it has finished', async () => (await viewOf()).finishedAt);
     assert.equal((await condition())?.reason, 'Canceled');
   });
 
@@ -247,8 +248,10 @@ describe("daemon: exchanging the cluster's authority", function () {
     await cluster.start('n3');
     await waitForMember('n3');
     const { server } = readKubeconfig(adminOf('n3'));
-    await eventually('a kubeconfig of before is good', () => asking({ ...readKubeconfig(person()), server }));
-    await eventually('that of the host is', () => askAs(adminOf('n3'), 'n3'));
+    await waitUntilFound('a kubeconfig of before is good', () =>
+      asking({ ...readKubeconfig(person()), server }),
+    );
+    await waitUntilFound('that of the host is', () => askAs(adminOf('n3'), 'n3'));
   });
 
   it('keeps the key from the API, also from who may read every Secret', async () => {
@@ -288,7 +291,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     const client = keepAsking((name) => readKubeconfig(adminOf(name)));
     await rotateAuthority({ kubeconfig: adminOf('n1'), now: true });
     await client.stop();
-    await eventually('the watch of before is cut', () => Promise.resolve(watching.isCut || undefined));
+    await waitUntilFound('the watch of before is cut', () => Promise.resolve(watching.isCut || undefined));
     for (const name of [...names, 'n4']) {
       assert.equal(readKubeconfig(adminOf(name)).caPem, held.newPem);
       assert.equal((await askAs(adminOf(name), name))?.metadata.name, name);
@@ -297,8 +300,8 @@ describe("daemon: exchanging the cluster's authority", function () {
     await assert.rejects(askAs(person(), 'n1'), /Unauthorized/);
     assert.equal(await takesToken(held.saToken), false);
     assert.equal(await takesToken(await issueServiceToken()), true);
-    await eventually('it has finished', async () => (await viewOf()).finishedAt, 40_000);
-    await eventually('the Cluster says so', async () =>
+    await waitUntilFound('it has finished', async () => (await viewOf()).finishedAt, 40_000);
+    await waitUntilFound('the Cluster says so', async () =>
       (await condition())?.reason === 'Exchanged' ? true : undefined,
     );
     await assert.rejects(rotateAuthority({ kubeconfig: adminOf('n1') }), /--again exchanges it once more/);
@@ -334,7 +337,7 @@ describe("daemon: exchanging the cluster's authority", function () {
       rotateAuthority({ kubeconfig: person(), now: true, again: true, yes: true }),
       /the former authority does not count any more, and neither does this kubeconfig/,
     );
-    await eventually('it has finished', async () => (await viewOf()).finishedAt);
+    await waitUntilFound('it has finished', async () => (await viewOf()).finishedAt);
     assert.notEqual(await authorityOn('n1'), held.newPem);
   });
 
@@ -342,6 +345,6 @@ describe("daemon: exchanging the cluster's authority", function () {
     await cluster.stop('n2');
     await cluster.start('n2');
     await waitForMember('n2');
-    await eventually('its API answers', () => askAs(adminOf('n2'), 'n2'));
+    await waitUntilFound('its API answers', () => askAs(adminOf('n2'), 'n2'));
   });
 });

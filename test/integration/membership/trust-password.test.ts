@@ -10,13 +10,9 @@ import { members } from '../../../src/api/generated/resources.ts';
 import { fetchToken } from '../../../src/membership/client/fetch-token.ts';
 import { fetchFingerprint } from '../../../src/membership/client/inspect-member.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
-import {
-  DaemonCluster,
-  eventually,
-  runMusterd,
-  type CommandOutcome,
-} from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster, runMusterd, type CommandOutcome } from '../../support/members/daemon-cluster.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 const password = 'four words and a number 7';
@@ -31,7 +27,7 @@ describe('daemon: trust password', function () {
     const { code, stderr } = await cluster.init('n1');
     assert.equal(code, 0, stderr);
     await cluster.start('n1');
-    await eventually('n1 is online', async () => {
+    await waitUntilFound('n1 is online', async () => {
       const member = await cluster.api('n1').get(members, { name: 'n1' }, signal);
       return member?.status?.state === 'Online' ? member : undefined;
     });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { configMaps } from '../../../src/api/builtin.ts';
 import { members } from '../../../src/api/generated/resources.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 
@@ -13,7 +14,7 @@ describe('daemon: two members', function () {
     cluster = await DaemonCluster.create();
     assert.equal((await cluster.init('n1')).code, 0);
     await cluster.start('n1');
-    const token = await eventually('a token', () => cluster.token('n1', 'n2'), 30_000);
+    const token = await waitUntilFound('a token', () => cluster.token('n1', 'n2'), 30_000);
     assert.equal((await cluster.join('n2', token)).code, 0);
     await cluster.start('n2');
     await waitForRoles('n1', { n1: 'voter', n2: 'stand-by' });
@@ -25,7 +26,7 @@ describe('daemon: two members', function () {
 
   async function waitForRoles(asked: string, want: Readonly<Record<string, string>>): Promise<void> {
     const clusterApi = cluster.api(asked);
-    await eventually(
+    await waitUntilFound(
       `roles ${JSON.stringify(want)}`,
       async () => {
         const { items } = await clusterApi.list(members, {}, signal);
@@ -47,12 +48,14 @@ describe('daemon: two members', function () {
       const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' } };
       const options = { fieldManager: 'test', isForced: true };
       const clusterApi = cluster.api(left);
-      await eventually(`${left} takes a write`, () => clusterApi.apply(configMaps, object, options, signal));
+      await waitUntilFound(`${left} takes a write`, () =>
+        clusterApi.apply(configMaps, object, options, signal),
+      );
       await waitForRoles(left, { [stopped]: 'stand-by', [left]: 'voter' });
       await cluster.start(stopped);
       const place = { name, namespace: 'default' };
       const returned = cluster.api(stopped);
-      await eventually(`${stopped} has it`, () => returned.get(configMaps, place, signal));
+      await waitUntilFound(`${stopped} has it`, () => returned.get(configMaps, place, signal));
     }
     await waitForRoles('n2', { n1: 'voter', n2: 'stand-by' });
   });

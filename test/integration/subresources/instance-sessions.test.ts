@@ -13,7 +13,8 @@ import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.t
 import { requestOnce } from '../../../src/runtime/request.ts';
 import { createTestClient } from '../../support/apiserver/api-client.ts';
 import { cookieOf, musterPath, openShellSocket } from '../../support/apiserver/web-bench.ts';
-import { DaemonCluster, eventually } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
 const manifests = [path.join(import.meta.dirname, '..', '..', '..', 'manifests', 'default')];
@@ -27,20 +28,24 @@ describe('daemon: sessions in instances', function () {
     assert.equal((await cluster.init('n1')).code, 0);
     await provideImage(cluster.dataDir('n1'));
     await cluster.start('n1', manifests, 'sim');
-    const token = await eventually('a token', () => cluster.token('n1', 'n2'), 60_000);
+    const token = await waitUntilFound('a token', () => cluster.token('n1', 'n2'), 60_000);
     assert.equal((await cluster.join('n2', token)).code, 0);
     await cluster.start('n2', [], 'sim');
     const api = cluster.api('n1');
     const head = { apiVersion: 'muster.dev/v1alpha1', metadata: { name: 'busybox', namespace: 'default' } };
     const spec = { source: { file: 'busybox.tar.xz', member: 'n1' } };
-    await eventually('an image', () => api.create(images, { ...head, kind: 'Image', spec }, signal), 60_000);
+    await waitUntilFound(
+      'an image',
+      () => api.create(images, { ...head, kind: 'Image', spec }, signal),
+      60_000,
+    );
     for (const member of ['n1', 'n2']) {
       const metadata = { name: `on-${member}`, namespace: 'default' };
       const wanted = { image: 'busybox', placement: { member } };
       await api.create(instances, { ...head, kind: 'Instance', metadata, spec: wanted }, signal);
     }
     for (const name of ['on-n1', 'on-n2']) {
-      await eventually(
+      await waitUntilFound(
         `${name} runs`,
         async () => {
           const found = await api.get(instances, { name, namespace: 'default' }, signal);
@@ -134,7 +139,7 @@ describe('daemon: sessions in instances', function () {
       await api.create(maintenanceReviews, asked, signal);
       const look = async () =>
         (await api.get(maintenanceReviews, asked.metadata, signal))?.status?.conditions?.[0]?.message;
-      assert.equal(await eventually('an answer', look, 30_000), want);
+      assert.equal(await waitUntilFound('an answer', look, 30_000), want);
     }
   });
 

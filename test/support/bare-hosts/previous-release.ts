@@ -3,7 +3,7 @@ import { mkdir, readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 
 import { runCommand } from '../../../scripts/lab/run-command.ts';
-import { checkout } from '../../../scripts/package/target.ts';
+import { root } from '../../../scripts/root.ts';
 
 // 0.1.0 had the list of its helpers in its set-up; the first version of the script is that list.
 const setUpScript = `
@@ -16,23 +16,13 @@ const setUpScript = `
 
 /** The sources of the commit in `packaging/previous-release`, set up once with their own dependencies. */
 export async function ensurePreviousRelease(): Promise<string> {
-  const commit = (await readFile(path.join(checkout, 'packaging', 'previous-release'), 'utf8')).trim();
-  const tree = path.join(checkout, 'build', 'releases', commit);
+  const commit = (await readFile(path.join(root, 'packaging', 'previous-release'), 'utf8')).trim();
+  const tree = path.join(root, 'build', 'releases', commit);
   if (existsSync(tree)) return tree;
   const draft = `${tree}.new`;
   await rm(draft, { recursive: true, force: true });
   await mkdir(draft, { recursive: true });
-  const script = [
-    'bash',
-    '-euo',
-    'pipefail',
-    '-c',
-    setUpScript,
-    'set-up',
-    checkout,
-    commit,
-    process.execPath,
-  ];
+  const script = ['bash', '-euo', 'pipefail', '-c', setUpScript, 'set-up', root, commit, process.execPath];
   await runCommand('env', ['-C', draft, ...script], { timeoutMs: 900_000 });
   await rename(draft, tree);
   return tree;

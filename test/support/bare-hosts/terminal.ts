@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { stripVTControlCharacters } from 'node:util';
 
-import { quoteWord } from '../docs/run-page.ts';
+import { quoteForShell } from '../../../src/base/quote-for-shell.ts';
 import { eventually } from '../eventually.ts';
 import type { BareHost } from './bare-host.ts';
 
@@ -10,7 +10,7 @@ const patienceMs = 180_000;
 
 /** A command that somebody has typed on a host, and whose questions they answer. */
 export function openTerminal(host: BareHost, command: string) {
-  const child = host.spawn(`exec script -qefc ${quoteWord(command)} /dev/null`);
+  const child = host.spawn(`exec script -qefc ${quoteForShell(command)} /dev/null`);
   const ended = once(child, 'close') as Promise<[number | null]>;
   const screen = { text: '', read: 0 };
   child.stdout

@@ -1,8 +1,8 @@
 import { symlink } from 'node:fs/promises';
 import path from 'node:path';
 
-import { root } from '../../../scripts/demo/demo-lab.ts';
 import { ensureMemberNetwork } from '../../../scripts/lab/host-network.ts';
+import { root } from '../../../scripts/root.ts';
 import { runMuster } from '../clients/run-muster.ts';
 import { startTestCluster, type TestCluster } from '../cluster.ts';
 import { linkClusters, wireClusters } from '../clusters/linked-clusters.ts';

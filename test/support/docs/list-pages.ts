@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
-import { root } from '../../../scripts/demo/demo-lab.ts';
+import { root } from '../../../scripts/root.ts';
 import { readPage, type Page } from './parse-page.ts';
 
 /** Pages that need other hosts than those of a test cluster, each with the test that runs it. */

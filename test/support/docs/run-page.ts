@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
+import { quoteForShell } from '../../../src/base/quote-for-shell.ts';
 import type { Step } from './parse-commands.ts';
 import type { Page } from './parse-page.ts';
 
@@ -61,7 +62,7 @@ async function runStep(step: Step, state: string, { env, places, stepSeconds = u
   if (places !== undefined && place === undefined)
     return `there is no place "${step.place}", only ${[...places.keys()].join(', ')}`;
   const variables = Object.entries(place?.variables ?? {}).map(
-    ([name, value]) => `${name}=${quoteWord(value)}`,
+    ([name, value]) => `${name}=${quoteForShell(value)}`,
   );
   const shell = [
     ...(place?.launcher ?? []),
@@ -70,7 +71,8 @@ async function runStep(step: Step, state: string, { env, places, stepSeconds = u
     [prelude, ...variables, command].join('\n'),
     state,
   ];
-  const words = typed === undefined ? shell : ['script', '-qec', shell.map(quoteWord).join(' '), '/dev/null'];
+  const words =
+    typed === undefined ? shell : ['script', '-qec', shell.map(quoteForShell).join(' '), '/dev/null'];
   const seconds = isEndless ? endlessSeconds : stepSeconds;
   // timeout signals the whole process group, as a terminal does.
   const limit = ['--signal=INT', `--kill-after=${windUpSeconds}`, String(seconds)];
@@ -81,8 +83,4 @@ async function runStep(step: Step, state: string, { env, places, stepSeconds = u
   if (code === (isEndless ? timedOut : exitCode)) return undefined;
   const ended = code === timedOut ? `had not ended after ${seconds} s` : `ended with code ${code}`;
   return `${ended}${isEndless ? ' before Ctrl-C' : ''}:\n${stdout}${stderr}`;
-}
-
-export function quoteWord(word: string): string {
-  return `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -3,12 +3,14 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { createDemoLab, demoDirectory, root } from '../../../scripts/demo/demo-lab.ts';
+import { createDemoLab, demoDirectory } from '../../../scripts/demo/demo-lab.ts';
 import { musterdProgram, musterProgram } from '../../../scripts/lab/musterd-program.ts';
+import { root } from '../../../scripts/root.ts';
+import { quoteForShell } from '../../../src/base/quote-for-shell.ts';
 import { kubectlPath, startTestCluster, type TestCluster, type TestClusterOptions } from '../cluster.ts';
 import { pageNeeds } from './page-needs.ts';
 import { parsePage, type Page } from './parse-page.ts';
-import { quoteWord, runPage } from './run-page.ts';
+import { runPage } from './run-page.ts';
 import { describeHost, type Stage } from './stage.ts';
 
 const membersPattern = /^(\d) members$/;
@@ -51,7 +53,7 @@ async function tryInCheckout(page: Page): Promise<void> {
     `${page.file} would change your demo; remove it: npm run stop -- --purge`,
   );
   const home = path.join(root, 'build', 'reader');
-  const steps = [{ line: 0, command: `cd ${quoteWord(root)}`, isEndless: false }, ...page.steps];
+  const steps = [{ line: 0, command: `cd ${quoteForShell(root)}`, isEndless: false }, ...page.steps];
   try {
     await runPage({ ...page, steps }, { directory: home, env: { ...process.env, ...idlePrograms } }, report);
   } finally {
@@ -77,7 +79,7 @@ async function furnishPrompt({ directory, lab }: TestCluster) {
     member: [process.execPath, path.join(import.meta.dirname, 'member.ts'), JSON.stringify(lab.spec)],
   };
   for (const [name, words] of Object.entries(programs)) {
-    const script = `#!/bin/sh\nexec ${words.map(quoteWord).join(' ')} "$@"\n`;
+    const script = `#!/bin/sh\nexec ${words.map(quoteForShell).join(' ')} "$@"\n`;
     await writeFile(path.join(bin, name), script, { mode: 0o755 });
   }
   const places = new Map((await lab.listMembers()).map((member) => [member.name, describeHost(member)]));

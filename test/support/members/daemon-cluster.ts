@@ -137,24 +137,3 @@ export function runMusterd(args: readonly string[], input = ''): Promise<Command
     child.stdin.end(input);
   });
 }
-
-/** Polls until the answer is not undefined; the error says what was seen last. */
-export async function eventually<T>(
-  what: string,
-  look: () => Promise<T | undefined>,
-  limitMs = 40_000,
-): Promise<T> {
-  const end = Date.now() + limitMs;
-  let last: unknown;
-  while (Date.now() < end) {
-    try {
-      const found = await look();
-      if (found !== undefined) return found;
-      last = undefined;
-    } catch (error) {
-      last = error;
-    }
-    await systemClock.sleep(50);
-  }
-  throw new Error(`not in ${limitMs} ms: ${what}`, { cause: last });
-}

@@ -5,10 +5,10 @@ import path from 'node:path';
 import { Ajv } from 'ajv';
 import { loadAll } from 'js-yaml';
 
+import { root } from '../../../scripts/root.ts';
 import { checkGrammar } from '../../support/docs/check-grammar.ts';
 import { listPages, runElsewhere } from '../../support/docs/list-pages.ts';
 
-const root = path.join(import.meta.dirname, '../../..');
 const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
 
 describe('docs: what pages tell a reader to type', function () {

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
-const root = path.join(import.meta.dirname, '../../..');
+import { root } from '../../../scripts/root.ts';
+
 const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
 
 describe('docs', () => {

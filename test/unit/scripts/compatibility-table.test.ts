@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
-const root = path.join(import.meta.dirname, '../../..');
+import { root } from '../../../scripts/root.ts';
 
 describe('docs/reference/kubernetes-compatibility.md', () => {
   it('names only tests that exist', () => {

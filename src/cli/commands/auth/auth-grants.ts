@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import type { Subject } from '../../../api/access/permissions.ts';
 import { clusterRoleBindings, roleBindings, roles, type RoleBinding } from '../../../api/builtin.ts';
 import { identities, instances } from '../../../api/generated/resources.ts';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { buildInstanceRules, findRole, sayScope, type Scope } from '../../auth/ready-roles.ts';
 import { formatSubject, parseSubject } from '../../auth/subjects.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
@@ -119,6 +119,6 @@ async function referTo(connection: ClusterConnection, name: string) {
 /** The same for the same grant. Names of users may have any character, and those of objects may not. */
 function nameBinding(role: RoleBinding['roleRef'], subject: Subject): string {
   const text = formatSubject(subject);
-  const hash = createHash('sha256').update(`${role.kind}/${role.name}/${text}`).digest('hex');
+  const hash = sha256Hex(`${role.kind}/${role.name}/${text}`);
   return `${role.name}:${text.replace(/[^\w@.:-]/g, '-').slice(0, 64)}-${hash.slice(0, 10)}`;
 }

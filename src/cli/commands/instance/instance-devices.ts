@@ -1,7 +1,7 @@
 import { expandInstance } from '../../../api/instance/expand-instance.ts';
 import type { ProfileDevice } from '../../../api/generated/profile.ts';
 import { profiles } from '../../../api/generated/resources.ts';
-import { isRecord } from '../../../base/is-record.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 import { formatYaml } from '../../yaml.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { translateDevice, translateUnset } from '../../lxd/translate-device.ts';
@@ -70,7 +70,7 @@ export async function overrideDevice(
     throw new UsageError(`no profile gives ${name} a device ${device}; "muster config device add" makes one`);
   const copy: Record<string, unknown> = { ...inherited };
   for (const [part, fields] of Object.entries(readDevice(device, inherited.type, settings))) {
-    if (isRecord(fields)) copy[part] = Object.assign({}, copy[part], fields);
+    if (isJsonObject(fields)) copy[part] = Object.assign({}, copy[part], fields);
   }
   const instance = await openConfigured(connection, 'instance', name);
   await instance.change({ devices: { [device]: copy } });

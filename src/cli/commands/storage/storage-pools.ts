@@ -2,6 +2,7 @@ import { findCondition } from '../../../api/conditions.ts';
 import { instances, profiles, storagePools, storageVolumes } from '../../../api/generated/resources.ts';
 import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import { formatTable } from '../../../base/format-table.ts';
+import { gibibyte } from '../../../base/sizes.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { formatObjects, type Column } from '../../output.ts';
@@ -20,7 +21,6 @@ const columns: readonly Column<StoragePool>[] = [
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
 const usersShown = 5;
-const gibibyte = 1024 ** 3;
 
 export async function listPools(
   { clusterApi, signal }: ClusterConnection,

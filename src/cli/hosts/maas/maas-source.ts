@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
-import { isRecord } from '../../../base/is-record.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 import type { HostRecord } from '../host-record.ts';
 import { HostRefused, type HostSource, type HostState } from '../host-source.ts';
 import { askMaas, cleanMaasText } from './ask-maas.ts';
@@ -96,7 +96,7 @@ function readMachine(server: MaasServer, answer: unknown): Machine {
     ip_addresses: addresses,
     zone,
     ...rest
-  } = isRecord(answer) ? answer : {};
+  } = isJsonObject(answer) ? answer : {};
   // It becomes part of a path.
   if (typeof id !== 'string' || !/^[\w-]{1,64}$/.test(id) || typeof status !== 'string')
     throw new Error(
@@ -107,7 +107,7 @@ function readMachine(server: MaasServer, answer: unknown): Machine {
     hostname: readText(server, rest['hostname']) || id,
     status: readText(server, status),
     step: readText(server, rest['status_message']),
-    zone: readText(server, isRecord(zone) ? zone['name'] : undefined),
+    zone: readText(server, isJsonObject(zone) ? zone['name'] : undefined),
     addresses: (Array.isArray(addresses) ? addresses : []).filter(
       (one): one is string => typeof one === 'string' && isIP(one) !== 0,
     ),
@@ -130,10 +130,10 @@ async function explainMachine(
   { id, hostname, status }: Machine,
 ): Promise<readonly string[]> {
   const answer = await askMaas(server, { path: `events/?op=query&id=${id}&limit=${mostEvents}` });
-  const events = isRecord(answer) && Array.isArray(answer['events']) ? answer['events'] : [];
+  const events = isJsonObject(answer) && Array.isArray(answer['events']) ? answer['events'] : [];
   const lines = events
     .slice(0, mostEvents)
-    .filter(isRecord)
+    .filter(isJsonObject)
     .map(({ created, type, description }) =>
       [created, type, description]
         .map((part) => readText(server, part))

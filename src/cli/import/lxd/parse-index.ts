@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/is-record.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, Values } from '../../lxd/lxd-objects.ts';
 import { parseYaml } from '../../yaml.ts';
 import { showText } from '../tar/entry.ts';
@@ -44,7 +44,7 @@ export function parseLxdIndex(text: string, backupYaml?: string): LxdIndex {
     };
   }
   const said = config['instance'] ?? config['container'];
-  const instance = isRecord(said) ? { ...readInstance(said, name), type } : undefined;
+  const instance = isJsonObject(said) ? { ...readInstance(said, name), type } : undefined;
   return { type, optimizedFor, instance, snapshots: readSnapshots(index, config['snapshots']) };
 }
 
@@ -107,7 +107,7 @@ export function readIdRanges(config: Values | null | undefined): readonly IdRang
 }
 
 export function fieldsOf(value: unknown): Fields {
-  return isRecord(value) ? value : {};
+  return isJsonObject(value) ? value : {};
 }
 
 export function listOf(value: unknown): readonly unknown[] {

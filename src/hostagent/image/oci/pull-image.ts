@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import {
   applicationFile,
@@ -6,7 +5,8 @@ import {
   parseApplication,
 } from '../../../api/instance/application.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { isRecord } from '../../../base/is-record.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { readCommand } from '../../exec/stream-command.ts';
 import type { Tell } from '../../jobs.ts';
@@ -82,7 +82,7 @@ async function findManifest(
   await using workshop = await openWorkshop(deps, registry);
   const raw = await workshop.skopeo(doing, 'inspect', ['--raw', `docker://${name}`], signal);
   const chosen = readWith(doing, raw, (document) => chooseManifest(document, architecture));
-  return chosen ?? `sha256:${createHash('sha256').update(raw).digest('hex')}`;
+  return chosen ?? `sha256:${sha256Hex(raw)}`;
 }
 
 /** By its digest: the tag may have moved since it was looked at. */
@@ -142,10 +142,10 @@ function readWith<T>(doing: string, json: string, read: (document: unknown) => T
 
 /** The texts of the disk's `applicationFile` and of metadata.yaml. */
 function describeImage(image: unknown, name: string, manifest: string) {
-  const { os, architecture, variant, created, config: given } = isRecord(image) ? image : {};
+  const { os, architecture, variant, created, config: given } = isJsonObject(image) ? image : {};
   if (os !== 'linux' || typeof architecture !== 'string' || !/^\w{1,32}$/.test(architecture))
     throw new Error('it is no image for Linux');
-  const { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal } = isRecord(given) ? given : {};
+  const { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal } = isJsonObject(given) ? given : {};
   const kept = { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal };
   parseApplication(kept);
   const config = JSON.stringify(kept);

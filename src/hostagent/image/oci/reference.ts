@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/is-record.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 import { briefLine } from '../../../base/plain-line.ts';
 import { HostError } from '../../exec/host-error.ts';
 
@@ -41,11 +41,11 @@ export function toArchitecture(name: string, variant: unknown): string {
 
 /** Of an index, the digest of its image for Linux on this architecture. Undefined: it is no index, but an image itself. */
 export function chooseManifest(document: unknown, architecture: string): string | undefined {
-  const manifests = isRecord(document) ? document['manifests'] : undefined;
+  const manifests = isJsonObject(document) ? document['manifests'] : undefined;
   if (!Array.isArray(manifests)) return undefined;
   const [name, variant = 'v1'] = platforms.get(architecture) ?? [architecture];
-  const entries = manifests.filter(isRecord).map(({ digest, platform }) => {
-    const { os, architecture: own, variant: ownVariant = variant } = isRecord(platform) ? platform : {};
+  const entries = manifests.filter(isJsonObject).map(({ digest, platform }) => {
+    const { os, architecture: own, variant: ownVariant = variant } = isJsonObject(platform) ? platform : {};
     return { digest: String(digest), platform: [os, own].join('/'), isPlain: ownVariant === variant };
   });
   const found = entries.find(({ platform, isPlain }) => platform === `linux/${name}` && isPlain);
@@ -58,7 +58,7 @@ export function chooseManifest(document: unknown, architecture: string): string 
 export function chooseCredentials(dockerConfig: string | undefined, url: string): string {
   const auths = Object.entries(dockerConfig === undefined ? {} : readAuths(dockerConfig));
   const found = auths.find(([server]) => hostOf(server) === hostOf(url))?.[1];
-  const { username, password, auth } = isRecord(found) ? found : {};
+  const { username, password, auth } = isJsonObject(found) ? found : {};
   const pair = typeof username === 'string' && typeof password === 'string' && `${username}:${password}`;
   const secret = pair === false ? auth : Buffer.from(pair).toString('base64');
   return JSON.stringify({ auths: typeof secret === 'string' ? { [hostOf(url)]: { auth: secret } } : {} });
@@ -67,7 +67,7 @@ export function chooseCredentials(dockerConfig: string | undefined, url: string)
 function readAuths(text: string): Readonly<Record<string, unknown>> {
   try {
     const { auths } = JSON.parse(text) as Record<string, unknown>; // null throws as well
-    if (isRecord(auths)) return auths;
+    if (isJsonObject(auths)) return auths;
   } catch {
     // What the parser says has a piece of the secret in it.
   }

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { mebibyte } from '../../../base/sizes.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Tell } from '../../jobs.ts';
 import { openUrl, type Web } from './open-url.ts';
@@ -13,7 +14,6 @@ export interface WantedFile {
 
 const mostCuts = 20;
 const resumeMs = 1_000;
-const mebibyte = 1024 * 1024;
 
 interface Place {
   received: number;

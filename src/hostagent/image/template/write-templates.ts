@@ -8,7 +8,7 @@ import { defaultNamespace } from '../../../api/names.ts';
 import { formatKey } from '../../../api/resource.ts';
 import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { createDeadline } from '../../../base/deadline.ts';
-import { isRecord } from '../../../base/is-record.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 import { uidOf } from '../../agent-tools.ts';
 import type { DeviceTrouble } from '../../device/driver.ts';
 import type { FileWork, InstanceDriver } from '../../instance/driver.ts';
@@ -125,7 +125,8 @@ function describeInstance(
 }
 
 function toVariables(fields: object): Variables {
-  const toValue = (value: unknown): TemplateValue => (isRecord(value) ? toVariables(value) : String(value));
+  const toValue = (value: unknown): TemplateValue =>
+    isJsonObject(value) ? toVariables(value) : String(value);
   return new Map(Object.entries(fields).map(([name, value]) => [name, toValue(value)]));
 }
 

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hostErrorFrom, systemCodeOf } from '../../exec/host-error.ts';
+import { systemCodeOf } from '../../../base/system-code-of.ts';
+import { hostErrorFrom } from '../../exec/host-error.ts';
 import { identifyParent, identifyProcess, isAlive, readBootId } from '../../exec/process-identity.ts';
 import type { InstanceObservation } from '../driver.ts';
 import { limitCgroupsBelow } from '../../cgroup/cgroup-files.ts';

@@ -1,6 +1,7 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hostErrorFrom, systemCodeOf } from '../../exec/host-error.ts';
+import { systemCodeOf } from '../../../base/system-code-of.ts';
+import { hostErrorFrom } from '../../exec/host-error.ts';
 import type { ProcessIdentity } from '../../exec/process-identity.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { Attachments } from '../../device/driver.ts';

@@ -1,8 +1,9 @@
 import { readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findReleaseRoot } from '../../../base/release-root.ts';
+import { systemCodeOf } from '../../../base/system-code-of.ts';
 import { defaultTimeoutMs, type CommandRunner } from '../../exec/command.ts';
-import { HostError, isHostError, systemCodeOf } from '../../exec/host-error.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
 import { parseLxcFailure, parseLxcInfo, type LxcInfo } from './lxc-output.ts';
 
 /** liblxc through `native/muster-lxc.c`, and what else a container needs done by a process. */

@@ -1,4 +1,5 @@
 import { basename, dirname, join } from 'node:path';
+import { quoteForShell } from '../../../base/quote-for-shell.ts';
 import { findReleaseRoot } from '../../../base/release-root.ts';
 import type {
   Attachment,
@@ -175,5 +176,5 @@ function quote(word: string): string {
   if (word === pidOfHook) return `"${word}"`;
   if (/[\n\r\0]/.test(word))
     throw new HostError('NotSupported', `plugging a device: ${JSON.stringify(word)} has a line break`);
-  return `'${word.replaceAll("'", `'\\''`)}'`;
+  return quoteForShell(word);
 }

@@ -1,8 +1,9 @@
-import { isRecord } from '../../../base/is-record.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
+import { mebibyte } from '../../../base/sizes.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { liveRoom } from '../backend/machine-changes.ts';
 import type { DiskRate, InstanceLimits, InstanceSpec } from '../driver.ts';
-import { mebibyte, sizeOf } from './machine-shape.ts';
+import { sizeOf } from './machine-shape.ts';
 import type { Monitor } from './monitor.ts';
 import { describeBackend } from './qemu-args.ts';
 
@@ -61,7 +62,7 @@ export async function throttleDisk(
 async function addCpus(monitor: Monitor, count: number, signal: AbortSignal): Promise<void> {
   const places = (await monitor.list('query-hotpluggable-cpus', {}, signal)).toReversed().slice(0, count);
   for (const { type, props, 'qom-path': taken } of places) {
-    if (taken === undefined && isRecord(props))
+    if (taken === undefined && isJsonObject(props))
       await monitor.ask('device_add', { driver: type, ...props }, signal);
   }
 }
@@ -90,7 +91,9 @@ async function addMemory(
 export async function readDiskBytes(monitor: Monitor, signal: AbortSignal): Promise<number> {
   const { inserted } =
     (await monitor.list('query-block', {}, signal)).find(({ device }) => device === 'root') ?? {};
-  return isRecord(inserted) && isRecord(inserted['image']) ? Number(inserted['image']['virtual-size']) : NaN;
+  return isJsonObject(inserted) && isJsonObject(inserted['image'])
+    ? Number(inserted['image']['virtual-size'])
+    : NaN;
 }
 
 async function growDisk(monitor: Monitor, bytes: number, signal: AbortSignal): Promise<void> {

@@ -1,12 +1,13 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { mebibyte } from '../../../base/sizes.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { InstanceLimits } from '../driver.ts';
 import type { CgroupSetting } from '../../cgroup/cgroup-files.ts';
 import { parseCgroupPlaces } from '../../cgroup/cgroup-places.ts';
 import { limitSettings, type Limiter } from '../../cgroup/limit-settings.ts';
-import { mebibyte, sizeOf } from './machine-shape.ts';
+import { sizeOf } from './machine-shape.ts';
 import type { MachineTools } from './machine-tools.ts';
 
 // QEMU's own memory: translated code, the screen, buffers, and page tables that grow with the guest.

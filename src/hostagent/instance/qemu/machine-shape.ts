@@ -1,9 +1,8 @@
 import { machineDefaults, mostMachineNics } from '../../../api/instance/machines.ts';
+import { mebibyte } from '../../../base/sizes.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { InstanceLimits, InstanceSpec } from '../driver.ts';
-
-export const mebibyte = 1024 * 1024;
 
 /** The ids of network cards by their PCI slot; an empty one is free. Guests name interfaces after the slot. */
 export type Slots = readonly string[];

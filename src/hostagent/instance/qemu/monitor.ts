@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
-import { isRecord } from '../../../base/is-record.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 import { orAborted } from '../../../base/or-aborted.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -44,7 +44,7 @@ export class Monitor {
     limitMs?: number,
   ): Promise<Readonly<Record<string, unknown>>> {
     const answer = await this.ask(command, {}, signal, limitMs);
-    return isRecord(answer) ? answer : {};
+    return isJsonObject(answer) ? answer : {};
   }
 
   /** Of a command that answers a list of objects. */
@@ -54,7 +54,7 @@ export class Monitor {
     signal: AbortSignal,
   ): Promise<readonly Readonly<Record<string, unknown>>[]> {
     const answer = await this.ask(command, args, signal);
-    return Array.isArray(answer) ? answer.filter(isRecord) : [];
+    return Array.isArray(answer) ? answer.filter(isJsonObject) : [];
   }
 
   /** Makes an interface or a listening socket, which the next command can name as a descriptor. */
@@ -109,7 +109,7 @@ export class Monitor {
       if (socket.bytesRead > mostBytes) break;
       const lines = (rest + chunk).split('\n');
       rest = lines.pop() ?? '';
-      for (const message of lines.map((line): unknown => JSON.parse(line)).filter(isRecord)) {
+      for (const message of lines.map((line): unknown => JSON.parse(line)).filter(isJsonObject)) {
         if ('QMP' in message)
           socket.write(`{"execute":"qmp_capabilities"}${JSON.stringify({ execute, arguments: args, id })}`);
         if (message['id'] === id) return readAnswer(execute, message);
@@ -120,7 +120,7 @@ export class Monitor {
 }
 
 function readAnswer(command: string, { error, return: answer }: Readonly<Record<string, unknown>>): unknown {
-  if (!isRecord(error)) return answer;
+  if (!isJsonObject(error)) return answer;
   const code = error['class'] === 'DeviceNotFound' ? 'NotFound' : 'CommandFailed';
   throw new HostError(
     code,

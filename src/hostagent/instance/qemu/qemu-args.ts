@@ -1,9 +1,10 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
+import { mebibyte } from '../../../base/sizes.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { liveRoom } from '../backend/machine-changes.ts';
-import { mebibyte, nicsOf, sizeOf, type Slots } from './machine-shape.ts';
+import { nicsOf, sizeOf, type Slots } from './machine-shape.ts';
 import { bayCounts, bootIndexOf } from './devices/bays.ts';
 
 export type Accelerator = 'kvm' | 'tcg';
@@ -197,8 +198,5 @@ const tpm = [
 
 function toUuid(uid: string): string {
   if (/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(uid)) return uid;
-  return createHash('sha256')
-    .update(uid)
-    .digest('hex')
-    .replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
+  return sha256Hex(uid).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
 }

@@ -1,3 +1,4 @@
+import { mebibyte } from '../../../base/sizes.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { ProcessWatch } from '../../exec/process-watch.ts';
@@ -20,7 +21,7 @@ import { readUsage } from '../../cgroup/read-usage.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { connectIn } from './connect-in.ts';
 import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './guest/machine-addresses.ts';
-import { mebibyte, nicsOf, sizeOf } from './machine-shape.ts';
+import { nicsOf, sizeOf } from './machine-shape.ts';
 import type { QemuDriverDeps } from './machine-tools.ts';
 import { Machine } from './machine.ts';
 import { toSocketSession } from './socket-session.ts';

@@ -1,12 +1,12 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
+import { isThere } from '../../../base/is-there.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { readOnce } from '../../../base/read-once.ts';
 import { Turns } from '../../../base/turns.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
-import { isThere } from '../../is-there.ts';
 import type {
   NetworkDriver,
   NetworkHost,

@@ -1,13 +1,13 @@
 import { appendFile, mkdir, readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
+import { isThere } from '../../../base/is-there.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { identifyProcess } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
 import { findService, stopService, type Service } from '../../exec/service.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import { isThere } from '../../is-there.ts';
 import type { RenderedText } from '../driver.ts';
 import { addressesOf, type Leases, type Seat } from './address-book.ts';
 import {

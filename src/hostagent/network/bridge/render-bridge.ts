@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { hostPiece, type NetworkSpec, type Piece } from '../driver.ts';
 import { buildDnsmasqConfig } from './dnsmasq-config.ts';
 import { buildFirewall } from './firewall.ts';
@@ -39,5 +39,5 @@ export function renderBridge(spec: NetworkSpec, directory: string): readonly Pie
 }
 
 export function digestOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+  return sha256Hex(text).slice(0, 16);
 }

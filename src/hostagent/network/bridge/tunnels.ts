@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, Piece, TunnelSpec } from '../driver.ts';
@@ -11,7 +11,7 @@ const anybody = '00:00:00:00:00:00';
 
 /** The names of a network's tunnels begin with this, so that rules can name them all. */
 export function tunnelPrefix(network: Pick<NetworkRef, 'interface'>): string {
-  return `mt${hash(network.interface).slice(0, 7)}`;
+  return `mt${sha256Hex(network.interface).slice(0, 7)}`;
 }
 
 /**
@@ -31,11 +31,11 @@ export function renderTunnels(network: NetworkSpec): readonly Piece[] {
       '',
       ...floods.map((remote) => `fdb append ${anybody} dev ${name} dst ${remote}`),
     ].join('\n');
-    return { id: tunnelPiece + name, text, digest: hash(text).slice(0, 16) };
+    return { id: tunnelPiece + name, text, digest: sha256Hex(text).slice(0, 16) };
   };
   if (tunnel.protocol === 'vxlan')
     return [build('vxlan', `vxlan id ${id} local ${local} dstport ${port}`, remotes)];
-  return remotes.map((remote) => build(hash(remote).slice(0, 6), greKind(tunnel, remote), []));
+  return remotes.map((remote) => build(sha256Hex(remote).slice(0, 6), greKind(tunnel, remote), []));
 }
 
 function greKind({ id, local }: TunnelSpec, remote: string): string {
@@ -98,8 +98,4 @@ function explain(cause: unknown): never {
   throw known === undefined
     ? cause
     : new HostError('NotSupported', `making a tunnel: ${known[1]}`, { cause });
-}
-
-function hash(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
 }

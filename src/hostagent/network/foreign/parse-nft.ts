@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/is-record.ts';
+import { isJsonObject } from '../../../base/json-object.ts';
 import {
   elsewhere,
   ifSure,
@@ -40,7 +40,7 @@ export function parseNftTable({ family, name }: TableName, text: string): Table 
     ]),
   );
   for (const { chain, expr } of listObjects(text, 'rule'))
-    chains.get(String(chain))?.rules.push((packet) => judge(listOf(expr).filter(isRecord), packet));
+    chains.get(String(chain))?.rules.push((packet) => judge(listOf(expr).filter(isJsonObject), packet));
   const isOfIptables =
     name === 'filter' && family !== 'inet' && (chains.has('FORWARD') || chains.has('INPUT'));
   return {
@@ -55,14 +55,14 @@ function judge(statements: readonly Json[], packet: Packet): Verdict | undefined
   let isSure = true;
   for (const statement of statements) {
     const { match, vmap } = statement;
-    if (isRecord(vmap)) {
+    if (isJsonObject(vmap)) {
       const value = valueOf(vmap['key'], packet);
       const entry = itemsOf(vmap['data'])
         .map(listOf)
         .find(([key]) => value !== undefined && isAmong(value, key));
       return isSure ? verdictOf(entry?.[1]) : undefined;
     }
-    const isMatch = isRecord(match) ? matches(match, packet) : isOpaque(statement) ? undefined : true;
+    const isMatch = isJsonObject(match) ? matches(match, packet) : isOpaque(statement) ? undefined : true;
     if (isMatch === false) return undefined;
     isSure &&= isMatch === true;
     const verdict = verdictOf(statement);
@@ -72,7 +72,7 @@ function judge(statements: readonly Json[], packet: Packet): Verdict | undefined
 }
 
 function isOpaque({ limit, xt }: Json): boolean {
-  return limit !== undefined || (isRecord(xt) && xt['type'] === 'match' && xt['name'] !== 'comment');
+  return limit !== undefined || (isJsonObject(xt) && xt['type'] === 'match' && xt['name'] !== 'comment');
 }
 
 function matches({ op, left, right }: Json, packet: Packet): boolean | undefined {
@@ -83,20 +83,22 @@ function matches({ op, left, right }: Json, packet: Packet): boolean | undefined
 }
 
 function valueOf(expression: unknown, { from, port }: Packet): number | string | undefined {
-  if (!isRecord(expression)) return undefined;
+  if (!isJsonObject(expression)) return undefined;
   const { meta, ct, payload } = expression;
-  const key = isRecord(meta) ? meta['key'] : undefined;
+  const key = isJsonObject(meta) ? meta['key'] : undefined;
   if (/^[io]if(name)?$/.test(String(key))) return String(key).startsWith('i') ? from : elsewhere;
   if (key === 'l4proto') return port === undefined ? undefined : 'udp';
-  if (isRecord(ct)) return ct['key'] === 'state' ? 'new' : undefined;
+  if (isJsonObject(ct)) return ct['key'] === 'state' ? 'new' : undefined;
   const isPort =
-    isRecord(payload) && payload['field'] === 'dport' && ['th', 'udp'].includes(String(payload['protocol']));
+    isJsonObject(payload) &&
+    payload['field'] === 'dport' &&
+    ['th', 'udp'].includes(String(payload['protocol']));
   return isPort ? port : undefined;
 }
 
 function isAmong(value: number | string, wanted: unknown): boolean {
   if (typeof wanted === 'string') return matchesName(wanted, String(value));
-  if (isRecord(wanted) && 'range' in wanted) {
+  if (isJsonObject(wanted) && 'range' in wanted) {
     const [first, last] = listOf(wanted['range']);
     return Number(first) <= Number(value) && Number(value) <= Number(last);
   }
@@ -104,18 +106,18 @@ function isAmong(value: number | string, wanted: unknown): boolean {
 }
 
 function verdictOf(statement: unknown): Verdict | undefined {
-  if (!isRecord(statement)) return undefined;
+  if (!isJsonObject(statement)) return undefined;
   const { xt, jump, goto } = statement;
   if ('accept' in statement) return 'accept';
   if ('return' in statement) return 'return';
-  if ('drop' in statement || 'reject' in statement || (isRecord(xt) && xt['name'] === 'REJECT'))
+  if ('drop' in statement || 'reject' in statement || (isJsonObject(xt) && xt['name'] === 'REJECT'))
     return 'drop';
   const onward = jump ?? goto;
-  return isRecord(onward) ? { chain: String(onward['target']), isGoto: jump === undefined } : undefined;
+  return isJsonObject(onward) ? { chain: String(onward['target']), isGoto: jump === undefined } : undefined;
 }
 
 function itemsOf(set: unknown): readonly unknown[] {
-  return listOf(isRecord(set) ? set['set'] : set);
+  return listOf(isJsonObject(set) ? set['set'] : set);
 }
 
 function listOf(value: unknown): readonly unknown[] {
@@ -124,7 +126,7 @@ function listOf(value: unknown): readonly unknown[] {
 
 function listObjects(text: string, kind: 'chain' | 'rule'): readonly Json[] {
   const all: unknown = text.trim() === '' ? {} : JSON.parse(text);
-  return listOf(isRecord(all) && all['nftables'])
-    .map((one) => isRecord(one) && one[kind])
-    .filter(isRecord);
+  return listOf(isJsonObject(all) && all['nftables'])
+    .map((one) => isJsonObject(one) && one[kind])
+    .filter(isJsonObject);
 }

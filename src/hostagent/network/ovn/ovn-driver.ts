@@ -1,11 +1,11 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { logicalPortName } from '../../../api/network/ovn.ts';
+import { isThere } from '../../../base/is-there.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import { isThere } from '../../is-there.ts';
 import { listTables } from '../../ovn/host-network.ts';
 import { formatMarks, integrationBridge, type Switch } from '../../ovn/open-switch.ts';
 import type { OvnHost } from '../../ovn/ovn-host.ts';

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import type { InstanceDeviceNic } from '../../../api/generated/instance.ts';
 import type { Network } from '../../../api/generated/network.ts';
 import { namesInstance } from '../../../api/instance/host-access.ts';
@@ -7,6 +6,7 @@ import { admitsNamespace } from '../../../api/network/network.ts';
 import { isParentType, type ParentType } from '../../../api/network/parent-network.ts';
 import type { ObjectName } from '../../../api/resource.ts';
 import { containsSubnet, overlaps } from '../../../base/net/subnets.ts';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import type { NetworkHost, ParentCard } from '../driver.ts';
 
@@ -65,7 +65,7 @@ export function wireToParent(
   if (card === undefined) return {};
   const text = JSON.stringify([parent, card.vlan, card.taggedVlans, card.refusal, ipv4Address, ipv6Address]);
   return {
-    wiring: createHash('sha256').update(text).digest('hex').slice(0, 16),
+    wiring: sha256Hex(text).slice(0, 16),
     ...(card.isDirect ? { isDirect: true } : {}),
     ...(card.mtu === undefined ? {} : { mtu: card.mtu }),
   };

@@ -1,6 +1,7 @@
 import { mkdir, readlink, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ParentType } from '../../../api/network/parent-network.ts';
+import { quoteForShell } from '../../../base/quote-for-shell.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
@@ -20,7 +21,7 @@ import {
 import { listLinks } from '../list-links.ts';
 import { wirePhysical, wireStacked } from './direct-scripts.ts';
 import { relayOf, wireRouted, wireToBridge, wireToMacvlan } from './pair-scripts.ts';
-import { ifEnded, quote, type Lines, type Wiring } from './script-parts.ts';
+import { ifEnded, type Lines, type Wiring } from './script-parts.ts';
 
 interface Deps {
   readonly commands: CommandRunner;
@@ -61,7 +62,8 @@ export class ParentCards {
     await writeFile(join(this.#folderOf(network), id), '');
     await this.#guard.put(id, buildRules(this.#type, host));
     const wiring = { host, card, parent: network.parent ?? '', undoPath: portUndoOf(portsDirectory, id) };
-    const refusal = card.refusal === undefined ? undefined : [`echo ${quote(card.refusal)} >&2`, 'exit 1'];
+    const refusal =
+      card.refusal === undefined ? undefined : [`echo ${quoteForShell(card.refusal)} >&2`, 'exit 1'];
     await putPortScript(portsDirectory, id, [markOf(network), ...(refusal ?? wire(this.#type, wiring))]);
   }
 

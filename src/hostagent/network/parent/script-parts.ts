@@ -1,5 +1,6 @@
-import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
+import { quoteForShell } from '../../../base/quote-for-shell.ts';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { NetworkHost, ParentCard } from '../driver.ts';
 
 export type Lines = readonly string[];
@@ -17,10 +18,6 @@ export interface Wiring {
 /** Second argument of a script that undoes: the instance may have been started again since anybody looked. */
 export const ifEnded = 'if-ended';
 
-export function quote(word: string): string {
-  return `'${word.replaceAll("'", `'\\''`)}'`;
-}
-
 /**
  * What every script begins with. It has `$id`, `$parent`, `$name` and `$pid`, and `inside` runs a command in the container's network.
  * `note` writes the script that undoes it: with the values that `remembered` have then, so that a later change of the network does
@@ -29,7 +26,7 @@ export function quote(word: string): string {
 export function begin({ host, card, parent, undoPath }: Wiring, undo: Lines, remembered: Lines = []): Lines {
   const kept = ['id', 'parent', 'pid', 'space', 'boot', 'undo', ...remembered];
   return [
-    `id=${quote(host.id)} parent=${quote(parent)} name=${quote(card.name)} undo=${quote(undoPath)} pid=$1`,
+    `id=${quoteForShell(host.id)} parent=${quoteForShell(parent)} name=${quoteForShell(card.name)} undo=${quoteForShell(undoPath)} pid=$1`,
     ...remembered.map((variable) => `${variable}=`),
     'read -r boot </proc/sys/kernel/random/boot_id',
     'space=${pid:+$(readlink "/proc/$pid/ns/net")}',
@@ -65,7 +62,7 @@ export const requireParent: Lines = [
 
 /** Of the interface on the parent that cards of one VLAN share. The kernel allows only one. */
 function vlanNameOf(parent: string, vlan: number): string {
-  return `ml${createHash('sha256').update(`${parent}\n${vlan}`).digest('hex').slice(0, 12)}`;
+  return `ml${sha256Hex(`${parent}\n${vlan}`).slice(0, 12)}`;
 }
 
 /** Sets `$lower` to what a card is stacked on. A VLAN interface that the host has is used; ours goes with its last card. */
@@ -76,7 +73,7 @@ export function stack({ card: { vlan }, parent, undoPath }: Wiring): {
   const raise = 'ip link set dev "$parent" up';
   if (vlan === undefined) return { up: [raise, 'lower=$parent'], undo: [] };
   const own = vlanNameOf(parent, vlan);
-  const ports = quote(dirname(undoPath));
+  const ports = quoteForShell(dirname(undoPath));
   const lock = [`exec 9<${ports}`, 'flock -w 20 9'];
   return {
     up: [

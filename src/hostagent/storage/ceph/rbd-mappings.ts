@@ -1,6 +1,7 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { withRevert } from '../../exec/revert.ts';
 import { createRecordStore, type RecordStore } from '../../record-store.ts';
@@ -136,5 +137,5 @@ async function close(mapping: Mapping, { client, disk }: MappingRecord): Promise
 
 /** The name of a disk may be too long for a file. */
 function keyOf({ pool }: CephTools, { id }: Disk): string {
-  return `${pool.uid}.${createHash('sha256').update(id).digest('hex').slice(0, 24)}`;
+  return `${pool.uid}.${sha256Hex(id).slice(0, 24)}`;
 }

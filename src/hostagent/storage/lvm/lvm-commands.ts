@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
@@ -34,7 +34,7 @@ exit
 export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Group {
   const { uid, source, settings } = pool;
   const { provisioning, thinPool = 'muster' } = settings?.lvm ?? {};
-  const digest = createHash('sha256').update(`${uid} ${source}`).digest('hex');
+  const digest = sha256Hex(`${uid} ${source}`);
   const isOwn = source.startsWith('/');
   return {
     ...{ pool, files, signal, isOwn },

@@ -1,6 +1,7 @@
 import { chmod, mkdir, realpath, rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import { HostError, isHostError, systemCodeOf } from '../../exec/host-error.ts';
+import { systemCodeOf } from '../../../base/system-code-of.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { giveTo, readIds, sharedIds } from '../content/tree-owners.ts';

@@ -3,8 +3,7 @@ import { join } from 'node:path';
 
 import { buildModules, findStaleModules, readKinds } from '../../../../scripts/generate/build-modules.ts';
 import type { KindDefinition, Schema } from '../../../../scripts/generate/kind-definition.ts';
-
-const root = join(import.meta.dirname, '../../../..');
+import { root } from '../../../../scripts/root.ts';
 
 describe('scripts/generate', () => {
   it('finds the generated types as the definitions give them', async () => {

@@ -7,8 +7,8 @@ import { loadAll } from 'js-yaml';
 
 import { findStaleModules, readKinds } from '../../../../scripts/generate/build-modules.ts';
 import { buildSchemas } from '../../../../scripts/generate/build-schemas.ts';
+import { root } from '../../../../scripts/root.ts';
 
-const root = join(import.meta.dirname, '../../../..');
 const folder = join(root, 'clients/schemas');
 
 describe('clients/schemas', () => {

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
-import path from 'node:path';
 
+import { root } from '../../../../scripts/root.ts';
 import { levels, type Level } from '../../../../scripts/test/levels.ts';
 import { planRuns } from '../../../../scripts/test/plan-runs.ts';
 
-const root = path.join(import.meta.dirname, '..', '..', '..', '..');
 const files = ['test/a/x/2.test.ts', 'test/a/x/1.test.ts', 'test/a/y/3.test.ts', 'test/b/4.test.ts'];
 
 describe('scripts/test/plan-runs', () => {

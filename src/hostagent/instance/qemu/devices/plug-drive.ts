@@ -1,5 +1,5 @@
 import { constants } from 'node:os';
-import { isRecord } from '../../../../base/is-record.ts';
+import { isJsonObject } from '../../../../base/json-object.ts';
 import type { DriveSpec } from '../../../device/driver.ts';
 import { formatFlags } from '../../../exec/format-flags.ts';
 import { HostError } from '../../../exec/host-error.ts';
@@ -99,5 +99,5 @@ async function readBytes(
 ): Promise<number | undefined> {
   const nodes = await monitor.list('query-named-block-nodes', { flat: true }, signal);
   const image = nodes.find((node) => node['node-name'] === id)?.['image'];
-  return isRecord(image) ? Number(image['virtual-size']) : undefined;
+  return isJsonObject(image) ? Number(image['virtual-size']) : undefined;
 }

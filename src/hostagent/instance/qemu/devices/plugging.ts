@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { vmProgram } from '../../../exec/jail.ts';
 import { has, ignoreRefusal } from '../change-machine.ts';
@@ -17,7 +17,7 @@ const releaseCheckMs = 100;
 
 /** The id of a node that was found on the host is its path. */
 export function toQemuId(id: string): string {
-  return /^\w+$/.test(id) ? id : `node${createHash('sha256').update(id).digest('hex').slice(0, 12)}`;
+  return /^\w+$/.test(id) ? id : `node${sha256Hex(id).slice(0, 12)}`;
 }
 
 export function isPlugged({ monitor }: MachineTools, id: string, signal: AbortSignal): Promise<boolean> {

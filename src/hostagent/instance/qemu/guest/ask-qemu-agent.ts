@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { isRecord } from '../../../../base/is-record.ts';
+import { isJsonObject } from '../../../../base/json-object.ts';
 import { HostError } from '../../../exec/host-error.ts';
 
 const mostBytes = 256 * 1024;
@@ -25,7 +25,7 @@ export async function askQemuAgent(socket: Duplex, execute: string): Promise<unk
     isSent = true;
     if (!rest.includes('\n')) continue;
     const answer: unknown = JSON.parse(rest.slice(0, rest.indexOf('\n')));
-    if (isRecord(answer) && 'return' in answer) return answer['return'];
+    if (isJsonObject(answer) && 'return' in answer) return answer['return'];
     break;
   }
   throw new HostError('Unavailable', `asking qemu-guest-agent for ${execute}: it refused, or gave no answer`);

@@ -1,6 +1,7 @@
-import { createHash } from 'node:crypto';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
+import { quoteForShell } from '../../../../base/quote-for-shell.ts';
+import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import type { DeviceSpec, DirectorySpec } from '../../../device/driver.ts';
 import { usualEnvironment } from '../../backend/session-commands.ts';
 import type { GuestAgent } from './guest-agent.ts';
@@ -12,7 +13,7 @@ const scriptMs = 15_000;
 export function tagOf(path: string): string {
   const plain = `muster${path.replaceAll('/', '.')}`;
   if (/^[\w/-]+$/.test(path) && plain.length <= longestTag) return plain;
-  return `muster-${createHash('sha256').update(path).digest('hex').slice(0, 16)}`;
+  return `muster-${sha256Hex(path).slice(0, 16)}`;
 }
 
 /** A script that mounts what is not mounted yet. The guest takes a moment to find a new card, hence `tries`. */
@@ -22,7 +23,8 @@ export function describeMounts(devices: readonly DeviceSpec[], tries: number): s
     .filter(({ isCutOff }) => isCutOff !== true)
     .toSorted((a, b) => (a.path < b.path ? -1 : 1))
     .map(
-      ({ path, isReadOnly }) => `share ${tagOf(path)} ${quote(path)} ${isReadOnly === true ? 'ro' : 'rw'}\n`,
+      ({ path, isReadOnly }) =>
+        `share ${tagOf(path)} ${quoteForShell(path)} ${isReadOnly === true ? 'ro' : 'rw'}\n`,
     );
   if (calls.length === 0) return '';
   return `share() {
@@ -62,7 +64,9 @@ export class GuestMounts {
   }
 
   unmount({ path }: DirectorySpec): Promise<void> {
-    return this.#inTurn(() => `! grep -qF "${tagOf(path)} /" /proc/mounts || umount -l ${quote(path)}`);
+    return this.#inTurn(
+      () => `! grep -qF "${tagOf(path)} /" /proc/mounts || umount -l ${quoteForShell(path)}`,
+    );
   }
 
   #inTurn(describe: () => string): Promise<void> {
@@ -83,8 +87,4 @@ export class GuestMounts {
     session.stdin.end();
     await session.ended;
   }
-}
-
-function quote(word: string): string {
-  return `'${word.replaceAll("'", `'\\''`)}'`;
 }

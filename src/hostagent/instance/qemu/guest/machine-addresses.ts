@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { isRecord } from '../../../../base/is-record.ts';
+import { isJsonObject } from '../../../../base/json-object.ts';
 import type { NicSpec } from '../../../device/driver.ts';
 import { listDirectory } from '../../../exec/list-directory.ts';
 import { readText } from '../../../exec/read-text.ts';
@@ -23,7 +23,7 @@ export function parseGuestAddresses(lines: string, nics: readonly NicSpec[]): re
 /** What qemu-guest-agent says of its interfaces, as the lines of our own agent. */
 export function toAddressLines(answer: unknown): string | undefined {
   if (!Array.isArray(answer)) return undefined;
-  const records = (list: unknown) => (Array.isArray(list) ? list.filter(isRecord) : []);
+  const records = (list: unknown) => (Array.isArray(list) ? list.filter(isJsonObject) : []);
   const word = (text: unknown, most: number): string =>
     typeof text === 'string' ? text.slice(0, most).replaceAll(/[^!-~]/g, '_') : '-';
   const lines = records(answer).flatMap((one) =>

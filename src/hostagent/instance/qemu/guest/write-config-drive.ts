@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findReleaseRoot } from '../../../../base/release-root.ts';
+import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import { configDriveFile } from '../qemu-args.ts';
@@ -78,7 +78,7 @@ export async function writeConfigDrive(
 
 /** cloud-init tells what a plain part is by its first line; one that is MIME itself has its own headers. */
 function joinParts(parts: readonly string[]): string {
-  const boundary = createHash('sha256').update(parts.join()).digest('hex');
+  const boundary = sha256Hex(parts.join());
   const wrap = (part: string): string =>
     /^(content-type|mime-version):/i.test(part)
       ? part

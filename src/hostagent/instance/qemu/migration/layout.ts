@@ -1,11 +1,12 @@
-import { createHash } from 'node:crypto';
 import { mostMachineNics } from '../../../../api/instance/machines.ts';
-import { isRecord } from '../../../../base/is-record.ts';
+import { isJsonObject } from '../../../../base/json-object.ts';
+import { sha256Hex } from '../../../../base/sha256-hex.ts';
+import { mebibyte } from '../../../../base/sizes.ts';
 import { readText } from '../../../exec/read-text.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import { liveRoom } from '../../backend/machine-changes.ts';
 import { readDiskBytes } from '../change-machine.ts';
-import { mebibyte, nicsOf, sizeOf, type Slots } from '../machine-shape.ts';
+import { nicsOf, sizeOf, type Slots } from '../machine-shape.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { listTies } from '../../backend/memory-ties.ts';
@@ -37,7 +38,7 @@ export async function readLayout(
     features: await readFeatures(tools, spec.cpuModel),
     cpuModel: spec.cpuModel,
     slots,
-    addedMib: modules.map(({ data }) => (isRecord(data) ? Number(data['size']) / mebibyte : 0)),
+    addedMib: modules.map(({ data }) => (isJsonObject(data) ? Number(data['size']) / mebibyte : 0)),
     diskBytes: await readDiskBytes(tools.monitor, signal),
   };
 }
@@ -69,7 +70,7 @@ export function digestHardware(spec: InstanceSpec): string {
     ...listTies(spec),
     ...(spec.machine?.hasHugePages === true ? ['huge pages'] : []),
   ];
-  return createHash('sha256').update(JSON.stringify(parts)).digest('hex');
+  return sha256Hex(JSON.stringify(parts));
 }
 
 /** Why memory of this layout cannot go on under this definition, on a host with these features. */
@@ -105,7 +106,7 @@ export function parseLayout(text: string): Layout | undefined {
 function parseFields(text: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(text);
-    return isRecord(value) ? value : {};
+    return isJsonObject(value) ? value : {};
   } catch {
     return {};
   }

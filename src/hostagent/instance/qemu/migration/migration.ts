@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { sayBytes } from '../../../../api/formats/quantity.ts';
-import { isRecord } from '../../../../base/is-record.ts';
+import { isJsonObject } from '../../../../base/json-object.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { MachineTools } from '../machine-tools.ts';
 
@@ -56,7 +56,7 @@ export async function readMigration(
   } = await monitor.read('query-migrate', signal);
   if (status === 'failed' || status === 'cancelled')
     throw new HostError('CommandFailed', `copying the memory: ${String(why).slice(0, 500)}`);
-  if (!isRecord(ram)) return { status, progress: 'beginning with the memory' };
+  if (!isJsonObject(ram)) return { status, progress: 'beginning with the memory' };
   const left = `${sayBytes(Number(ram['remaining']))} of memory left in round ${Number(ram['dirty-sync-count'])}`;
   return {
     status,

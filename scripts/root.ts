@@ -1,0 +1,4 @@
+import path from 'node:path';
+
+/** The checkout that this runs from. */
+export const root = path.join(import.meta.dirname, '..');

@@ -1,0 +1,2 @@
+export const mebibyte = 1024 ** 2;
+export const gibibyte = 1024 ** 3;
