@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 
 import { provideImage } from '../../scripts/demo/demo-lab.ts';
-import { describeNetwork } from '../../scripts/lab/spec.ts';
+import { runCommand } from '../../scripts/lab/run-command.ts';
+import { describeHub, describeNetwork } from '../../scripts/lab/spec.ts';
 import type { NetworkSpec } from '../../src/api/generated/network.ts';
 import { musterApiVersion } from '../../src/api/meta.ts';
 import { testUsers } from '../support/ceph/ceph-users.ts';
@@ -13,7 +14,7 @@ import { applyImage, buildList } from '../support/workloads/instances.ts';
 import { importMachineImage } from '../support/workloads/machines.ts';
 import { memberCount, type Stage } from './stage.ts';
 
-/** The first three octets of a segment inside each host: its own bridge, which is `.1`, and a spare interface that leads there. */
+/** The first three octets of a segment inside each host: a bridge of its own, which is `.1`. */
 export const hostSegment = '192.0.2';
 
 /** What the release before has to carry. */
@@ -38,10 +39,13 @@ export function startSoakCeph({ cluster }: Stage): Promise<TestCeph> {
 
 /** Each storage driver and type of network that needs no module of the kernel, and an image of a virtual machine. */
 export async function furnishAll({ cluster }: Stage, { configFile }: TestCeph): Promise<void> {
-  const wiring = `ip link add their0 up address 02:00:00:00:00:01 type bridge; ip addr add ${hostSegment}.1/24 dev their0
-    ip link add spare1 master their0 up type veth peer name spare0`;
-  for (const member of await cluster.lab.listMembers())
-    assert.equal((await cluster.onHost(member, ['sh', '-ec', wiring])).code, 0);
+  const hub = describeHub(cluster.lab.spec);
+  const bridge = `ip link add their0 up address 02:00:00:00:00:01 type bridge; ip addr add ${hostSegment}.1/24 dev their0`;
+  for (const member of await cluster.lab.listMembers()) {
+    assert.equal((await cluster.onHost(member, ['sh', '-ec', bridge])).code, 0);
+    const cable = `link add ${member.name}spare master ${hub.bridge} up type veth peer name spare0 netns ${member.namespace}`;
+    await runCommand('ip', ['-n', hub.namespace, ...cable.split(' ')]);
+  }
   await addWorld(cluster);
   const routes = [`${describeNetwork(cluster.lab.spec)}.192/27`];
   const networks: Readonly<Record<string, NetworkSpec>> = {

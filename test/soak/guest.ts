@@ -159,9 +159,7 @@ export class Guest {
   /** On a network without addresses of its own: the one that this guest takes, and one that answers. */
   #describeSegment(): { readonly own: string; readonly other: string } {
     const { network, tenant } = this.#plan;
-    const segment = ['port', 'physical'].includes(network)
-      ? hostSegment
-      : describeNetwork(this.#stage.cluster.lab.spec);
+    const segment = network === 'port' ? hostSegment : describeNetwork(this.#stage.cluster.lab.spec);
     return { own: `${segment}.${(network === 'routed' ? 192 : 100) + tenant}`, other: `${segment}.1` };
   }
 
