@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 
 import { tryCommand } from '../../scripts/lab/run-command.ts';
-import { members } from '../../src/api/generated/resources.ts';
+import { clusters, members } from '../../src/api/generated/resources.ts';
 import type { TestCeph } from '../support/ceph/ceph.ts';
 import { listCgroups } from '../support/observers/host-state.ts';
 import type { Stage } from './stage.ts';
+import { askNorthbound } from '../support/clusters/ovn-cluster.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 
 // What a host has for an instance bears its name, or is a link, a rule or a port.
 const tracesScript = `
@@ -23,20 +25,53 @@ export async function describeNetworks({ cluster }: Stage): Promise<readonly str
   return lines;
 }
 
-/** When every instance is deleted: no host and no Ceph has anything of one, and the hosts' networks are as `before`. */
-export function checkLeftovers(stage: Stage, ceph: TestCeph, before: readonly string[]): Promise<void> {
-  return stage.insist('hosts without leftovers', async (api, signal) => {
-    const { items } = await api.list(members, {}, signal);
-    const strays = items.flatMap(({ status }) => status?.strays ?? []).map((stray) => JSON.stringify(stray));
-    const known = new Set(before);
-    const left = [
-      ...strays,
-      ...(await listOnHosts(stage)).filter(isOfGuest),
-      ...(await listInCeph(ceph)).filter(isOfGuest),
-      ...(await describeNetworks(stage)).filter((line) => !known.has(line)),
-    ];
+/** When every instance is deleted: no host, no Ceph and no OVN has anything of one, and the hosts' networks are as `before`. */
+export async function checkLeftovers(stage: Stage, ceph: TestCeph, before: readonly string[]): Promise<void> {
+  await discardStrays(stage);
+  await stage.insist('hosts without leftovers', async () => {
+    const left = Object.values(await findTraces(stage, ceph, before)).flat();
     assert(left.length === 0, left.slice(0, 40).join('\n'));
   });
+}
+
+/** What there is of instances, by where it was looked for. */
+export async function findTraces(
+  stage: Stage,
+  ceph: TestCeph,
+  before: readonly string[],
+): Promise<Record<string, readonly string[]>> {
+  const known = new Set(before);
+  return {
+    hosts: (await listOnHosts(stage)).filter(isOfGuest),
+    networks: (await describeNetworks(stage)).filter((line) => !known.has(line)),
+    ceph: (await listInCeph(ceph)).filter(isOfGuest),
+    ovn: await listOvnPorts(stage),
+  };
+}
+
+/** A member that was away while an instance was healed and deleted cannot know of that. It reports what it has, and a person decides. */
+async function discardStrays({ cluster, healed, journal }: Stage): Promise<void> {
+  for (const { id, name = '' } of (await cluster.list(members)).flatMap(
+    ({ status }) => status?.strays ?? [],
+  )) {
+    assert(healed.has(name), `${id} is a stray, and was never healed`);
+    await runMuster(cluster, ['stray', 'discard', id, '--yes']);
+    journal.count('strays of healed instances');
+  }
+}
+
+async function listOvnPorts({ cluster }: Stage): Promise<readonly string[]> {
+  const { ovn } = (await cluster.get(clusters, 'cluster')).status ?? {};
+  const server = cluster.lab.member(Number(ovn?.databases?.[0]?.member.slice(1)));
+  const ports = await askNorthbound(
+    server,
+    '--bare',
+    '--columns=name',
+    'find',
+    'logical_switch_port',
+    'type=""',
+  );
+  return ports.split('\n').filter(Boolean);
 }
 
 function isOfGuest(line: string): boolean {

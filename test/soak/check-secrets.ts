@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
@@ -15,9 +16,10 @@ export async function findToldSecrets(
   const secrets = [canary, Buffer.from(canary).toString('base64'), 'PRIVATE KEY', ...cephKeys];
   const events = await cluster.kubectl(['get', 'events', '--all-namespaces', '--output=json']);
   const search = 'grep -rnaoFf - "$0"/*.log "$0"/n*/audit';
-  const { stdout } = await tryCommand('sh', ['-c', search, cluster.lab.spec.directory], {
+  const { code, stdout, stderr } = await tryCommand('sh', ['-c', search, cluster.lab.spec.directory], {
     input: secrets.join('\n'),
   });
+  assert(code <= 1, stderr);
   const inEvents = secrets.filter((secret) => events.includes(secret)).map((secret) => `Events: ${secret}`);
   return [...stdout.split('\n').filter(Boolean).slice(0, 10), ...inEvents];
 }

@@ -57,6 +57,7 @@ export class Guest {
   }
 
   async delete(): Promise<void> {
+    await this.change({});
     await this.#delete(instances, this.name);
     for (const { name } of this.#snapshots) await this.#untilGone(snapshots, name);
     if (this.#plan.volumePool !== undefined) await this.#delete(storageVolumes, this.name);
@@ -77,6 +78,7 @@ export class Guest {
         spec,
         status = {},
       } = (await api.get(instances, { name: this.name, namespace }, signal)) ?? assert.fail('it is gone');
+      this.#noteHealing(status);
       const ready = findCondition(status, 'Ready');
       const state = spec.running === false ? 'Stopped' : spec.frozen === true ? 'Frozen' : 'Running';
       const isReady = ready?.status === 'True' && ready.observedGeneration === metadata.generation;
@@ -132,6 +134,10 @@ export class Guest {
     await this.change({ restore: { snapshot: name } }, ({ restored }) => restored?.snapshot === name);
     this.#diaries.set('/root', diary);
     await this.#delete(snapshots, name);
+  }
+
+  #noteHealing({ healed }: InstanceStatus): void {
+    if (healed !== undefined) this.#stage.healed.add(this.name);
   }
 
   #buildSpec(): InstanceSpec {

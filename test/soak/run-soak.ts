@@ -9,7 +9,7 @@ import { runFaults } from '../proof/run/run-faults.ts';
 import type { TestCeph } from '../support/ceph/ceph.ts';
 import { findOverlaps } from '../support/runs/find-overlaps.ts';
 import { judgeGrowth, measureHolding, type Holding } from './check-growth.ts';
-import { checkLeftovers, describeNetworks } from './check-leftovers.ts';
+import { checkLeftovers, describeNetworks, findTraces } from './check-leftovers.ts';
 import { findToldSecrets } from './check-secrets.ts';
 import { listFaults, listUpgrades, sparedMember } from './faults.ts';
 import { furnishAll, furnishBasics, startSoakCeph } from './furnish.ts';
@@ -69,6 +69,7 @@ export async function runSoak(options: SoakOptions): Promise<readonly string[]> 
     await soak(stage, ceph, options);
   });
   for (const overlap of findOverlaps(stage.cluster.runs.list())) journal.found('twice', overlap);
+  journal.count('healed instances', stage.healed.size);
   journal.count('starts of instances', stage.cluster.runs.list().length);
   for (const line of journal.listCounts()) journal.tell(line);
   if (journal.finds.length > 0) await keepLogs(stage, options.seed);
@@ -107,6 +108,14 @@ async function soak(stage: Stage, ceph: TestCeph, { seed, minutes, faultNames }:
       if (due.length === 0) due.push(...random.shuffle(faults));
       await runRound(stage, random, due.splice(0, faultsPerRound));
     }
+    // A search that finds nothing while there are instances would find nothing after them.
+    await stage.insist('traces of instances in each place', async () => {
+      const places = Object.entries(await findTraces(stage, ceph, before));
+      assert.deepEqual(
+        places.filter(([, traces]) => traces.length === 0),
+        [],
+      );
+    });
   } finally {
     clearInterval(sampler);
     journal.tell('the tenants delete what they have');

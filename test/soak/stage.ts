@@ -21,6 +21,8 @@ export interface Stage {
   readonly canary: string;
   /** Members that run this release from their next start on; the others run the one before. */
   readonly upgraded: Set<string>;
+  /** Names of the instances that were healed. */
+  readonly healed: Set<string>;
   /** Tries a member after the other, until it succeeds or `patienceMs` are over. */
   insist<T>(
     what: string,
@@ -51,6 +53,7 @@ export async function openStage(random: Random): Promise<Stage> {
       faulty,
       cluster,
       upgraded,
+      healed: new Set(),
       journal: new Journal(),
       canary: `canary${randomUUID().replaceAll('-', '')}`,
     },

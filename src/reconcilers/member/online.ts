@@ -59,7 +59,9 @@ function judge({ status }: Draft<Member>, { ms, isHeard }: Silence, thresholdMs:
 function offlineMessage({ isHeard }: Silence, { status }: Draft<Member>, lastHeard: string): string {
   const known = findCondition(status, 'Online');
   if (known?.status === 'False') return known.message;
-  return isHeard ? `No heartbeat since ${lastHeard}` : 'No heartbeat yet';
+  if (isHeard) return `No heartbeat since ${lastHeard}`;
+  // It fell silent with the leader before this one, or was that leader.
+  return known === undefined ? 'No heartbeat yet' : `No heartbeat since ${lastHeard} or earlier`;
 }
 
 /** A member that cannot work with the others keeps its instances running, and gets no new ones. */

@@ -65,6 +65,18 @@ describe('reconcilers/member/online', () => {
       state: { state: 'Offline' },
     },
     {
+      name: 'does not take a member that only the leader before it has heard for a new one',
+      member: buildMember('a'),
+      silence: unheard(60_000),
+      want: 'settled False: NoHeartbeat: No heartbeat since 2026-01-01T11:59:00Z or earlier',
+      state: {
+        architecture: 'x86_64',
+        state: 'Offline',
+        message: 'No heartbeat since 2026-01-01T11:59:00Z or earlier',
+        since: '2026-01-01T12:00:00Z',
+      },
+    },
+    {
       name: 'waits for a new member',
       member: buildMember('a', { status: {} }),
       silence: unheard(100),
