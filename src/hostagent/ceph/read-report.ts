@@ -42,6 +42,9 @@ export interface CephState {
 
 export const fileSystemName = 'muster';
 
+/** A group that is made, split or merged goes through these in seconds. Ceph warns of one that stays. */
+const passingStates = new Set(['unknown', 'creating', 'peering', 'activating', 'premerge']);
+
 export function readState(tools: CephTools, signal: AbortSignal): Promise<CephState> {
   return askCephJson(tools, ['report'], signal);
 }
@@ -74,8 +77,12 @@ export function isAtRest(state: CephState): boolean {
   return !isMissed && state.quorum.length === state.monmap.mons.length && judgeData(state) === 'Clean';
 }
 
-function judgeData({ num_pg_by_state: groups }: CephState): 'Clean' | 'Inactive' | 'Moving' {
+function judgeData({ health, num_pg_by_state: groups }: CephState): 'Clean' | 'Inactive' | 'Moving' {
   const all = groups.filter(({ num }) => num > 0).map(({ state }) => state.split('+'));
-  if (all.some((words) => !words.includes('active') || words.includes('stale'))) return 'Inactive';
+  const idle = all.filter((words) => !words.includes('active') || words.includes('stale'));
+  const isPassing = (words: readonly string[]): boolean =>
+    !words.includes('stale') && words.some((word) => passingStates.has(word));
+  if (idle.length > 0)
+    return idle.every(isPassing) && !('PG_AVAILABILITY' in health.checks) ? 'Moving' : 'Inactive';
   return all.every((words) => words.includes('clean')) ? 'Clean' : 'Moving';
 }

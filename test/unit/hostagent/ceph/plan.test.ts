@@ -147,8 +147,21 @@ describe('hostagent/ceph: the orders of the keeper', () => {
       [false, 'Moving'],
     ],
     [
-      'all copies',
+      'every copy',
       stateOf('a1', { num_pg_by_state: [{ state: 'stale+active+clean', num: 1 }] }),
+      [false, 'Inactive'],
+    ],
+    [
+      'a group that is being split',
+      stateOf('a1', { num_pg_by_state: [{ state: 'peering', num: 1 }] }),
+      [false, 'Moving'],
+    ],
+    [
+      'a group that is stuck',
+      stateOf('a1', {
+        num_pg_by_state: [{ state: 'peering', num: 1 }],
+        health: { checks: { PG_AVAILABILITY: { summary: { message: 'Reduced data availability' } } } },
+      }),
       [false, 'Inactive'],
     ],
   ] as const)
