@@ -23,8 +23,12 @@ export function judgeCeph(
     findCondition(ceph.status, type)?.message ?? 'nobody has looked at it yet';
   const look = 'on a member: ceph --conf /var/lib/muster/ceph/ceph.conf health detail';
   if (!isTrue(ceph.status, 'Ready')) return [bad('Ceph', said('Ready'), look), ...ofDisks];
+  // Ceph moves data whenever a pool grows, and warns if a copy is missing meanwhile.
+  const isMoving = findCondition(ceph.status, 'Healthy')?.reason === 'Moving';
   return [
-    isTrue(ceph.status, 'Healthy') ? good('Ceph', said('Ready')) : warning('Ceph', said('Healthy'), look),
+    isTrue(ceph.status, 'Healthy') || isMoving
+      ? good('Ceph', said(isMoving ? 'Healthy' : 'Ready'))
+      : warning('Ceph', said('Healthy'), look),
     ...(isTrue(ceph.status, 'Redundant') || memberCount < 3
       ? []
       : [warning('Ceph', said('Redundant'), 'muster cloud add, until three members have disks')]),
