@@ -52,6 +52,8 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
     const answer = await nics.attach(card, signal);
     return isTrouble(answer) ? assert.fail(answer.message) : answer;
   }
+  const plugAttached = (owner: string, { spec }: ResolvedNic, attachments: Awaited<ReturnType<typeof attach>>) =>
+    instances.apply({ action: 'plug', name: `default_${owner}`, device: spec, attachments }, signal);
   mkdirSync(places.networks, { recursive: true });
   return {
     run,
@@ -95,13 +97,8 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
       );
       await instances.apply({ action: 'start', name, attachments: Object.fromEntries(attached) }, signal);
     },
-    async plug(owner: string, card: ResolvedNic): Promise<void> {
-      const attachments = await attach(card);
-      await instances.apply(
-        { action: 'plug', name: `default_${owner}`, device: card.spec, attachments },
-        signal,
-      );
-    },
+    plugAttached,
+    plug: async (owner: string, card: ResolvedNic) => plugAttached(owner, card, await attach(card)),
     unplug: (owner: string, { spec }: ResolvedNic) =>
       instances.apply({ action: 'unplug', name: `default_${owner}`, device: spec }, signal),
     kill: (owner: string) => instances.apply({ action: 'kill', name: `default_${owner}` }, signal),

@@ -60,7 +60,8 @@ export class ParentCards {
     if (!host.isUnfiltered) await this.#guard.checkKernel(signal);
     await mkdir(this.#folderOf(network), { recursive: true, mode: 0o700 });
     await writeFile(join(this.#folderOf(network), id), '');
-    await this.#guard.put(id, buildRules(this.#type, host));
+    const rules = buildRules(this.#type, host);
+    await this.#guard.put(id, { ...rules, text: `${markOf(network)}\n${rules.text}` });
     const wiring = { host, card, parent: network.parent ?? '', undoPath: portUndoOf(portsDirectory, id) };
     const refusal =
       card.refusal === undefined ? undefined : [`echo ${quoteForShell(card.refusal)} >&2`, 'exit 1'];
@@ -97,19 +98,20 @@ export class ParentCards {
 
   /** Waits, without a word, while an instance has it. */
   async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<void> {
-    const script = await readText(portScriptOf(this.#deps.portsDirectory, id));
-    // A card keeps its id when it is put on another network.
-    const isAnothers = script !== '' && !script.includes(`${markOf(network)}\n`);
-    if (isAnothers || (await this.#clear(id, signal)))
+    const script = portScriptOf(this.#deps.portsDirectory, id);
+    if ((await isAnothers(script, network)) || (await this.#clear(network, id, signal)))
       await rm(join(this.#folderOf(network), id), { force: true });
   }
 
-  async #clear(id: string, signal: AbortSignal): Promise<boolean> {
+  async #clear(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean> {
     const { commands, portsDirectory } = this.#deps;
     const undo = await this.#readUndo(id);
     const hasHostEnd = (await listLinks(commands, signal)).has(id);
     if (await isInUse(undo, hasHostEnd)) return false;
-    if (!(await this.#undo(id, signal)) || !(await this.#guard.remove(id, signal))) return false;
+    if (!(await this.#undo(id, signal))) return false;
+    // A bridge writes rules, but no script.
+    const hasNewRules = await isAnothers(join(portsDirectory, id), network);
+    if (!hasNewRules && !(await this.#guard.remove(id, signal))) return false;
     await removePortScript(portsDirectory, id);
     await rm(`${portUndoOf(portsDirectory, id)}~`, { force: true });
     return true;
@@ -134,6 +136,12 @@ export class ParentCards {
 
 function markOf({ name }: NetworkRef): string {
   return `# of network ${name}`;
+}
+
+/** A card keeps its id, and so the names of its files, when it is put on another network. */
+async function isAnothers(file: string, network: NetworkRef): Promise<boolean> {
+  const text = await readText(file);
+  return text !== '' && !text.includes(`${markOf(network)}\n`);
 }
 
 function wire(type: ParentType, wiring: Wiring): Lines {
