@@ -68,7 +68,7 @@ export function describeWait({ clock, restarts }: PlanDeps, { observed, plan, re
       return `ended by itself ${restart?.exits ?? 1} times soon after its start, and its log may say why; it is started again at ${until}`;
     }
     case 'Stopping':
-      return `was asked to ${observed?.spec?.keepsMemory === true ? 'save its memory' : 'shut down'}; killed after ${stopGraceOf(resolution) / 1_000} s`;
+      return `was asked to ${observed?.spec?.keepsMemory === true ? 'save its memory' : 'shut down'}; it has ${stopGraceOf(resolution) / 1_000} s before it is killed`;
     case 'Queued':
       return 'instances of a higher boot priority start first';
     case 'Changing':
