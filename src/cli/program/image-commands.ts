@@ -14,6 +14,8 @@ An image is called by its name or the beginning of its fingerprint; images:debia
 
 const load = () => import('../commands/image/images.ts');
 
+const forceHelp = 'also one in use: it goes after its last instance, and no new one can have it meanwhile';
+
 /** `lxc image`, and of `lxc remote` what is about images. */
 export function addImageCommands(program: Command): void {
   const image = program
@@ -70,7 +72,8 @@ export function addImageCommands(program: Command): void {
   image
     .command('delete <images...>')
     .alias('rm')
-    .description('delete images; those that instances are made from stay until these are gone')
+    .description('delete images that no instance is made from')
+    .option('-f, --force', forceHelp)
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteImages));
   addAliasCommands(image);
@@ -88,6 +91,7 @@ function addAliasCommands(image: Command): void {
     .command('delete <image>')
     .alias('rm')
     .description('take a name away from an image that has another one')
+    .option('-f, --force', forceHelp)
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteAlias));
 }

@@ -1,5 +1,5 @@
 import { imageType } from '../../../api/defaults.ts';
-import { imageRemotes, images } from '../../../api/generated/resources.ts';
+import { imageRemotes, images, instances } from '../../../api/generated/resources.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import { nameSource } from '../../../api/image/image-source.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -13,12 +13,17 @@ import { requestOnce } from '../../../runtime/request.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { requireRemoteImage, waitForImage } from '../../images/fetch-image.ts';
 import { copyImage, fingerprintOf, getImage } from '../../images/image-access.ts';
-import { requireExisting } from '../../instances/require-existing.ts';
+import { listIfAllowed, requireExisting } from '../../instances/require-existing.ts';
 import { formatObjects, formatWhole, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 
+interface ForceFlags {
+  readonly force?: boolean;
+}
+
 const shortLength = 12;
+const usersShown = 5;
 const remoteAnswerMs = 90_000;
 
 const columns: readonly Column<Image>[] = [
@@ -149,17 +154,43 @@ export async function createAlias(connection: ClusterConnection, name: string, w
   await waitForImage(connection, await copyImage(connection, await getImage(connection, word), name));
 }
 
-export async function deleteImages(connection: ClusterConnection, words: readonly string[]): Promise<void> {
+export async function deleteImages(
+  connection: ClusterConnection,
+  words: readonly string[],
+  { force }: ForceFlags,
+): Promise<void> {
   const { clusterApi, signal } = connection;
   const found = await Promise.all(words.map((word) => getImage(connection, word)));
+  if (force !== true) await requireUnused(connection, found);
   for (const { metadata } of found) {
     const { name, namespace = '', uid } = metadata;
     await clusterApi.delete(images, { name, namespace }, uid === undefined ? {} : { uid }, signal);
   }
 }
 
+/** The deletion would wait for its instances, cannot be taken back, and until then keeps all others from the name. */
+async function requireUnused(connection: ClusterConnection, doomed: readonly Image[]): Promise<void> {
+  const all = (await listIfAllowed(connection, instances, connection.namespace)) ?? [];
+  for (const {
+    metadata: { name },
+  } of doomed) {
+    const users = all
+      .filter(({ metadata, spec }) => spec.image === name && metadata.deletionTimestamp === undefined)
+      .map(({ metadata }) => metadata.name);
+    if (users.length === 0) continue;
+    const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
+    throw new UsageError(
+      `image "${name}" is used by ${some}; with --force it goes after the last of them, and no new instance can have it meanwhile`,
+    );
+  }
+}
+
 /** An alias is an Image of its own: the last one of a content is the image. */
-export async function deleteAlias(connection: ClusterConnection, name: string): Promise<void> {
+export async function deleteAlias(
+  connection: ClusterConnection,
+  name: string,
+  flags: ForceFlags,
+): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const image = await getImage(connection, name);
   const { items } = await clusterApi.list(images, { namespace }, signal);
@@ -169,7 +200,7 @@ export async function deleteAlias(connection: ClusterConnection, name: string): 
       `"${name}" is the only name of its image; "muster image delete ${name}" removes both`,
     );
   }
-  await deleteImages(connection, [image.metadata.name]);
+  await deleteImages(connection, [image.metadata.name], flags);
 }
 
 function describe({ spec, status }: Image): string {
