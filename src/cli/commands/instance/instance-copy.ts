@@ -29,6 +29,10 @@ export async function copyInstance(
   name: string,
   flags: PlaceFlags & TransferFlags,
 ): Promise<void> {
+  if ([source, name].some((one) => /^[./]|:\//.test(one)))
+    throw new UsageError(
+      'this copies instances; files go by "muster file push FILE INSTANCE/PATH" and "muster file pull"',
+    );
   if (namesLink(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
   if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
   const { clusterApi, namespace, signal } = connection;

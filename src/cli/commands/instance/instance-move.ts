@@ -1,12 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
-import { instances } from '../../../api/generated/resources.ts';
+import { instances, members } from '../../../api/generated/resources.ts';
 import { describeMove, isHandedOver } from '../../../api/placement/move.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { listIfAllowed } from '../../instances/require-existing.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { openProgressLine } from '../../progress-line.ts';
 import { namesLink, transferInstance, type TransferFlags } from '../../replication/transfer.ts';
@@ -31,7 +32,7 @@ export async function moveInstance(
   if (namesLink(name, newName) && cancel !== true)
     return transferInstance(connection, 'Move', [name, newName ?? ''], flags);
   checkFlags(newName, flags);
-  if (newName !== undefined) return renameInstance(connection, name, newName, flags);
+  if (newName !== undefined) return renameUnlessMember(connection, name, newName, flags);
   const instance = await getInstance(connection, name);
   if (target === undefined) return cancelMove(connection, instance);
   if (isAt(instance, target) && instance.status?.move === undefined)
@@ -48,6 +49,21 @@ export async function moveInstance(
   const member = await waitForHandOver(connection, name, target);
   await waitForInstance(connection, instance, { judge: judgeProgress, done: 'has moved' });
   console.error(`${name} is on member ${member}`);
+}
+
+/** Who names a member there has left out `--target`, and a rename would give the instance other addresses. */
+async function renameUnlessMember(
+  connection: ClusterConnection,
+  name: string,
+  newName: string,
+  flags: MoveFlags,
+): Promise<void> {
+  const known = await listIfAllowed(connection, members, '');
+  if (known?.some(({ metadata }) => metadata.name === newName) === true)
+    throw new UsageError(
+      `${newName} is a member: "muster move ${name} --target ${newName}" moves it there, "muster rename ${name} ${newName}" gives it that name`,
+    );
+  await renameInstance(connection, name, newName, flags);
 }
 
 function checkFlags(newName: string | undefined, flags: MoveFlags): void {
