@@ -1,0 +1,45 @@
+import { isApiError, type Status, type StatusCause } from '../api/api-error.ts';
+import * as resources from '../api/generated/resources.ts';
+import { describeError } from '../base/describe-error.ts';
+
+const nameRule = 'take lower-case letters, digits and dashes, with a letter first and no dash last';
+/** How the API words it: for every kind, and for those whose names are host names too. */
+const wrongNameMarks = ['a lowercase RFC 1123 ', "should match '^[a-z]([a-z0-9-]*[a-z0-9])?$'"];
+
+/** For a person at a prompt. The API has to word its refusals as Kubernetes does, and Node has its own ways. */
+export function sayError(error: unknown): string {
+  const text = describeError(error).replace(/\bE[A-Z]+: ([a-z /-]+), [a-z]+ '([^']*)'$/, '$2: $1');
+  const status = findStatus(error);
+  const plain = status && sayRefusal(status);
+  return plain === undefined ? text : text.replace(status?.message ?? '', () => plain);
+}
+
+function findStatus(error: unknown): Status | undefined {
+  if (isApiError(error)) return error.status;
+  return error instanceof Error ? findStatus(error.cause) : undefined;
+}
+
+function sayRefusal({
+  reason,
+  message = '',
+  details: { kind = '', name = '', causes = [] } = {},
+}: Status): string | undefined {
+  if (reason === 'AlreadyExists') {
+    const known = Object.values(resources).find(({ plural }) => plural === kind);
+    const state = message.startsWith('object is being deleted') ? ', and is being deleted' : '';
+    return known && `${known.kind} "${name}" already exists${state}`;
+  }
+  if (reason !== 'Invalid' || causes.length === 0) return undefined;
+  const lines = [...new Set(causes.map(sayCause))];
+  return [`${kind} "${name}" is invalid:`, ...lines].join(lines.length === 1 ? ' ' : '\n  ');
+}
+
+function sayCause({ field = '', message }: StatusCause): string {
+  if (field === 'metadata.name' && wrongNameMarks.some((mark) => message.includes(mark)))
+    return `for its name, ${nameRule}`;
+  // Of a rule that fails, Kubernetes gives the type as the value.
+  const said = message
+    .replace(/^Invalid value: "(?:array|boolean|integer|number|object|string)": /, '')
+    .replace(`${field} in body `, '');
+  return field === '' ? said : `${field}: ${said}`;
+}
