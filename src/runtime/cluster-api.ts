@@ -28,7 +28,12 @@ export interface ClusterReader {
 }
 
 export interface ClusterWriter {
-  create<T extends KubernetesObject>(resource: Resource<T>, object: T, signal: AbortSignal): Promise<T>;
+  create<T extends KubernetesObject>(
+    resource: Resource<T>,
+    object: T,
+    signal: AbortSignal,
+    options?: { readonly isDryRun: boolean },
+  ): Promise<T>;
   /** Sends the whole object back; its resourceVersion is the precondition. */
   update<T extends KubernetesObject>(resource: Resource<T>, object: T, signal: AbortSignal): Promise<T>;
   /** A JSON merge patch (RFC 7386). Put `metadata.resourceVersion` into it to make it conditional. */

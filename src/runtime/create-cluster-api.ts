@@ -71,11 +71,10 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       return watchResource({ connection, clock: systemClock, path, query }, signal);
     },
 
-    create(resource, object, signal) {
-      return send(
-        { method: 'POST', path: resourcePath(resource, namespaceOf(object.metadata)), body: object },
-        signal,
-      );
+    create(resource, object, signal, options) {
+      const path = resourcePath(resource, namespaceOf(object.metadata));
+      const query = options?.isDryRun === true ? { query: { dryRun: 'All' } } : {};
+      return send({ method: 'POST', path, ...query, body: object }, signal);
     },
 
     update(resource, object, signal) {

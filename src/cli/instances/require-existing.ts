@@ -10,6 +10,8 @@ import { UsageError } from '../usage-error.ts';
 /** Names that somebody has typed, and what they are meant to be: `['profile', profiles, ['web']]`. */
 export type Named = readonly [what: string, resource: Resource<KubernetesObject>, names: readonly string[]];
 
+const remoteHint = 'one of a remote is written as images:debian/13 or docker:nginx';
+
 /**
  * The API takes an instance before what it names, since one apply brings all at once. Somebody who types a name means
  * one that there is.
@@ -33,7 +35,10 @@ export async function requireExisting(
       continue;
     }
     const where = resource.namespaced ? ` in namespace ${namespace}` : '';
-    throw new UsageError(`${what} "${missing}" does not exist${where}; there are: ${enumerate(known)}`);
+    const hint = what === 'image' && !missing.includes(':') ? `; ${remoteHint}` : '';
+    throw new UsageError(
+      `${what} "${missing}" does not exist${where}; there are: ${enumerate(known)}${hint}`,
+    );
   }
 }
 

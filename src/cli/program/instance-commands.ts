@@ -71,7 +71,9 @@ function addLaunchCommand(program: Command): void {
     .addOption(
       listOption('-d, --device <device>', 'a device, or changes of one of a profile: root,pool=fast'),
     )
-    .addOption(listOption('-p, --profile <profile>', 'a profile, instead of "default"'))
+    .addOption(
+      listOption('-p, --profile <profile>', 'a profile, instead of "default"; PORT:PORT is --publish'),
+    )
     .addOption(listOption('-e, --env <name=value>', 'a variable of its environment'))
     .addOption(listOption('--publish <ports>', 'a port of its member that leads to one of its own: 8080:80'))
     .addOption(listOption('-v, --volume <mount>', 'a volume, which is made if it is missing: data:/data'))

@@ -15,7 +15,7 @@ import {
 import { isApiError } from '../../../api/api-error.ts';
 import { parseRemoteWord } from '../../../api/image/remote-word.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
-import { readMount } from '../../instances/docker-words.ts';
+import { readMount, readPublish } from '../../instances/docker-words.ts';
 import { buildLaunchSpec, namedProfiles, type LaunchWishes } from '../../instances/launch-spec.ts';
 import {
   listIfAllowed,
@@ -41,7 +41,15 @@ export async function launchWithWords(
   const words = first === undefined ? [] : [first, ...rest];
   const [name, more] = words.slice(0, words.length - (wishes.args?.length ?? 0));
   if (more !== undefined) throw new UsageError(`"${more}" is one word too many; a command comes after --`);
-  await launchInstance(connection, image, name, wishes);
+  // -p is a profile to lxc and a port to Docker, and no word can be both.
+  const { port = [], profile = [] } = Object.groupBy(wishes.profile, (word) =>
+    readPublish(word) === undefined ? 'profile' : 'port',
+  );
+  await launchInstance(connection, image, name, {
+    ...wishes,
+    profile,
+    publish: [...(wishes.publish ?? []), ...port],
+  });
 }
 
 /** Makes an instance and waits until it runs. */
@@ -62,10 +70,10 @@ async function launchInstance(
   await requireExisting(connection, namespace, namedByDevices([...all.values()]));
   const pool = all.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
   await requireRootPool(connection, pool);
-  if (pool !== undefined) await makeVolumes(connection, pool, wishes);
   const name = image === undefined ? word : (given ?? makeName(image));
   const { apiVersion, kind } = instances;
   const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };
+  if (pool !== undefined) await makeVolumes(connection, wanted, pool, wishes);
   const created = await clusterApi.create(instances, wanted, signal);
   console.error(`${wishes.start === false ? 'Making' : 'Launching'} ${name}`);
   if (wishes.wait !== false) await awaitLaunch(connection, created);
@@ -74,9 +82,12 @@ async function launchInstance(
 /** Those of `--volume` that are not there yet, as Docker does. */
 async function makeVolumes(
   { clusterApi, namespace, signal }: ClusterConnection,
+  instance: Instance,
   pool: string,
   { volume = [] }: LaunchWishes,
 ): Promise<void> {
+  // An instance that is refused must leave no volume behind.
+  if (volume.length > 0) await clusterApi.create(instances, instance, signal, { isDryRun: true });
   const { apiVersion, kind } = storageVolumes;
   for (const name of volume.flatMap((text) => readMount(text)?.[1].disk?.volume ?? [])) {
     try {

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { valueAt } from '../../../src/base/json-object.ts';
+import { type TestClient, createTestClient } from '../../support/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
+import { musterAs, type Muster } from '../../support/muster-as.ts';
+
+describe('cli: slips of somebody who is new', function () {
+  this.timeout(60_000);
+  const apiVersion = 'muster.dev/v1alpha1';
+  const inBlue = `/apis/${apiVersion}/namespaces/blue`;
+  let server: TestApiServer;
+  let api: TestClient;
+  let folder: string;
+  let muster: Muster;
+
+  before(async () => {
+    server = await startTestApiServer();
+    api = createTestClient(server.url, server.adminTls);
+    folder = mkdtempSync(join(tmpdir(), 'muster-slips-'));
+    muster = musterAs(folder, server.url, server.adminTls);
+    await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'blue' } });
+    const source = { url: 'https://example.org/small.tar' };
+    const root = { type: 'disk', disk: { path: '/', pool: 'local' } };
+    for (const [path, kind, name, spec] of [
+      [`/apis/${apiVersion}/members`, 'Member', 'n2', { address: '192.0.2.2:8443' }],
+      [`/apis/${apiVersion}/storagepools`, 'StoragePool', 'local', { driver: 'dir' }],
+      [`${inBlue}/profiles`, 'Profile', 'default', { devices: { root } }],
+      [`${inBlue}/images`, 'Image', 'small', { source }],
+      [`${inBlue}/images`, 'Image', 'old', { source }],
+      [`${inBlue}/instances`, 'Instance', 'web', { image: 'old' }],
+    ] as const) {
+      const { code, body } = await api.send('POST', path, { apiVersion, kind, metadata: { name }, spec });
+      assert.equal(code, 201, JSON.stringify(body));
+    }
+  });
+  after(async () => {
+    await api.close();
+    await server.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  async function refuse(line: string, want: RegExp): Promise<void> {
+    const { code, stderr } = await muster(`${line} -n blue`);
+    assert.match(stderr, want);
+    assert.notEqual(code, 0);
+  }
+
+  it('deletes an image in use only by force', async () => {
+    await refuse('image delete small old', /^muster: image "old" is used by web; with --force /);
+    assert.equal((await api.send('GET', `${inBlue}/images/small`)).code, 200);
+    await muster('image delete old --force -n blue');
+    assert.equal((await api.send('GET', `${inBlue}/images/old`)).code, 404);
+  });
+
+  it('does not name an instance after the member that it was to move to', () =>
+    refuse('move web n2', /^muster: n2 is a member: "muster move web --target n2" moves it there/));
+
+  it('says what a name is like, and leaves no volume behind', async () => {
+    await refuse(
+      'launch small My_Box -v data:/data',
+      /^muster: Instance "My_Box" is invalid: for its name, take lower-case [^\n]* last\n$/,
+    );
+    assert.equal((await api.send('GET', `${inBlue}/storagevolumes/data`)).code, 404);
+  });
+
+  it('takes -p and -v as Docker does', async () => {
+    const { code, stderr } = await muster('launch small shop -p 8080:80 -v www:/www --no-wait -n blue');
+    assert.equal(code, 0, stderr);
+    const { profiles, devices } = (await api.send('GET', `${inBlue}/instances/shop`)).body.spec;
+    assert.equal(profiles, undefined);
+    assert.equal(valueAt(devices, ['tcp-8080', 'proxy', 'connect']), 'tcp:127.0.0.1:80');
+    assert.equal((await api.send('GET', `${inBlue}/storagevolumes/www`)).code, 200);
+  });
+
+  it('says how an image of a remote is written', () =>
+    refuse('launch nginx', /is written as .*docker:nginx/));
+
+  it('says what copies files', () => refuse('cp ./note web:/root', /"muster file push /));
+});
