@@ -139,11 +139,12 @@ const memoryUnits: ReadonlyMap<string, string> = new Map([
   ['MiB', 'Mi'],
   ['GiB', 'Gi'],
   ['TiB', 'Ti'],
+  ...['k', 'M', 'G', 'T', 'Ki', 'Mi', 'Gi', 'Ti'].map((unit) => [unit, unit] as const),
 ]);
 
-/** LXD writes 512MiB where Kubernetes writes 512Mi. */
+/** LXD writes 512MiB where Kubernetes writes 512Mi, which is also what `muster config get` prints. */
 function readMemory(value: string): string | undefined {
-  const [, amount, unit = ''] = /^(\d+)\s*([A-Za-z]*)$/.exec(value) ?? [];
+  const [, amount, unit = ''] = /^(\d+(?:\.\d+)?)\s*([A-Za-z]*)$/.exec(value) ?? [];
   const suffix = memoryUnits.get(unit);
   return amount === undefined || suffix === undefined ? undefined : amount + suffix;
 }

@@ -16,6 +16,8 @@ describe('cli: muster launch', () => {
       { config: ['limits.cpu=2', 'limits.memory=1GiB', 'user.a=b=c', 'environment.X=1'] },
       { resources: { cpus: 2, memory: '1Gi' }, config: { 'user.a': 'b=c', 'environment.X': '1' } },
     ],
+    [{ config: ['limits.memory=128Mi'] }, { resources: { memory: '128Mi' } }],
+    [{ config: ['limits.memory=1.5GB'] }, { resources: { memory: '1.5G' } }],
     [{ config: ['limits.cpu=two'] }, /^limits\.cpu: "two" is not a number, or a set/],
     [{ config: ['raw.lxc=x'] }, /^an instance has no setting "raw\.lxc"; there are limits\.cpu, /],
     [{ config: ['boot.autostart=true'] }, /is the field spec\.running here/],
