@@ -1,7 +1,18 @@
 import type { Command } from 'commander';
 import { findSubcommand } from '../completion/candidates.ts';
 import { nameKnown } from '../words/name-known.ts';
-import { findNearestWay } from './lxc-words.ts';
+import { findNearestWay, findUsageHint } from './lxc-words.ts';
+
+/** The program has over fifty commands, which nobody reads as one list. */
+const headings = [
+  ['The cluster:', 'init join cloud cluster host adopt backup replicator git'],
+  ['Instances:', 'list launch compose info top start stop freeze unfreeze restart delete config device'],
+  ['Their disks:', 'snapshot restore publish export import copy move rename rebuild'],
+  ['Inside them:', 'exec shell log console file'],
+  ['What they use:', 'project storage volume network image remote profile'],
+  ['Access:', 'auth audit ui kubeconfig'],
+  ['When something is wrong:', 'doctor explain stray support-bundle'],
+] as const;
 
 /**
  * Gives every command that has others below it a `help` that follows any number of words, and says of a word that is
@@ -16,12 +27,21 @@ export function addHelpCommands(program: Command): void {
     return '';
   });
   addToGroups(program);
+  for (const command of program.commands)
+    command.helpGroup(
+      headings.find(([, names]) => names.split(' ').includes(command.name()))?.[0] ?? 'Other:',
+    );
+}
+
+function sayUsage(command: Command): string {
+  const hint = findUsageHint(pathOf(command).replace(/^muster /, ''));
+  return `Usage: ${command.createHelp().commandUsage(command)}${hint === undefined ? '' : `\n${hint}`}`;
 }
 
 function addToGroups(group: Command): void {
   for (const command of group.commands) {
     if (command.commands.length > 0) addToGroups(command);
-    else command.showHelpAfterError(`Usage: ${command.createHelp().commandUsage(command)}`);
+    else command.showHelpAfterError(sayUsage(command));
   }
   group.on('command:*', ([word = '']: readonly string[]) => {
     refuseWord(group, word);

@@ -1,4 +1,4 @@
-/** Commands that people know from `lxc` or type for `kubectl`, and what does the same here until there is more. */
+/** Commands that people know from `lxc` and `docker` or type for `kubectl`, and what does the same here until there is more. */
 const nearestWays: ReadonlyMap<string, string> = new Map([
   ['alias', 'aliases of your shell'],
   ['auth group create', '"muster auth group add GROUP LOGIN", "muster auth grant group:GROUP ROLE"'],
@@ -11,6 +11,8 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['config trust', '"muster auth add", "muster auth list", "muster auth revoke"'],
   ['create', '"muster launch --no-start"'],
   ['file mount', '"muster file pull" and "muster file push", with --recursive'],
+  ['images', '"muster image list"'],
+  ['inspect', '"muster info", "muster config show"'],
   ['monitor', '"kubectl get events -A --watch"'],
   ['network attach-profile', '"muster profile device add PROFILE DEVICE nic network=NAME"'],
   ['network detach-profile', '"muster profile device remove PROFILE DEVICE"'],
@@ -24,18 +26,36 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['project set', '"kubectl create quota", "kubectl explain restriction.spec"'],
   ['project show', '"kubectl describe namespace NAME"'],
   ['project switch', '"kubectl config set-context --current --namespace=NAME"'],
+  ['ps', '"muster list"'],
+  ['pull', '"muster image copy docker:NAME"'],
   ['query', '"kubectl get --raw PATH"'],
   ['replicator rename', 'a new replicator, which goes on from the copies that are there'],
+  ['run', '"muster launch"'],
+  ['status', '"muster list", "muster cluster list", "muster doctor"'],
   ['storage edit', '"kubectl edit storagepool NAME"'],
   ['storage show', '"muster storage info NAME", "kubectl get storagepool NAME -o yaml"'],
   ['storage volume edit', '"kubectl edit storagevolume NAME"'],
   ['storage volume rename', '"muster storage volume copy POOL/VOLUME POOL/NEW"'],
   ['storage volume show', '"muster volume info POOL NAME", "kubectl get storagevolume NAME -o yaml"'],
   ['warning', '"muster doctor"'],
-  ...['apply', 'describe', 'edit', 'explain', 'get', 'logs', 'patch', 'wait'].map(
+  ...['apply', 'describe', 'edit', 'explain', 'get', 'patch', 'wait'].map(
     (word) => [word, `"kubectl ${word}"`] as const,
   ),
 ]);
+
+/** Commands whose words differ from those of `lxc`, `incus` or `docker`, and what to tell those who get them wrong. */
+const usageHints: ReadonlyMap<string, string> = new Map([
+  ['exec', 'Write -- before a command that has flags of its own: muster exec web -- ls -l'],
+  ['init', 'This makes a host a member. What "lxc init" does is "muster launch --no-start".'],
+  [
+    'snapshot',
+    '"muster info INSTANCE" lists them, "muster restore" goes back to one, "muster delete INSTANCE/NAME" deletes it.',
+  ],
+]);
+
+export function findUsageHint(words: string): string | undefined {
+  return usageHints.get(words);
+}
 
 /** Undefined where nothing comes near. */
 export function findNearestWay(words: string): string | undefined {

@@ -13,6 +13,7 @@ export function addSessionCommands(program: Command): void {
     .action(does(async () => (await load()).openShell));
   program
     .command('log <instance>')
+    .alias('logs')
     .description('print what the console of an instance has shown')
     .option('-f, --follow', 'and what it shows from now on')
     .option('--lines <count>', 'at most so many of the last lines')

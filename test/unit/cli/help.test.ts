@@ -23,6 +23,8 @@ describe('cli: help', () => {
     ['cluster help group add', /^Usage: muster cluster group add /],
     ['cluster group help', /^Usage: muster cluster group /],
     ['config set --help', /cloud-init\.user-data,.*migration\.stateful,.*security\.secureboot,/s],
+    ['-h', /\nInstances:\n +list.*\nOther:\n +version .*\n +completion .*\n +help [^\n]*\n$/s],
+    ['help logs', /^Usage: muster log\|logs /],
     ['help ls', /^Usage: muster list/],
   ] as const;
   for (const [line, want] of helps) {
@@ -44,6 +46,9 @@ describe('cli: help', () => {
     ['cluster nonsense --help', /^muster: unknown command "muster cluster nonsense"/],
     ['help list web', /^muster: "muster list" has no command "web" below it/],
     ['list --nonsense', /^muster: unknown option '--nonsense'\nUsage: muster list\|ls \[options\] \[inst/],
+    ['ps', /nearest to it: "muster list"/],
+    ['exec web ls -la', /^muster: unknown option '-la'\n.*\nWrite -- before a command/],
+    ['init debian web', /What "lxc init" does is "muster launch --no-start"/],
     ['lst', /^muster: unknown command "muster lst"; did you mean list\? There are init, join, /],
     ['cluster lits', /^muster: unknown command "muster cluster lits"; did you mean list\? There are list, /],
     ['exec', /^muster: missing required argument 'instance'\nUsage: muster exec \[options\] <instance> /],
