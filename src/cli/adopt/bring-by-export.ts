@@ -15,6 +15,7 @@ import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
 import { nameSnapshotOf, snapshotOf } from './snapshots.ts';
+import { waitAtMost } from './wait-at-most.ts';
 
 // The daemon deletes what a killed run has left by then.
 const keptMs = 24 * 3_600_000;
@@ -39,11 +40,9 @@ export async function bringDiskByExport(adoption: Adoption, disk: Disk): Promise
   await bring(adoption, disk, [{ was: present, name, description: 'On its way in.', expiresAt }]);
   const patch = (restore: object | null) =>
     clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, { spec: { restore } }, {}, signal);
-  await waitUntil(
-    adoption,
-    resourceOf(disk),
-    await patch({ snapshot: named.name }),
-    ({ status }) => status?.restored?.snapshot === named.name,
+  const asked = await patch({ snapshot: named.name });
+  await waitAtMost(adoption, 'copy', `the disk of ${asked.metadata.name}`, (bounded) =>
+    waitUntil(bounded, resourceOf(disk), asked, ({ status }) => status?.restored?.snapshot === named.name),
   );
   await patch(null);
   await clusterApi.delete(snapshots, named, {}, signal);

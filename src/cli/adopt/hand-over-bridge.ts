@@ -15,6 +15,7 @@ import type { Adoption } from './open-adoption.ts';
 import { withNeeds } from './plan-adoption.ts';
 import type { PlannedBridge } from './plan.ts';
 import { putShared } from './put-shared.ts';
+import { waitAtMost } from './wait-at-most.ts';
 
 type Devices = Readonly<Record<string, InstanceDevice>>;
 
@@ -58,7 +59,10 @@ async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNet
   await putShared(adoption, [bridge.own]);
   const made = await clusterApi.get(networks, { name: to }, signal);
   console.error('waiting until the members have seen that the subnet is free');
-  if (made !== undefined) await waitUntilReady(adoption, networks, made);
+  if (made !== undefined)
+    await waitAtMost(adoption, 'making', `network ${to}`, (bounded) =>
+      waitUntilReady(bounded, networks, made),
+    );
   await replug(adoption, from, to);
 }
 
@@ -77,7 +81,10 @@ export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge):
   await deleteIfUnused(adoption, from);
   const left = await adoption.clusterApi.get(networks, { name: from }, adoption.signal);
   // Two bridges with one subnet would share its routes.
-  if (left !== undefined) await waitUntilGone(adoption, left);
+  if (left !== undefined)
+    await waitAtMost(adoption, 'making', `the end of network ${from}`, (bounded) =>
+      waitUntilGone(bounded, left),
+    );
   const old = await readBridge(adoption, bridge);
   if (readKept(old) !== undefined) await writeBridge(adoption, old, configAsItWas(old));
   await resumeUsers(adoption);

@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../base/json-object.ts';
+import { readIdRanges } from '../import/lxd/parse-index.ts';
 import type { Described } from '../lxd/lxd-objects.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
@@ -33,14 +33,7 @@ export function locateOriginal(disk: Disk, snapshot?: string): string {
 
 /** The id that files of root are stored with; undefined where `raw.idmap` has given some users ids out of line. */
 export function readIdBase({ config }: Pick<Described, 'config'>): number | undefined {
-  const ranges: unknown = JSON.parse(
-    config?.['volatile.last_state.idmap'] ?? config?.['volatile.idmap.last'] ?? '[]',
-  );
-  const offsets = new Set(
-    (Array.isArray(ranges) ? ranges : [])
-      .filter(isJsonObject)
-      .map((range) => Number(range['Hostid']) - Number(range['Nsid'])),
-  );
+  const offsets = new Set(readIdRanges(config).map(({ hostId, insideId }) => hostId - insideId));
   const [offset = 0] = offsets;
   return offsets.size <= 1 ? offset : undefined;
 }

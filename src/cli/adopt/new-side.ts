@@ -14,6 +14,7 @@ import { readCloudInitId } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
 import { nameTaken } from './put-shared.ts';
+import { waitAtMost } from './wait-at-most.ts';
 
 export type Adopted = Instance | StorageVolume;
 
@@ -142,7 +143,10 @@ function idOf(disk: Disk): string {
 export async function waitUntilPrepared(adoption: Adoption, disk: Disk, object: Adopted): Promise<void> {
   if (isInstance(disk))
     await waitForInstance(adoption, object as Instance, { judge: judgeProgress, done: 'is made' }); // as planned
-  else await waitForVolume(adoption, object as StorageVolume); // as planned
+  else
+    await waitAtMost(adoption, 'making', `volume ${object.metadata.name}`, (bounded) =>
+      waitForVolume(bounded, object as StorageVolume),
+    ); // as planned
 }
 
 export function setStage(

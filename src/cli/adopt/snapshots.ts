@@ -1,5 +1,5 @@
 import { snapshots } from '../../api/generated/resources.ts';
-import type { SnapshotOf, SnapshotSpec } from '../../api/generated/snapshot.ts';
+import type { Snapshot, SnapshotOf, SnapshotSpec } from '../../api/generated/snapshot.ts';
 import { nameSnapshot } from '../../api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -10,6 +10,7 @@ import type { LxdSnapshot } from '../lxd/lxd-objects.ts';
 import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
+import { waitAtMost } from './wait-at-most.ts';
 
 export type MissingSnapshot = FittedSnapshot & { readonly original: LxdSnapshot };
 
@@ -33,7 +34,7 @@ export async function listMissingSnapshots(
     if (known?.spec.image !== undefined && known.status?.takenAt === undefined)
       await clusterApi.delete(snapshots, named, {}, signal);
     else if (known !== undefined) {
-      await waitForSnapshot(adoption, known);
+      await waitUntilTaken(adoption, known);
       continue;
     }
     if (fitted.name !== fitted.was) console.error(plainLine(`snapshot ${fitted.was} becomes ${named.name}`));
@@ -73,5 +74,11 @@ export async function keepSnapshot(
     metadata: nameSnapshotOf(disk, name),
     spec: { of: snapshotOf(disk), description, expiresAt },
   };
-  await waitForSnapshot(adoption, await adoption.clusterApi.create(snapshots, wanted, adoption.signal));
+  await waitUntilTaken(adoption, await adoption.clusterApi.create(snapshots, wanted, adoption.signal));
+}
+
+function waitUntilTaken(adoption: Adoption, snapshot: Snapshot): Promise<void> {
+  return waitAtMost(adoption, 'copy', `snapshot ${snapshot.metadata.name}`, (bounded) =>
+    waitForSnapshot(bounded, snapshot),
+  );
 }

@@ -169,15 +169,15 @@ describe('cli: planning an adoption', () => {
     [[], 0],
     [
       [
-        { Hostid: 1_000_000, Nsid: 0 },
-        { Hostid: 1_000_000, Nsid: 0 },
+        { Hostid: 1_000_000, Nsid: 0, Maprange: 1 },
+        { Hostid: 1_000_000, Nsid: 0, Maprange: 1 },
       ],
       1_000_000,
     ],
     [
       [
-        { Hostid: 1_000_000, Nsid: 0 },
-        { Hostid: 1_000, Nsid: 1_000 },
+        { Hostid: 1_000_000, Nsid: 0, Maprange: 1 },
+        { Hostid: 1_000, Nsid: 1_000, Maprange: 1 },
       ],
       undefined,
     ],

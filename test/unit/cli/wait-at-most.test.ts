@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { waitAtMost } from '../../../src/cli/adopt/wait-at-most.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
+
+describe('cli: a wait of adopt', () => {
+  const begin = (clock: FakeClock, signal: AbortSignal) =>
+    waitAtMost(
+      { signal },
+      'making',
+      'network lan',
+      (bounded) => clock.sleep(Infinity, bounded.signal),
+      clock,
+    );
+
+  it('ends, and says what it was for', async () => {
+    const clock = new FakeClock();
+    const ended = assert.rejects(begin(clock, new AbortController().signal), /network lan after 10 minutes/);
+    await clock.advance(600_000);
+    await ended;
+  });
+
+  it('leaves an interruption its own reason', async () => {
+    const person = new AbortController();
+    const waiting = begin(new FakeClock(), person.signal);
+    person.abort(new Error('interrupted'));
+    await assert.rejects(waiting, /^Error: interrupted$/);
+  });
+});
