@@ -45,7 +45,7 @@ export function schemaAt(schema: Schema | undefined, [key, ...rest]: Path): Sche
   return schemaAt(schema.items ?? named ?? other, rest);
 }
 
-/** The fields that a form shows: none that could only be refused, unless it is set and so has to be taken away. */
+/** The fields that a form shows: none that could only be refused or that programs set, unless it is set and may have to be taken away. */
 export function listOffered(
   schema: Schema,
   path: Path,
@@ -56,9 +56,9 @@ export function listOffered(
   // A device has its settings under the name of its type.
   const own = typeof type === 'string' ? type.replace(/^unix-.*/, 'unixDevice') : undefined;
   const isDevice = path[0] === 'spec' && path.at(-2) === 'devices' && schemaAt(schema, ['nic']) !== undefined;
-  const isRefused = (key: string, { type: shape, description = '' }: Schema): boolean =>
-    description.startsWith('Not served') || (isDevice && shape === 'object' && key !== own);
-  return fields.filter(([key, inner]) => valueAt(value, [key]) !== undefined || !isRefused(key, inner));
+  const isLeftOut = (key: string, { type: shape, description = '' }: Schema): boolean =>
+    /^(?:Not served|Set by)\b/.test(description) || (isDevice && shape === 'object' && key !== own);
+  return fields.filter(([key, inner]) => valueAt(value, [key]) !== undefined || !isLeftOut(key, inner));
 }
 
 /** The least that has the shape: what is required, each as empty as it can be. */

@@ -30,6 +30,7 @@ describe('web/model/schema: what a form offers', () => {
   const part = { type: 'object' };
   const device = { properties: { type: { type: 'string' }, disk: part, nic: part, unixDevice: part } };
   const quota = { properties: { hard: part, scopes: { description: 'Not served: it counts all.' } } };
+  const held = { properties: { image: part, hold: { description: 'Set by a Transfer: it does not run.' } } };
   const ofDevice = ['spec', 'devices', 'data'];
   const cases: readonly (readonly [Schema, readonly string[], object, string])[] = [
     [device, ofDevice, { type: 'none' }, 'type'],
@@ -37,6 +38,8 @@ describe('web/model/schema: what a form offers', () => {
     [device, ofDevice, { type: 'unix-char' }, 'type unixDevice'],
     [device, ofDevice, { type: 'nic', disk: { path: '/' } }, 'type disk nic'],
     [device, ['spec'], { type: 'disk' }, 'type disk nic unixDevice'],
+    [held, ['spec'], {}, 'image'],
+    [held, ['spec'], { hold: 'adopt' }, 'image hold'],
     [quota, ['spec'], {}, 'hard'],
     [quota, ['spec'], { scopes: [] }, 'hard scopes'],
   ];
