@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { basename, dirname } from 'node:path';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { compareText } from '../base/compare-text.ts';
 import { BackupFolder } from './backup-folder.ts';
@@ -11,6 +12,14 @@ const idPattern = /^[a-z][a-z\d-]*-\d{8}-\d{6}-[\da-f]{6}$/;
 export function nameBackup(schedule: string, nowMs: number): string {
   const stamp = formatTimestamp(nowMs).replaceAll(/[-:Z]/g, '').replace('T', '-');
   return `${schedule}-${stamp}-${randomBytes(3).toString('hex')}`;
+}
+
+/** A folder of one backup stands for its place and its id. Undefined: it is not named as one. */
+export function splitBackupFolder(
+  folder: string,
+): { readonly place: string; readonly id: string } | undefined {
+  const id = basename(folder);
+  return idPattern.test(id) ? { place: dirname(folder), id } : undefined;
 }
 
 /** Newest first. */

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { BackupFolder } from './backup-folder.ts';
 import { listMissing, type BackupIndex, type BackupLabel } from './backup-index.ts';
-import { chooseBackup, listBackups } from './catalog.ts';
+import { chooseBackup, listBackups, splitBackupFolder } from './catalog.ts';
 import { parseKey } from './encryption.ts';
 import { openShelf, readBucketAccess } from './open-shelf.ts';
 
@@ -19,11 +19,13 @@ export interface OpenedBackup {
 
 /** For a person at a terminal, and without a cluster. Tells which one it is, and what that lacks. */
 export async function openBackup(
-  place: string,
-  { id, keyFile }: BackupChoice,
+  given: string,
+  { id: chosen, keyFile }: BackupChoice,
   { environment, tell }: { readonly environment: NodeJS.ProcessEnv; readonly tell: (line: string) => void },
   signal: AbortSignal,
 ): Promise<OpenedBackup> {
+  const { place, id } = splitBackupFolder(given) ?? { place: given, id: chosen };
+  if ((chosen ?? id) !== id) throw new Error(`${given} is another backup than that of --id; leave out one`);
   const shelf = await openShelf(place, () => readBucketAccess(environment));
   const labels = await listBackups(shelf, signal);
   const label = chooseBackup(labels, id);
