@@ -4,7 +4,9 @@ import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
-import { listMissing } from './backup-index.ts';
+import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
+import { formatTimestamp } from '../api/formats/timestamp.ts';
+import { listMissing, type BackupLabel } from './backup-index.ts';
 import type { TakenBackup } from './take-backup.ts';
 
 type Running = NonNullable<BackupScheduleStatus['running']>;
@@ -59,6 +61,21 @@ export function reportRun(
     status.lastRun = { ...endRun(running, 'Partial', message, nowMs), missing: missing.slice(0, mostNamed) };
   }
   return complete(stored, status, nowMs);
+}
+
+/** The store in a backup is from before that has ended, and would name the run before it as the last. */
+export function reportRestored(
+  { status = {} }: BackupSchedule,
+  label: BackupLabel | undefined,
+): BackupScheduleStatus {
+  const { running, ...rest } = status;
+  if (label === undefined || running?.id !== label.id || label.state === 'Unfinished') return status;
+  const { id, startedAt } = running;
+  const { state, sizeBytes = 0 } = label;
+  // When it has ended is written nowhere.
+  const lastRun = endRun(running, state, 'this cluster was restored from it', Date.parse(startedAt));
+  const lastComplete = { id, startedAt, verifiedAt: startedAt, sizeBytes };
+  return { ...rest, lastRun, ...(state === 'Complete' && { lastComplete }) };
 }
 
 type LastRun = NonNullable<BackupScheduleStatus['lastRun']>;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { BackupSchedule, BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
-import { planSchedule, reportRun } from '../../../src/backup/plan-schedule.ts';
+import { labelFormat } from '../../../src/backup/backup-index.ts';
+import { planSchedule, reportRestored, reportRun } from '../../../src/backup/plan-schedule.ts';
 import { judgeBackups } from '../../../src/cli/doctor/judge-upkeep.ts';
 
 const at = (day: number, time = '12:00'): string => `2026-01-0${day}T${time}:00Z`;
@@ -37,6 +38,26 @@ describe('backup: a schedule', () => {
       assert.equal(planned.running?.id, begins ? 'new' : undefined);
       assert.equal(planned.nextRunAt, 'suspend' in spec ? undefined : at(6, '03:00'));
     });
+
+  it('names the backup that it was restored from as its last, and not the run before', () => {
+    const lastRun = { ...interrupted, id: 'before', state: 'Failed' } as const;
+    const stored = build({}, { running, lastRun, lastComplete });
+    const label = {
+      ...running,
+      format: labelFormat,
+      clusterId: 'own',
+      schedule: 'nightly',
+      isEncrypted: false,
+    } as const;
+    const say = (id: string, state: 'Complete' | 'Partial') => {
+      const status = reportRestored(stored, { ...label, id, state });
+      return `${status.lastRun?.state} ${status.lastComplete?.id}`;
+    };
+    assert.deepEqual(
+      [say('old', 'Complete'), say('old', 'Partial'), say('of-another', 'Complete')],
+      ['Complete old', 'Partial good', 'Failed good'],
+    );
+  });
 
   it('keeps its last complete backup through a failure, and is overdue when a second run was due', () => {
     const status = reportRun(build({}, { running, lastComplete }), running, { failure: 'disk full' }, nowMs);

@@ -1,6 +1,7 @@
 import { readFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import type { BackupLabel } from '../../../backup/backup-index.ts';
 import { openBackup, type BackupChoice } from '../../../backup/open-backup.ts';
 import { isBucket } from '../../../backup/shelf.ts';
 import { systemClock } from '../../../base/clock.ts';
@@ -43,19 +44,19 @@ export async function restoreBackup(place: string, flags: RestoreFlags): Promise
   checkAddress(flags.address);
   const problem = findNameProblem(flags.name);
   if (problem !== undefined) throw new OperatorError(problem);
-  const { store, id } = await readStore(place, flags);
+  const { store, label } = await readStore(place, flags);
   await prepareMember(flags, { mayHoldInstances: true }, async (dataDir) => {
     try {
-      await restore(dataDir, store, flags);
+      await restore(dataDir, store, flags, label);
     } catch (error) {
       await removeMember(dataDir);
       await rm(dataDir.database, { recursive: true, force: true });
       throw error;
     }
   });
-  if (id === undefined) return;
+  if (label === undefined) return;
   const key = flags.keyFile === undefined ? '' : ` --key-file ${flags.keyFile}`;
-  tell(`after that, "muster backup restore ${place} --id ${id}${key}" brings the disks back`);
+  tell(`after that, "muster backup restore ${place} --id ${label.id}${key}" brings the disks back`);
 }
 
 function checkAddress(address: string): void {
@@ -66,28 +67,35 @@ function checkAddress(address: string): void {
   }
 }
 
-async function readStore(place: string, flags: RestoreFlags): Promise<{ store: ReadBackup; id?: string }> {
-  const { archive, id } = await readArchive(place, flags).catch((cause: unknown) => {
+async function readStore(
+  place: string,
+  flags: RestoreFlags,
+): Promise<{ store: ReadBackup; label?: BackupLabel }> {
+  const { archive, label } = await readArchive(place, flags).catch((cause: unknown) => {
     throw new OperatorError(`cannot read ${place}`, { cause });
   });
   try {
-    return { store: openStore(archive), ...(id === undefined ? {} : { id }) };
+    return { store: openStore(archive), ...(label && { label }) };
   } catch (error) {
     throw new OperatorError(`the file ${place} cannot be restored: ${describeError(error)}`);
   }
 }
 
-async function readArchive(place: string, flags: RestoreFlags): Promise<{ archive: Buffer; id?: string }> {
+async function readArchive(
+  place: string,
+  flags: RestoreFlags,
+): Promise<{ archive: Buffer; label?: BackupLabel }> {
   if (!isBucket(place) && (await stat(place)).isFile()) return { archive: await readFile(place) };
   const { signal } = new AbortController(); // what stands still ends by itself
   const { folder, label, index } = await openBackup(place, flags, { environment: process.env, tell }, signal);
-  return { archive: await buffer(folder.read(index.store, signal)), id: label.id };
+  return { archive: await buffer(folder.read(index.store, signal)), label };
 }
 
 async function restore(
   dataDir: DataDir,
   { manifest, entries, files }: ReadBackup,
   { name, address, listen }: RestoreFlags,
+  label: BackupLabel | undefined,
 ): Promise<void> {
   const authority = {
     certPem: files.get(authorityFiles.certificate) ?? '',
@@ -114,7 +122,11 @@ async function restore(
     const range = (prefix: string) => entries.filter(({ key }) => key.startsWith(prefix));
     const stored = { get: find, range };
     const plan = planEpoch(stored, { reason: 'restored', peers: [self], nowMs });
-    await beginAnew([...plan.operations, ...reviseMembers(entries, self, nowMs), ...reviseObjects(entries)]);
+    await beginAnew([
+      ...plan.operations,
+      ...reviseMembers(entries, self, nowMs),
+      ...reviseObjects(entries, label),
+    ]);
     return plan.epoch;
   });
   await makeSoleVoter({ helperPath, directory: draft, id });

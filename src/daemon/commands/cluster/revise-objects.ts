@@ -13,10 +13,15 @@ import {
 import { musterGroup, type KubernetesObject } from '../../../api/meta.ts';
 import type { Resource } from '../../../api/resource.ts';
 import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
+import type { BackupLabel } from '../../../backup/backup-index.ts';
+import { reportRestored } from '../../../backup/plan-schedule.ts';
 import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
 
-/** What a restored cluster must not go on believing or doing. */
-export function reviseObjects(entries: readonly StoredEntry[]): readonly WriteOperation[] {
+/** What a restored cluster must not go on believing or doing. `label`: of the backup, unless that is the store alone. */
+export function reviseObjects(
+  entries: readonly StoredEntry[],
+  label: BackupLabel | undefined,
+): readonly WriteOperation[] {
   const revise = <T extends KubernetesObject>({ plural }: Resource<T>, change: (object: T) => T) =>
     entries
       .filter(({ key }) => key.startsWith(storagePrefix(musterGroup, plural)))
@@ -25,7 +30,9 @@ export function reviseObjects(entries: readonly StoredEntry[]): readonly WriteOp
         return { kind: 'put', key, value: Buffer.from(JSON.stringify(change(object))) };
       });
   return [
-    ...revise(backupSchedules, suspend),
+    ...revise(backupSchedules, (schedule) =>
+      suspend({ ...schedule, status: reportRestored(schedule, label) }),
+    ),
     ...revise(replicators, holdBack),
     ...revise(cephClusters, doubtReport),
     ...revise(images, forgetCopies),
