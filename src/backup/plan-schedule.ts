@@ -4,8 +4,6 @@ import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
-import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
-import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { listMissing, type BackupLabel } from './backup-index.ts';
 import type { TakenBackup } from './take-backup.ts';
 

@@ -15,7 +15,7 @@ import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
 import { nameSnapshotOf, snapshotOf } from './snapshots.ts';
-import { waitAtMost } from './wait-at-most.ts';
+import { waitAtMost } from '../wait-at-most.ts';
 
 // The daemon deletes what a killed run has left by then.
 const keptMs = 24 * 3_600_000;

@@ -15,7 +15,7 @@ import type { Adoption } from './open-adoption.ts';
 import { withNeeds } from './plan-adoption.ts';
 import type { PlannedBridge } from './plan.ts';
 import { putShared } from './put-shared.ts';
-import { waitAtMost } from './wait-at-most.ts';
+import { waitAtMost } from '../wait-at-most.ts';
 
 type Devices = Readonly<Record<string, InstanceDevice>>;
 

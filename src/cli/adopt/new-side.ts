@@ -14,7 +14,7 @@ import { readCloudInitId } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
 import { nameTaken } from './put-shared.ts';
-import { waitAtMost } from './wait-at-most.ts';
+import { waitAtMost } from '../wait-at-most.ts';
 
 export type Adopted = Instance | StorageVolume;
 

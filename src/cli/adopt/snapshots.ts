@@ -10,7 +10,7 @@ import type { LxdSnapshot } from '../lxd/lxd-objects.ts';
 import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
-import { waitAtMost } from './wait-at-most.ts';
+import { waitAtMost } from '../wait-at-most.ts';
 
 export type MissingSnapshot = FittedSnapshot & { readonly original: LxdSnapshot };
 

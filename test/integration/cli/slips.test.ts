@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { valueAt } from '../../../src/base/json-object.ts';
-import { type TestClient, createTestClient } from '../../support/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../../support/api-server.ts';
-import { musterAs, type Muster } from '../../support/muster-as.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
 
 describe('cli: slips of somebody who is new', function () {
   this.timeout(60_000);

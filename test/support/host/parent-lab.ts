@@ -52,8 +52,11 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
     const answer = await nics.attach(card, signal);
     return isTrouble(answer) ? assert.fail(answer.message) : answer;
   }
-  const plugAttached = (owner: string, { spec }: ResolvedNic, attachments: Awaited<ReturnType<typeof attach>>) =>
-    instances.apply({ action: 'plug', name: `default_${owner}`, device: spec, attachments }, signal);
+  const plugAttached = (
+    owner: string,
+    { spec }: ResolvedNic,
+    attachments: Awaited<ReturnType<typeof attach>>,
+  ) => instances.apply({ action: 'plug', name: `default_${owner}`, device: spec, attachments }, signal);
   mkdirSync(places.networks, { recursive: true });
   return {
     run,

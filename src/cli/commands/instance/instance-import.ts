@@ -23,6 +23,7 @@ import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { judgeProgress } from '../../../api/instance/instance-progress.ts';
 import { waitForSnapshot } from '../../instances/snapshot-access.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
+import { waitAtMost } from '../../wait-at-most.ts';
 import type { SizeFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 
@@ -125,7 +126,8 @@ export async function bringSnapshot(
     const { apiVersion, kind } = snapshots;
     const spec = { of, image, expiresAt, description };
     const wanted = { apiVersion, kind, metadata: { name, namespace }, spec };
-    await waitForSnapshot(connection, await clusterApi.create(snapshots, wanted, signal));
+    const created = await clusterApi.create(snapshots, wanted, signal);
+    await waitAtMost(connection, 'copy', `snapshot ${name}`, (bounded) => waitForSnapshot(bounded, created));
   });
 }
 
