@@ -1,4 +1,4 @@
-import path from 'node:path';
+import { findReleaseRoot } from '../src/base/release-root.ts';
 
-/** The checkout that this runs from. */
-export const root = path.join(import.meta.dirname, '..');
+/** The checkout that this runs from, also as part of a bundle below `build/`. */
+export const root = findReleaseRoot(import.meta.url);
