@@ -67,7 +67,7 @@ function listMemberSteps(role: HostRole): readonly string[] {
     `init() { printf %s ${quoteForShell(preseed)} | muster init --preseed -; }`,
     // It goes on where it was: the cluster may be between two leaders, or this host slow.
     'tries=1',
-    'until init; do [ $((tries += 1)) -le 8 ]; sleep 5; done',
+    'until init; do [ $((tries += 1)) -le 8 ] || exit 1; sleep 5; done',
     ...('token' in role ? [] : [`printf %s ${quoteForShell(role.handOverKey)} | muster host hand-over`]),
   ];
 }

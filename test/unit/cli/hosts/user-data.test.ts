@@ -32,10 +32,10 @@ describe('cli/hosts: user data', () => {
     assert.equal(passed, `${url}\n/f/0.deb\nSHA256:${'a'.repeat(64)}\n`);
   });
 
-  it('gives the token on standard input, tries three times, and then fails', async () => {
+  it('gives the token on standard input, tries eight times, and then fails', async () => {
     const script = buildUserData(await read({ preinstalled: true }), { token: 'dG9rZW4=' });
     const shell = `sleep() { :; }; muster() { echo "$* $(cat)"; false; }; (\n${script}\n) || echo failed`;
     const attempt = 'init --preseed - {"cluster":{"enabled":true,"cluster_token":"dG9rZW4="}}\n';
-    assert.equal(execFileSync('sh', ['-c', shell]).toString(), `${attempt.repeat(3)}failed\n`);
+    assert.equal(execFileSync('sh', ['-c', shell]).toString(), `${attempt.repeat(8)}failed\n`);
   });
 });
