@@ -1,6 +1,7 @@
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import path from 'node:path';
 import type { Readable, Writable } from 'node:stream';
+import { systemClock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import { createAnswerReader, encodeKill, encodeRun, type BrokerAnswer } from './broker-protocol.ts';
@@ -34,6 +35,11 @@ export function createCommandBroker(logger: Logger): CommandBroker {
   return new Broker(logger);
 }
 
+/** With its subcommand, and no other argument: those of a session are what somebody has typed. */
+function nameOf({ program, args: [first = ''] }: Command): string {
+  return /^[a-z][a-z-]*$/.test(first) ? `${path.basename(program)} ${first}` : path.basename(program);
+}
+
 class Broker implements CommandBroker {
   readonly #logger: Logger;
   readonly #waiting = new Map<number, Waiting>();
@@ -54,6 +60,7 @@ class Broker implements CommandBroker {
     this.#refuseStuck(command);
     this.#process ??= this.#start();
     const id = (this.#lastId += 1);
+    const startMs = systemClock.monotonicMs();
     const kill = (): void => {
       this.#process?.stdin.write(encodeKill(id));
     };
@@ -70,6 +77,8 @@ class Broker implements CommandBroker {
       throw error;
     } finally {
       signal.removeEventListener('abort', kill);
+      const ms = Math.round(systemClock.monotonicMs() - startMs);
+      this.#logger.debug({ program: nameOf(command), ms }, 'ran a program');
     }
   }
 

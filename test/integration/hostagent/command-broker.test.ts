@@ -175,6 +175,22 @@ describe('hostagent/exec/command-broker', () => {
     assert.equal(await broker.run({ program: 'echo', args: ['again'] }, signal), 'again\n');
   });
 
+  it('logs each program with its subcommand and its time, and no other argument', async () => {
+    const lines: { program?: string; ms?: number }[] = [];
+    const own = createCommandBroker({ ...silentLogger, debug: (fields) => lines.push(fields) });
+    try {
+      await own.run({ program: '/bin/echo', args: ['start', 'typed'] }, signal);
+      await assert.rejects(own.run(sh('sleep 0.05; false'), signal));
+    } finally {
+      own.close();
+    }
+    assert.deepEqual(
+      lines.map(({ ms: _ms, ...rest }) => rest),
+      [{ program: 'echo start' }, { program: 'sh' }],
+    );
+    assert((lines[1]?.ms ?? 0) >= 50);
+  });
+
   it('ends with its owner, and so does what it runs', async () => {
     const base = new URL('../../../src/', import.meta.url).href;
     const script = `
