@@ -6,16 +6,16 @@ import path from 'node:path';
 
 import { describeTestFolder } from '../scripts/lab/checkout.ts';
 import { readFlags } from '../scripts/read-flags.ts';
-import { buildBenchImage } from './instances/build-bench-image.ts';
+import { buildBenchImage } from './systems/build-bench-image.ts';
 import { countPrograms } from './instances/count-programs.ts';
-import { startLxdDaemons } from './instances/lxd-daemons.ts';
-import { formLxdCluster } from './instances/lxd-system.ts';
+import { startLxdDaemons } from './systems/lxd-daemons.ts';
+import { openLxdSystem } from './systems/lxd-system.ts';
 import { measureClones } from './instances/measure-clones.ts';
 import { measureMachines } from './instances/measure-machines.ts';
 import { measureMemory, measureWear } from './instances/measure-memory.ts';
 import { measureTimes } from './instances/measure-times.ts';
-import { startMuster } from './instances/muster-system.ts';
-import type { System } from './instances/system.ts';
+import { startMuster } from './systems/muster-system.ts';
+import type { System } from './systems/system.ts';
 
 const memberCount = 3;
 const image = 'busybox';
@@ -58,8 +58,7 @@ await muster.addPools();
 systems.push(muster);
 if (!alone && chosen.some(({ needsLxd }) => needsLxd)) {
   console.log('forming a cluster of LXD');
-  const { members } = cleanUp.use(await startLxdDaemons(memberCount));
-  systems.push(await formLxdCluster(members, muster.endpoint));
+  systems.push(await openLxdSystem(cleanUp.use(await startLxdDaemons(memberCount)), muster.endpoint));
 }
 const imageFile = await buildBenchImage(directory, 2);
 for (const system of systems) await system.addImage(image, imageFile);

@@ -13,7 +13,7 @@ import { startTestCluster } from '../test/support/cluster.ts';
 import { eventually } from '../test/support/eventually.ts';
 import { applyImage, buildList } from '../test/support/workloads/instances.ts';
 import { applyNetwork, buildGuest, launchGuests } from '../test/support/workloads/networks.ts';
-import { time } from './instances/system.ts';
+import { time } from './systems/system.ts';
 import { medianOf } from './kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from './kit/markdown-table.ts';
 import { measurePath, type End, type PathSample } from './network/measure-path.ts';

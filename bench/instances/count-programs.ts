@@ -8,8 +8,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { findProcessesIn } from '../../scripts/lab/processes.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { formatMarkdownTable } from '../kit/markdown-table.ts';
-import type { MusterSystem } from './muster-system.ts';
-import { discard, forEachAtOnce, namesOf, pools, warmUp } from './system.ts';
+import type { MusterSystem } from '../systems/muster-system.ts';
+import { discard, forEachAtOnce, namesOf, pools, warmUp } from '../systems/system.ts';
 
 // What an operation sets off after its answer belongs to it.
 const afterwardsMs = 2_500;

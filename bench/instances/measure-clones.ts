@@ -2,8 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { medianOf } from '../kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
-import { buildBenchImage } from './build-bench-image.ts';
-import { discard, namesOf, time, warmUp, type System } from './system.ts';
+import { buildBenchImage } from '../systems/build-bench-image.ts';
+import { discard, namesOf, time, warmUp, type System } from '../systems/system.ts';
 
 const restMs = 200;
 

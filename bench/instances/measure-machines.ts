@@ -7,8 +7,8 @@ import { findProcessesIn } from '../../scripts/lab/processes.ts';
 import { medianOf } from '../kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
 import { findFamily, sampleProcesses } from '../kit/sample-processes.ts';
-import type { MusterSystem } from './muster-system.ts';
-import { namesOf, patienceMs, time } from './system.ts';
+import type { MusterSystem } from '../systems/muster-system.ts';
+import { namesOf, patienceMs, time } from '../systems/system.ts';
 
 const launch = { image: 'guest', pool: 'btrfs', member: 'n1' } as const;
 const machine = { type: 'virtual-machine', resources: { memory: '256MiB' } } as const;

@@ -1,27 +1,32 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { findProcessesIn } from '../../scripts/lab/processes.ts';
 import { medianOf } from '../kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
-import { sampleProcesses } from '../kit/sample-processes.ts';
-import type { MusterSystem } from './muster-system.ts';
-import { discard, forEachAtOnce, namesOf, time, warmUp, type Launch, type System } from './system.ts';
+import { findPrograms, sampleProcesses } from '../kit/sample-processes.ts';
+import type { MusterSystem } from '../systems/muster-system.ts';
+import {
+  discard,
+  forEachAtOnce,
+  namesOf,
+  time,
+  warmUp,
+  type Launch,
+  type System,
+} from '../systems/system.ts';
 
 const settleMs = 3_000;
 const operationsPerLife = 20;
 const stretches = 8;
 
-/** Of everything that runs on the members' hosts outside the containers: daemons, helpers, monitors, dnsmasq. */
 async function sampleHosts({ members }: System) {
   await delay(settleMs);
-  const found = await Promise.all(members.map(({ namespace }) => findProcessesIn(namespace)));
-  const pids = found.flat().map(({ pid }) => pid);
+  const found = await findPrograms(members);
+  const pids = found.map(({ pid }) => pid);
   const files = await Promise.all(pids.map((pid) => readdir(`/proc/${pid}/fd`).catch(() => [])));
-  const programs = await Promise.all(
-    pids.map((pid) => readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '')),
+  const database = await sampleProcesses(
+    pids.filter((_, index) => found[index]?.program === 'muster-dqlite'),
   );
-  const database = await sampleProcesses(pids.filter((_, index) => programs[index] === 'muster-dqlite\n'));
   return { ...(await sampleProcesses(pids)), databaseBytes: database.pssBytes, files: files.flat().length };
 }
 

@@ -1,16 +1,14 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { medianOf } from '../kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
-import { discard, namesOf, pools, time, warmUp, type Launch, type System } from './system.ts';
+import { takeTurns } from '../kit/take-turns.ts';
+import { discard, namesOf, pools, time, warmUp, type Launch, type System } from '../systems/system.ts';
 
 /** What was measured, and the milliseconds of each system. */
 type Row = readonly [what: string, ms: readonly number[]];
 
-// What one side still does after it has answered is not to be charged to the other.
-const restMs = 100;
 const pushed = randomBytes(1e6);
 
 export async function measureTimes(
@@ -29,7 +27,7 @@ export async function measureTimes(
     ];
     rows.push(...measured.map(([what, ms]): Row => [`${pool}: ${what}`, ms]));
   }
-  const starts = await takeTurns(systems, namesOf('client', samples), ({ client: [program, ...args] }) =>
+  const starts = await timeTurns(systems, namesOf('client', samples), ({ client: [program, ...args] }) =>
     runCommand(program, args),
   );
   rows.push(["the client's own start (`--help`)", starts.map(medianOf)]);
@@ -42,20 +40,13 @@ export async function measureTimes(
 ${formatMarkdownTable(['', ...systems.map(({ name }) => name), '% of LXD'], cells)}`;
 }
 
-/** The times of each system. They take turns, so that whatever else the machine does hits all alike. */
-async function takeTurns<T>(
+/** The times of each system. */
+function timeTurns<T>(
   systems: readonly System[],
   items: readonly T[],
   work: (system: System, item: T) => Promise<unknown>,
 ): Promise<readonly number[][]> {
-  const sides = systems.map((system) => ({ system, ms: new Array<number>() }));
-  for (const item of items) {
-    for (const { system, ms } of sides) {
-      ms.push(await time(() => work(system, item)));
-      await delay(restMs);
-    }
-  }
-  return sides.map(({ ms }) => ms);
+  return takeTurns(systems, items, (system, item) => time(() => work(system, item)));
 }
 
 async function measureEach(
@@ -67,7 +58,7 @@ async function measureEach(
   const rows: Row[] = [];
   const measure = async (what: string, work: (system: System, name: string) => Promise<void>) => {
     console.log(`${launch.pool}: ${what}`);
-    rows.push([what, (await takeTurns(systems, names, work)).map(medianOf)]);
+    rows.push([what, (await timeTurns(systems, names, work)).map(medianOf)]);
   };
   await measure('launch', (system, name) => system.launch(name, launch));
   await measure('exec', (system, name) => system.exec(name));
@@ -92,11 +83,11 @@ async function measureMany(
 ): Promise<readonly Row[]> {
   console.log(`${launch.pool}: many launches`);
   const turns = namesOf('row', 5).map((prefix) => namesOf(prefix, inRow / 5));
-  const serial = await takeTurns(systems, turns, async (system, names) => {
+  const serial = await timeTurns(systems, turns, async (system, names) => {
     for (const name of names) await system.launch(name, launch);
   });
   const crowd = namesOf('crowd', atOnce);
-  const parallel = await takeTurns(systems, [crowd], (system, names) =>
+  const parallel = await timeTurns(systems, [crowd], (system, names) =>
     Promise.all(names.map((name) => system.launch(name, launch))),
   );
   await Promise.all(systems.map((system) => discard(system, [...turns.flat(), ...crowd])));

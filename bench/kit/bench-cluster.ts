@@ -24,11 +24,14 @@ export interface BenchClusterOptions {
   readonly subnet: number;
   readonly members: number;
   readonly report: (line: string) => void;
+  /** Of `musterd run`. */
+  readonly runArguments?: readonly string[];
 }
 
 export async function startBenchCluster(options: BenchClusterOptions): Promise<BenchCluster> {
-  const { name, subnet, report } = options;
-  const lab = createLab({ name, subnet, directory: describeTestFolder(`bench-${name}`) });
+  const { name, subnet, report, runArguments = [] } = options;
+  const directory = describeTestFolder(`bench-${name}`);
+  const lab = createLab({ name, subnet, directory, runArguments: () => runArguments });
   // Left by a run that was killed.
   await lab.purge();
   try {
@@ -37,7 +40,10 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
     await lab.purge();
     throw error;
   }
-  const members = await lab.listMembers();
+  return asBenchCluster(lab, await lab.listMembers());
+}
+
+export function asBenchCluster(lab: Lab, members: readonly LabMember[]): BenchCluster {
   return {
     lab,
     members,

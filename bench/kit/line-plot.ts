@@ -1,3 +1,5 @@
+import { escapeText, frameSvg, round } from './frame-svg.ts';
+
 /** One line of a plot: a value for each position on the horizontal axis. */
 export interface PlotLine {
   readonly name: string;
@@ -15,35 +17,13 @@ export interface PlotPanel {
 const panelWidth = 380;
 const panelHeight = 260;
 const margin = { left: 58, right: 16, top: 34, bottom: 62 };
-// Told apart by people who do not see all colours, on white and on black.
-const colors = [
-  ['#0b62a4', '#6cb4ee'],
-  ['#c2571a', '#f2a65a'],
-  ['#2e7d4f', '#6fcf97'],
-  ['#7b4ea3', '#c39be8'],
-] as const;
-const styles = colors.map(([light], index) => `.c${index}{stroke:${light};fill:${light}}`);
-const darkStyles = colors.map(([, dark], index) => `.c${index}{stroke:${dark};fill:${dark}}`);
 
-/** An SVG with the panels side by side, readable in a light and in a dark page. */
+/** An SVG with the panels side by side. */
 export function drawPlots(panels: readonly PlotPanel[]): string {
-  const width = panelWidth * panels.length;
   const body = panels.map(
     (panel, index) => `<g transform="translate(${index * panelWidth} 0)">${drawPanel(panel)}</g>`,
   );
-  return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${panelHeight}" width="${width}" height="${panelHeight}" role="img">`,
-    '<style>',
-    'text{font:12px system-ui,sans-serif;fill:#222}.title{font-weight:600}.grid{stroke:#ccc}.line{fill:none;stroke-width:2}',
-    ...styles,
-    '@media(prefers-color-scheme:dark){text{fill:#ddd}.grid{stroke:#444}',
-    ...darkStyles,
-    '}.line{fill:none}text{stroke:none}',
-    '</style>',
-    ...body,
-    '</svg>',
-    '',
-  ].join('\n');
+  return frameSvg(panelWidth * panels.length, panelHeight, body);
 }
 
 function drawPanel({ title, positions, positionName, lines }: PlotPanel): string {
@@ -109,12 +89,4 @@ function niceCeiling(value: number): number {
 
 function label(value: number): string {
   return value >= 10_000 ? `${round(value / 1_000)}k` : String(round(value));
-}
-
-function round(value: number): number {
-  return Math.round(value * 100) / 100;
-}
-
-function escapeText(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 }

@@ -1,11 +1,16 @@
 import { readdir, readFile } from 'node:fs/promises';
 
-const ticksPerSecond = 100; // USER_HZ, which Linux fixes for everything below /proc
+import { findProcessesIn } from '../../scripts/lab/processes.ts';
+import type { LabMember } from '../../scripts/lab/spec.ts';
+
+export const ticksPerSecond = 100; // USER_HZ, which Linux fixes for everything below /proc
 
 /** What a group of processes uses together. */
 export interface ProcessUsage {
   readonly count: number;
   readonly cpuSeconds: number;
+  /** Of the programs that they have started, and that have ended. */
+  readonly childrenCpuSeconds: number;
   /** Resident memory, pages that several of them share counted in each. */
   readonly rssBytes: number;
   /** Proportional share: a page that n processes map counts 1/n in each. */
@@ -27,6 +32,17 @@ export async function findFamily(pid: number): Promise<number[]> {
   return family;
 }
 
+/** All that runs on these hosts outside the containers: daemons, helpers, monitors, dnsmasq. */
+export async function findPrograms(hosts: readonly LabMember[]) {
+  const found = await Promise.all(hosts.map(({ namespace }) => findProcessesIn(namespace)));
+  return Promise.all(
+    found.flat().map(async (identity) => ({
+      ...identity,
+      program: (await readFile(`/proc/${identity.pid}/comm`, 'utf8').catch(() => '')).trim(),
+    })),
+  );
+}
+
 export async function sampleProcesses(pids: readonly number[]): Promise<ProcessUsage> {
   const samples = await Promise.all(pids.map(sampleProcess));
   const total = (pick: (usage: ProcessUsage) => number): number =>
@@ -34,6 +50,7 @@ export async function sampleProcesses(pids: readonly number[]): Promise<ProcessU
   return {
     count: total(({ count }) => count),
     cpuSeconds: total(({ cpuSeconds }) => cpuSeconds),
+    childrenCpuSeconds: total(({ childrenCpuSeconds }) => childrenCpuSeconds),
     rssBytes: total(({ rssBytes }) => rssBytes),
     pssBytes: total(({ pssBytes }) => pssBytes),
   };
@@ -49,6 +66,7 @@ async function sampleProcess(pid: number): Promise<ProcessUsage | undefined> {
   return {
     count: 1,
     cpuSeconds: (Number(stat[11]) + Number(stat[12])) / ticksPerSecond,
+    childrenCpuSeconds: (Number(stat[13]) + Number(stat[14])) / ticksPerSecond,
     rssBytes: kilobytes('Rss') * 1024,
     pssBytes: kilobytes('Pss') * 1024,
   };

@@ -1,4 +1,4 @@
-import { namesOf, time, type Disks, type Launch } from '../instances/system.ts';
+import { namesOf, time, type Disks, type Launch } from '../systems/system.ts';
 import { image, type Row } from './order.ts';
 
 export interface Trial {

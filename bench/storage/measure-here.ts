@@ -2,11 +2,11 @@ import { mkdir, rm } from 'node:fs/promises';
 
 import { describeTestFolder } from '../../scripts/lab/checkout.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
-import { buildBenchImage } from '../instances/build-bench-image.ts';
-import { startLxdDaemons } from '../instances/lxd-daemons.ts';
-import { formLxdCluster } from '../instances/lxd-system.ts';
-import { startMuster } from '../instances/muster-system.ts';
-import { patienceMs } from '../instances/system.ts';
+import { buildBenchImage } from '../systems/build-bench-image.ts';
+import { startLxdDaemons } from '../systems/lxd-daemons.ts';
+import { openLxdSystem } from '../systems/lxd-system.ts';
+import { startMuster } from '../systems/muster-system.ts';
+import { patienceMs } from '../systems/system.ts';
 import { measureDriver } from './measure-driver.ts';
 import { image, type Order, type Row } from './order.ts';
 
@@ -22,7 +22,7 @@ export async function measureHere(
   cleanUp.defer(() => rm(directory, { recursive: true }));
   const ours = cleanUp.use(await startMuster(2));
   await ours.addPools();
-  const theirs = await formLxdCluster(cleanUp.use(await startLxdDaemons(2)).members, ours.endpoint);
+  const theirs = await openLxdSystem(cleanUp.use(await startLxdDaemons(2)), ours.endpoint);
   const imageFile = await buildBenchImage(directory, megabytes);
   for (const system of [ours, theirs]) await system.addImage(image, imageFile);
   const trial = {

@@ -9,7 +9,7 @@ import { runCommand } from '../../scripts/lab/run-command.ts';
 import { runInGuest } from '../../scripts/lab/run-in-guest.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { startCeph } from '../../test/support/ceph/ceph.ts';
-import { buildBenchImage } from '../instances/build-bench-image.ts';
+import { buildBenchImage } from '../systems/build-bench-image.ts';
 import { rowsPrefix, type GuestOrder, type Order, type Row } from './order.ts';
 
 const root = path.join(import.meta.dirname, '../..');

@@ -1,4 +1,4 @@
-import { pools } from '../instances/system.ts';
+import { pools } from '../systems/system.ts';
 
 /** LXD needs modules for these, which the kernel of this machine may lack. */
 export const emulatedDrivers: readonly string[] = ['lvm', 'zfs', 'cephfs', 'ceph'];

@@ -2,8 +2,8 @@ import { mkdir, writeFile } from 'node:fs/promises';
 
 import { testFileSystem } from '../../../test/support/ceph/ceph.ts';
 import { lxdPrograms } from '../../../test/support/old-hosts/old-programs.ts';
-import { askForDisks, callAt, type LxdCall } from '../../instances/lxd-system.ts';
-import type { Disks } from '../../instances/system.ts';
+import { askForDisks, callAt, type LxdCall } from '../../systems/lxd-system.ts';
+import type { Disks } from '../../systems/system.ts';
 import { image } from '../order.ts';
 import { poolSize, runScript, type LoneSystem } from './lone-system.ts';
 

@@ -9,8 +9,8 @@ import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { testFileSystem } from '../../../test/support/ceph/ceph.ts';
 import { eventually } from '../../../test/support/eventually.ts';
-import { MusterSystem } from '../../instances/muster-system.ts';
-import { patienceMs, type Disks } from '../../instances/system.ts';
+import { MusterSystem } from '../../systems/muster-system.ts';
+import { patienceMs, type Disks } from '../../systems/system.ts';
 import { image } from '../order.ts';
 import { poolSize, runScript, settle, type LoneSystem } from './lone-system.ts';
 

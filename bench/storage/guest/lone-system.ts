@@ -2,7 +2,7 @@ import { cpus } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { runCommand } from '../../../scripts/lab/run-command.ts';
-import { patienceMs, type Disks } from '../../instances/system.ts';
+import { patienceMs, type Disks } from '../../systems/system.ts';
 
 /** The only member of a system, which has the image. It ends with the guest. */
 export interface LoneSystem {

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, open, readFile, writeFile } from 'node:fs/promises';
+import { get, type IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -8,7 +9,6 @@ import { onHostOf } from '../../../scripts/lab/member-process.ts';
 import { runCommand, tryCommand, type CommandResult } from '../../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../../scripts/lab/spec.ts';
 import { parseCgroupRoots, removeCgroup } from '../../../src/hostagent/cgroup/cgroup-places.ts';
-import { eventually } from '../eventually.ts';
 import { findOldPrograms, type OldKind, type OldPrograms } from './old-programs.ts';
 
 /**
@@ -39,13 +39,14 @@ export interface OldDaemon extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
-export interface OldDaemonOptions {
+interface OldDaemonOptions {
   /** Below the lab's directory, such as on a disk of `mountBtrfs`. Unless said, it is beside the member's: `n1.lxd`. */
   readonly directory?: string;
 }
 
 const ports = { lxd: 8444, incus: 8445 };
 const limitMs = 180_000;
+const startLimitMs = 90_000;
 
 /** The host's network has to be there, and musterd need not: `ensureMemberNetwork` makes a host that `lab.add` can join later. */
 export async function startOldDaemon(
@@ -66,16 +67,25 @@ export async function startOldDaemon(
     [Symbol.asyncDispose]: stop,
   };
   try {
-    await eventually(`${kind} on ${host.name}`, 90_000, async () => {
-      await delay(200);
-      await daemon.client('query', '/internal/ready');
-    });
+    await waitUntilReady(daemon.socket);
   } catch (cause) {
     await stop();
     const log = await readFile(`${directory}.log`, 'utf8');
     throw new Error(`${kind} did not start on ${host.name}: ${log}`, { cause });
   }
   return daemon;
+}
+
+/** At short intervals and without a client program, since a benchmark takes the time of a start. */
+async function waitUntilReady(socketPath: string): Promise<void> {
+  const signal = AbortSignal.timeout(startLimitMs);
+  for (;;) {
+    const asked = get({ socketPath, path: '/internal/ready', agent: false, signal });
+    // Until it listens there is no answer at all.
+    const [answer] = (await once(asked, 'response').catch(() => [])) as [IncomingMessage?]; // what the event carries
+    if (answer?.resume().statusCode === 200) return;
+    await delay(20, undefined, { signal });
+  }
 }
 
 async function writeClient(programs: OldPrograms, host: LabMember, directory: string): Promise<string> {

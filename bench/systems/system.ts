@@ -1,3 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
 import type { LabMember } from '../../scripts/lab/spec.ts';
 
 /** Each system has a pool of each driver under the driver's name; that of btrfs lies in a loop file. */
@@ -26,8 +28,8 @@ export interface System {
   setEvacuated(member: string, isEvacuated: boolean): Promise<void>;
   /** The member that it runs on, if it runs. */
   findRunning(name: string): Promise<string | undefined>;
-  /** Runs `true`, with its output connected. */
-  exec(name: string): Promise<void>;
+  /** Runs `true` unless said, with its output connected. It has to succeed. */
+  exec(name: string, command?: readonly string[]): Promise<void>;
   push(name: string, content: Buffer): Promise<void>;
 }
 
@@ -44,6 +46,23 @@ export type DiskSystem = Disks & System;
 
 /** For whatever one call waits for, also on a busy machine. */
 export const patienceMs = 300_000;
+
+/** Milliseconds of making a cluster, in which the making of its hosts has no part. */
+export interface Forming {
+  readonly firstMs: number;
+  readonly joinsMs: readonly number[];
+  /** From the last join until three members vote. */
+  readonly votersMs: number;
+}
+
+/** For what no API announces. */
+export async function poll(what: string, isThere: () => Promise<boolean>, everyMs = 20): Promise<void> {
+  const endMs = performance.now() + patienceMs;
+  while (!(await isThere())) {
+    if (performance.now() > endMs) throw new Error(`waited ${patienceMs} ms in vain for ${what}`);
+    await delay(everyMs);
+  }
+}
 
 export function namesOf(prefix: string, count: number): readonly string[] {
   return Array.from({ length: count }, (_, index) => `${prefix}-${index}`);

@@ -5,15 +5,14 @@ import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:http';
 import { machine } from 'node:os';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { urlToHttpOptions } from 'node:url';
 import { WebSocket } from 'ws';
 
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { PromptAgent, type ApiEndpoint } from '../../src/runtime/api-connection.ts';
-import { lxdPrograms } from '../../test/support/old-hosts/old-programs.ts';
+import { findOldPrograms, type OldKind } from '../../test/support/old-hosts/old-programs.ts';
 import { sendRequest } from './send-request.ts';
-import { patienceMs, pools, type Disks, type DiskSystem, type Launch } from './system.ts';
+import { poll, pools, type Disks, type DiskSystem, type Launch } from './system.ts';
 
 /** As far as it is read here. */
 interface Answer {
@@ -22,7 +21,7 @@ interface Answer {
     readonly err?: string;
     readonly location?: string;
     readonly status?: string;
-    readonly environment?: { readonly server_version: string };
+    readonly environment?: { readonly server_version: string; readonly driver: string };
     readonly network?: { readonly eth0?: { readonly addresses: readonly { readonly family: string }[] } };
     readonly metadata?: {
       readonly fingerprint?: string;
@@ -35,7 +34,7 @@ interface Answer {
 // LXD announces no address.
 const addressPollMs = 10;
 
-function createClient(options: RequestOptions) {
+export function createClient(options: RequestOptions) {
   const send = async (method: string, asked: string, body?: object): Promise<Answer> =>
     JSON.parse(await sendRequest({ ...options, method, path: asked }, body)) as Answer; // LXD's own form
   const finish = async (answer: Answer): Promise<Answer['metadata']> => {
@@ -55,23 +54,25 @@ function operationOf({ operation }: Answer): string {
   return operation.replace(/\?.*/, '');
 }
 
-/** Gives the cluster pools and a network like Muster's, and has it trust the same client certificate. */
-export async function formLxdCluster(
-  members: readonly LabMember[],
-  { certPem: cert = '', keyPem: key }: ApiEndpoint,
+/** Set up like the agent that asks Muster, with the same client certificate. */
+export async function createLxdAgent(
+  { dataDirectory }: LabMember,
+  { certPem: cert, keyPem: key }: ApiEndpoint,
+): Promise<PromptAgent> {
+  const ca = await readFile(path.join(dataDirectory, 'cluster.crt'), 'utf8');
+  // LXD's certificate names the machine, and not the test host.
+  return new PromptAgent({ keepAlive: true, ca, cert, key, checkServerIdentity: () => undefined });
+}
+
+/** Gives a cluster of LXD or Incus pools like Muster's, and has it trust the same client certificate. */
+export async function openLxdSystem(
+  { kind, members }: { readonly kind: OldKind; readonly members: readonly LabMember[] },
+  client: ApiEndpoint,
 ): Promise<DiskSystem> {
   const [first] = members;
   assert(first !== undefined);
-  const ca = await readFile(path.join(first.dataDirectory, 'cluster.crt'), 'utf8');
-  await furnish(first, members, cert);
-  // Set up like the agent that asks Muster. LXD's certificate names the machine, and not the test host.
-  const agent = new PromptAgent({
-    keepAlive: true,
-    ca,
-    cert,
-    key,
-    checkServerIdentity: () => undefined,
-  });
+  await furnish(first, members, client.certPem ?? '');
+  const agent = await createLxdAgent(first, client);
   const { call, finish, send } = createClient({
     ...urlToHttpOptions(new URL(`https://${first.address}`)),
     agent,
@@ -80,22 +81,24 @@ export async function formLxdCluster(
   const setState = async (name: string, action: string): Promise<void> => {
     await call('PUT', `/1.0/instances/${name}/state`, { action, timeout: 60 });
   };
+  const version = (await call('GET', '/1.0')).environment?.server_version ?? '';
+  const [program = '', ...words] = findOldPrograms(kind).client;
   return {
-    name: `LXD ${(await call('GET', '/1.0')).environment?.server_version ?? ''}`,
+    name: `${kind === 'lxd' ? 'LXD' : 'Incus'} ${version}`,
     members,
     ...disks,
-    client: [path.join(lxdPrograms, 'lxc'), '--help'],
+    client: [program, ...words, '--help'],
+    // As the client of each does it.
     async launch(name, { image, pool, member = '' }) {
-      await disks.create(name, { image, pool, member });
-      await setState(name, 'start');
+      await disks.create(name, { image, pool, member }, kind === 'incus' ? { start: true } : {});
+      if (kind === 'lxd') await setState(name, 'start');
     },
     async waitForAddress(name) {
-      const signal = AbortSignal.timeout(patienceMs);
-      for (;;) {
+      const hasAddress = async (): Promise<boolean> => {
         const { network } = await call('GET', `/1.0/instances/${name}/state`);
-        if (network?.eth0?.addresses.some(({ family }) => family === 'inet') === true) return;
-        await delay(addressPollMs, undefined, { signal });
-      }
+        return network?.eth0?.addresses.some(({ family }) => family === 'inet') === true;
+      };
+      await poll(`an address of ${name}`, hasAddress, addressPollMs);
     },
     start: (name) => setState(name, 'start'),
     stop: (name) => setState(name, 'stop'),
@@ -108,9 +111,9 @@ export async function formLxdCluster(
       const { location, status } = await call('GET', `/1.0/instances/${name}`);
       return status === 'Running' ? location : undefined;
     },
-    async exec(name) {
+    async exec(name, command = ['true']) {
       const begun = await send('POST', `/1.0/instances/${name}/exec`, {
-        command: ['true'],
+        command,
         'wait-for-websocket': true,
       });
       const url = `wss://${first.address}${operationOf(begun)}/websocket`;
@@ -130,10 +133,15 @@ export async function formLxdCluster(
 
 export type LxdCall = ReturnType<typeof callAt>;
 
-export function askForDisks(call: LxdCall): Disks & Pick<DiskSystem, 'addImage'> {
-  const make = async (name: string, { member, pool }: Required<Launch>, source: object): Promise<void> => {
+export function askForDisks(call: LxdCall) {
+  const make = async (name: string, { member, pool }: Required<Launch>, fields: object): Promise<void> => {
     const devices = { root: { type: 'disk', path: '/', pool } };
-    await call('POST', `/1.0/instances?target=${member}`, { name, source, devices, architecture: machine() });
+    await call('POST', `/1.0/instances?target=${member}`, {
+      ...fields,
+      name,
+      devices,
+      architecture: machine(),
+    });
   };
   return {
     async addImage(name, file) {
@@ -143,15 +151,17 @@ export function askForDisks(call: LxdCall): Disks & Pick<DiskSystem, 'addImage'>
     async delete(name) {
       await call('DELETE', `/1.0/instances/${name}`);
     },
-    create: (name, launch) => make(name, launch, { type: 'image', alias: launch.image }),
-    copy: (from, name, launch) => make(name, launch, { type: 'copy', source: `${from}/kept` }),
+    create: (name: string, launch: Required<Launch>, more: object = {}) =>
+      make(name, launch, { ...more, source: { type: 'image', alias: launch.image } }),
+    copy: (from, name, launch) =>
+      make(name, launch, { profiles: ['default'], source: { type: 'copy', source: `${from}/kept` } }),
     async snapshot(name) {
       await call('POST', `/1.0/instances/${name}/snapshots`, { name: 'kept' });
     },
     async restore(name) {
       await call('PUT', `/1.0/instances/${name}`, { restore: 'kept' });
     },
-  };
+  } satisfies Disks & Pick<DiskSystem, 'addImage'>;
 }
 
 export function callAt({ dataDirectory }: Pick<LabMember, 'dataDirectory'>) {
@@ -160,16 +170,11 @@ export function callAt({ dataDirectory }: Pick<LabMember, 'dataDirectory'>) {
 
 async function furnish(first: LabMember, members: readonly LabMember[], clientPem: string): Promise<void> {
   const call = callAt(first);
-  const makeEverywhere = async (kind: string, object: object, config = {}): Promise<void> => {
-    for (const { name } of members) await call('POST', `/1.0/${kind}?target=${name}`, object);
-    await call('POST', `/1.0/${kind}`, { ...object, config });
-  };
-  for (const driver of pools) await makeEverywhere('storage-pools', { name: driver, driver });
-  const addresses = { 'ipv4.address': '10.200.0.1/24', 'ipv4.nat': 'true', 'ipv6.address': 'none' };
-  await makeEverywhere('networks', { name: 'lxdbr0', type: 'bridge' }, addresses);
-  await call('PUT', '/1.0/profiles/default', {
-    devices: { eth0: { type: 'nic', name: 'eth0', network: 'lxdbr0' } },
-  });
+  for (const driver of pools) {
+    const pool = { name: driver, driver };
+    for (const { name } of members) await call('POST', `/1.0/storage-pools?target=${name}`, pool);
+    await call('POST', '/1.0/storage-pools', pool);
+  }
   const certificate = new X509Certificate(clientPem).raw.toString('base64');
   await call('POST', '/1.0/certificates', { type: 'client', name: 'bench', certificate });
 }

@@ -28,7 +28,7 @@ import { forEachAtOnce, namesOf, patienceMs, pools, type DiskSystem, type Launch
 const apiVersion = 'muster.dev/v1alpha1';
 const namespace = 'default';
 const keptEvents = 10_000;
-const instancesPath = `/apis/${apiVersion}/namespaces/${namespace}/instances`;
+export const instancesPath = `/apis/${apiVersion}/namespaces/${namespace}/instances`;
 
 export async function startMuster(members: number): Promise<MusterSystem> {
   return new MusterSystem(
@@ -212,9 +212,10 @@ export class MusterSystem implements DiskSystem {
     return status?.state === 'Running' ? status.member : undefined;
   }
 
-  async exec(name: string): Promise<void> {
+  async exec(name: string, command: readonly string[] = ['true']): Promise<void> {
     const { stdout, stderr } = process;
-    const asked = `${instancesPath}/${name}/exec?command=true&stdout=true&stderr=true`;
+    const words = command.map((word) => `command=${encodeURIComponent(word)}`).join('&');
+    const asked = `${instancesPath}/${name}/exec?${words}&stdout=true&stderr=true`;
     const program = await runRemote(this.endpoint, asked, { stdout, stderr }, this.#agent);
     assert.equal(await program.ended, 0);
   }

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { copyFile, mkdtemp, writeFile } from 'node:fs/promises';
+import { machine } from 'node:os';
+import path from 'node:path';
+import { urlToHttpOptions } from 'node:url';
+import { WebSocket } from 'ws';
+
+import { runCommand } from '../../scripts/lab/run-command.ts';
+import type { LabMember } from '../../scripts/lab/spec.ts';
+import type { ApiEndpoint } from '../../src/runtime/api-connection.ts';
+import { findLxdDaemon, waitForLxdVoters, type LxdDaemons } from '../systems/lxd-daemons.ts';
+import { askForDisks, createClient, createLxdAgent, openLxdSystem } from '../systems/lxd-system.ts';
+import type { Peer } from './peer.ts';
+
+/** As far as they are read here. */
+interface LxdInstance {
+  readonly name: string;
+  readonly status: string;
+  readonly config: Readonly<Record<string, string>>;
+}
+interface LxdEvent {
+  readonly metadata: { readonly action: string; readonly source: string };
+}
+
+/** LXD or Incus. */
+export async function openLxdPeer(daemons: LxdDaemons, client: ApiEndpoint): Promise<Peer> {
+  const system = await openLxdSystem(daemons, client);
+  const first = daemons.members[0] ?? assert.fail('the cluster has no member');
+  const agent = await createLxdAgent(first, client);
+  const callOf = ({ address }: LabMember) =>
+    createClient({ ...urlToHttpOptions(new URL(`https://${address}`)), agent }).call;
+  const call = callOf(first);
+  const disks = askForDisks(call);
+  return {
+    ...system,
+    createBare: (name, launch) => disks.create(name, launch, { profiles: [] }),
+    async list() {
+      const found = (await call('GET', '/1.0/instances?recursion=1')) as readonly LxdInstance[]; // LXD's own form
+      // Those of a member that has not answered are listed too, as in error.
+      return found.filter(({ status }) => status !== 'Error').map(({ name }) => name);
+    },
+    async writeNote(asked, name, note) {
+      await callOf(asked)('PATCH', `/1.0/instances/${name}`, { config: { 'user.note': note } });
+    },
+    async readNote(asked, name) {
+      return ((await callOf(asked)('GET', `/1.0/instances/${name}`)) as LxdInstance).config['user.note']; // LXD's own form
+    },
+    async listen({ address }, name, onChange) {
+      const socket = new WebSocket(`wss://${address}/1.0/events?type=lifecycle`, { agent });
+      socket.on('message', (message: Buffer) => {
+        const { action, source } = (JSON.parse(message.toString()) as LxdEvent).metadata; // LXD's own form
+        if (action === 'instance-updated' && source === `/1.0/instances/${name}`) onChange();
+      });
+      await once(socket, 'open');
+      return { [Symbol.dispose]: () => socket.terminate() };
+    },
+    async waitForLeader() {
+      const leader = await waitForLxdVoters(first);
+      return daemons.members.find(({ name }) => name === leader) ?? assert.fail(`${leader} is no member`);
+    },
+    findDaemon: findLxdDaemon,
+    revive: (member) => daemons.revive(member),
+    // Neither offers QEMU without KVM.
+    hasKvm: async () => (await call('GET', '/1.0')).environment?.driver.includes('qemu') === true,
+    addMachineImage: async (name, qcow2) => system.addImage(name, await wrapMachineImage(qcow2)),
+    async launchMachine(name, launch) {
+      const config = { 'limits.memory': '256MiB', 'security.secureboot': 'false' };
+      await disks.create(name, launch, { type: 'virtual-machine', config });
+      await system.start(name);
+    },
+  };
+}
+
+/** In LXD's unified form, in a new folder beside the disk. */
+async function wrapMachineImage(qcow2: string): Promise<string> {
+  const work = await mkdtemp(`${qcow2}.`);
+  const file = path.join(work, 'image.tar');
+  await writeFile(path.join(work, 'metadata.yaml'), `architecture: ${machine()}\ncreation_date: 1\n`);
+  await copyFile(qcow2, path.join(work, 'rootfs.img'));
+  await runCommand('tar', ['-cf', file, '-C', work, 'metadata.yaml', 'rootfs.img']);
+  return file;
+}

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import type { Row } from '../../../bench/peers/peer.ts';
+import {
+  drawFigures,
+  findUnexplained,
+  formatFigures,
+  replaceRegion,
+} from '../../../bench/peers/write-page.ts';
+
+const names = ['Muster', 'LXD 5.0.2', 'Incus 6.0.4'];
+const rows: readonly Row[] = [
+  { what: 'launch', unit: 'ms', samples: [[300, 100, 200], [800], [400]] },
+  { what: 'join', unit: 'ms', samples: [[90], [1000], [100]] },
+  { what: 'machine', unit: 'ms', samples: [[], [], []] },
+];
+
+describe('bench/peers/write-page', () => {
+  it('divides medians, and leaves empty what was not measured', () => {
+    assert.deepEqual(
+      formatFigures(names, rows)
+        .replaceAll(/ +/g, ' ')
+        .match(/^\| \w.*/gm),
+      [
+        '| launch | ms | 200 (100 to 300) | 800 | 400 | 0.25 | 0.50 | 3 |',
+        '| join | ms | 90 | 1,000 | 100 | 0.09 | 0.90 | 1 |',
+        '| machine | ms | – | – | – | – | – | 0 |',
+      ],
+    );
+    assert.doesNotMatch(drawFigures(names, rows), /NaN|machine/);
+  });
+
+  it('asks for a paragraph where Muster is not clearly ahead of either', () => {
+    assert.deepEqual(findUnexplained('A join is quick.', rows), ['join']);
+    assert.deepEqual(findUnexplained('**Join** waits for a token.', rows), []);
+  });
+
+  it('keeps all of the page that is written by hand', () => {
+    const page = readFileSync(path.join(import.meta.dirname, '../../../docs/benchmarks/peers.md'), 'utf8');
+    const fill = (text: string, into: string) =>
+      replaceRegion(replaceRegion(into, 'figures', text), 'timeline', text);
+    const renewed = fill('NEW', fill('OLD', page));
+    const [, ...byHand] = page.split(/<!-- (?:figures|timeline) -->[^]*?<!-- end of \w+ -->/);
+    assert.deepEqual(renewed.match(/NEW|OLD/g), ['NEW', 'NEW']);
+    assert(byHand.length === 2 && byHand.every((text) => renewed.includes(text)));
+    assert.throws(() => replaceRegion('# A page', 'figures', ''), /needs "<!-- figures -->"/);
+  });
+});
