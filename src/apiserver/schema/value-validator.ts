@@ -50,6 +50,7 @@ function compileOnce(schema: OpenApiSchema, allErrors: boolean): ValidateFunctio
     .digest('base64');
   const cached = cache.get(hash);
   if (cached !== undefined) return cached;
+  void schemaChecker.validateSchema(jsonSchema, true); // throws, or answers true
   const compiled = buildAjv(allErrors).compile(jsonSchema);
   if (cache.size >= maxCached) cache.clear();
   cache.set(hash, compiled);
@@ -62,6 +63,7 @@ function buildAjv(allErrors: boolean): Ajv {
     allErrors,
     verbose: true,
     strict: false,
+    validateSchema: false,
     // Types come from the CRD as they are; nothing may be changed to fit.
     coerceTypes: false,
     ownProperties: true,
@@ -83,3 +85,6 @@ const compilePattern = Object.assign(
   },
   { code: 're2' },
 );
+
+/** Only checks schemas, and keeps none. Each fresh instance would compile the schema of schemas for that, which takes longer than most. */
+const schemaChecker = buildAjv(true);
