@@ -20,6 +20,8 @@ export interface InformerOptions {
 }
 
 const backoff = { initialMs: 250, maxMs: 15_000 };
+// A new cluster defines its kinds within seconds. With pauses that double, its first member would wait up to as long again.
+const promptTriesForKind = 20;
 // A watch that lived this long was healthy: what ends it is not counted as one more failure in a row.
 const healthyWatchMs = 10_000;
 // Finds what a watch lost without anybody noticing.
@@ -45,6 +47,7 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
   /** Where the next watch starts; undefined asks for a new list. */
   #resourceVersion: string | undefined;
   #failures = 0;
+  #triesForKind = 0;
   #started = false;
   #hasSynced = false;
 
@@ -77,21 +80,27 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
   async #follow(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const startedMs = this.#options.clock.monotonicMs();
+      let isKindAwaited = false;
       try {
         this.#resourceVersion ??= await this.#relist(signal);
         await this.#watch(this.#resourceVersion, signal);
       } catch (error) {
         if (isAborted(signal)) return;
         this.#note(error);
+        isKindAwaited = this.#isKindMissing(error) && (this.#triesForKind += 1) <= promptTriesForKind;
       }
       const livedMs = this.#options.clock.monotonicMs() - startedMs;
-      this.#failures = livedMs >= healthyWatchMs ? 1 : this.#failures + 1;
+      this.#failures = livedMs >= healthyWatchMs || isKindAwaited ? 1 : this.#failures + 1;
       if (!(await pause(this.#options.clock, this.#pauseMs(), signal))) return;
     }
   }
 
   #pauseMs(): number {
     return backoffMs(backoff, this.#failures, this.#options.random);
+  }
+
+  #isKindMissing(error: unknown): boolean {
+    return !this.#hasSynced && isApiError(error, 'NotFound');
   }
 
   #note(error: unknown): void {
@@ -101,7 +110,7 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
     const message = 'following the API failed, trying again';
     // History that is gone is normal after a long absence, as is a kind that a new cluster has not defined yet; and
     // one line tells an outage.
-    const isUsual = isApiError(error, 'Expired') || (!this.#hasSynced && isApiError(error, 'NotFound'));
+    const isUsual = isApiError(error, 'Expired') || this.#isKindMissing(error);
     if (isUsual || this.#failures > 0) this.#logger.debug(fields, message);
     else this.#logger.warn(fields, message);
   }

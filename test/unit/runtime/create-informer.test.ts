@@ -138,6 +138,16 @@ describe('runtime/create-informer', () => {
     assert.deepEqual([log.slice(3), informer.list().length], [['watch 1', 'watch 1'], 1]);
   });
 
+  it('asks promptly for a kind that a new cluster is about to define, but not for ever', async () => {
+    const missing = { list: apiError('NotFound', 'no such kind') };
+    const { clock, log, stop } = start(Array.from({ length: 40 }, () => missing));
+    for (let step = 0; step < 20; step += 1) await settle(clock, 250);
+    assert.equal(log.length, 21);
+    for (let step = 0; step < 20; step += 1) await settle(clock, 250);
+    assert.equal(log.length, 24);
+    stop.abort();
+  });
+
   it('lists anew after a long time, and stops with its signal', async () => {
     const { clock, log, stop } = start([{ list: [] }, { watch: [], stay: true }, { list: [], version: '5' }]);
     await settle(clock, 10 * 60_000);
