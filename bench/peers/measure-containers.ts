@@ -56,7 +56,9 @@ export async function measureExec({ peers, launch, isQuick }: Trial): Promise<re
 }
 
 export async function measureCopies({ peers, launch, isQuick }: Trial): Promise<readonly Row[]> {
-  const names = namesOf('model', isQuick ? 2 : 6);
+  // The first on each member is not counted: it is the first use of that code in the daemon.
+  const [uncounted, counted] = isQuick ? [1, 1] : [3, 6];
+  const names = namesOf('model', uncounted + counted);
   const copyOf = (name: string): string => `${name}-copy`;
   const placeOf = (peer: Peer, name: string) => ({
     ...launch,
@@ -84,8 +86,8 @@ export async function measureCopies({ peers, launch, isQuick }: Trial): Promise<
   });
   await discardEverywhere(peers, [...names.map(copyOf), ...names]);
   return [
-    { what: 'snapshot', unit: 'ms', samples: snapshots },
-    { what: 'copy', unit: 'ms', samples: copies },
+    { what: 'snapshot', unit: 'ms', samples: snapshots.map((own) => own.slice(uncounted)) },
+    { what: 'copy', unit: 'ms', samples: copies.map((own) => own.slice(uncounted)) },
   ];
 }
 

@@ -32,6 +32,7 @@ interface Moment {
 
 // Not the member that is asked and leads: that is the longer way, and the usual one.
 const target = 'n2';
+const restMs = 500;
 
 /** The timeline of the median launch, from the logs of a cluster of its own that logs everything. */
 export async function traceLaunch(launch: Launch, imageFile: string, isQuick: boolean): Promise<string> {
@@ -59,7 +60,7 @@ export async function traceLaunch(launch: Launch, imageFile: string, isQuick: bo
       metadata: { name },
       spec,
     });
-    await delay(500);
+    await delay(restMs);
     const fromMs = Date.now();
     const [endedMs, addressMs] = await Promise.all([
       runCommand(kubectlPath, ['apply', '-f', '-'], { env, input }).then(Date.now),
@@ -71,6 +72,8 @@ export async function traceLaunch(launch: Launch, imageFile: string, isQuick: bo
   await trace('first');
   const traces = [];
   for (const name of namesOf('web', isQuick ? 3 : 9)) traces.push(await trace(name));
+  // A write is logged after its watch event has gone out.
+  await delay(restMs);
   const sorted = traces.toSorted((a, b) => a.addressMs - a.fromMs - (b.addressMs - b.fromMs));
   const { name, fromMs, endedMs, addressMs } = sorted[Math.floor(sorted.length / 2)] ?? assert.fail();
   const moments: readonly Moment[] = [
