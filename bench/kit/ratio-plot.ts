@@ -11,7 +11,7 @@ const margin = { left: 290, right: 30, top: 56 };
 const rowHeight = 26;
 const barHeight = 8;
 // Of two, on either side of 1. What lies beyond ends at the edge.
-const powers = [-6, -5, -4, -3, -2, -1, 0, 1, 2, 3] as const;
+const powers = [-5, -4, -3, -2, -1, 0, 1, 2, 3, 4, 5] as const;
 
 /** Bars that begin at 1, on a logarithmic scale: half is as far to the left as twice is to the right. */
 export function drawRatios(title: string, others: readonly string[], rows: readonly RatioRow[]): string {
