@@ -62,9 +62,10 @@ export function createMemberDisks(imageDirectory: string, diskMiB = usualDiskMiB
     },
     async thawAll(below) {
       const mounts = (await readFile('/proc/self/mounts', 'utf8')).split('\n');
+      // The members' own disks only: what is mounted in them may never answer.
       const mine = mounts
         .map((line) => line.split(' ')[1] ?? '')
-        .filter((one) => one.startsWith(`${below}/`));
+        .filter((one) => path.dirname(one) === below);
       for (const directory of mine) await tryCommand('fsfreeze', ['--unfreeze', directory]);
     },
   };
