@@ -38,7 +38,8 @@ export function startSoakCeph({ cluster }: Stage): Promise<TestCeph> {
 }
 
 /** Each storage driver and type of network that needs no module of the kernel, and an image of a virtual machine. */
-export async function furnishAll({ cluster }: Stage, { configFile }: TestCeph): Promise<void> {
+export async function furnishAll(stage: Stage, { configFile }: TestCeph): Promise<void> {
+  const { cluster } = stage;
   const hub = describeHub(cluster.lab.spec);
   const bridge = `ip link add their0 up address 02:00:00:00:00:01 type bridge; ip addr add ${hostSegment}.1/24 dev their0`;
   for (const member of await cluster.lab.listMembers()) {
@@ -62,7 +63,8 @@ export async function furnishAll({ cluster }: Stage, { configFile }: TestCeph): 
     ceph: { driver: 'ceph', ceph: { configFile, user: testUsers.ceph, client: 'Userspace' } },
     cephfs: { driver: 'cephfs', cephfs: { configFile, user: testUsers.cephfs, fileSystem: testFileSystem } },
   };
-  await cluster.apply(buildList([...buildEach('Network', networks), ...buildEach('StoragePool', pools)]));
+  const list = buildList([...buildEach('Network', networks), ...buildEach('StoragePool', pools)]);
+  await stage.insist('networks and pools', (_api, _signal, member) => cluster.apply(list, { member }));
   await importMachineImage(cluster);
   const wait = ['wait', '--for=condition=Ready', 'networks,storagepools', '--all', '--timeout=5m'];
   await cluster.kubectl(wait, { timeoutMs: 6 * 60_000 });
