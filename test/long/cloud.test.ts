@@ -174,7 +174,9 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     await runCommand('truncate', ['--size=0', path.join(n2.directory, 'disk-2.img')]);
     await runCommand('losetup', ['--set-capacity', device]);
     await waitFor('word of the disk', async () => {
-      assert.match((await n1.try('muster cloud status')).stdout, /CephDisk n2-.*its disk is gone/);
+      // Its host knows first. When Ceph does, it serves nothing of that disk until the others have agreed.
+      const { stdout } = await n1.try('muster cloud status');
+      assert.match(stdout, /WARN +Ceph .*Degraded data[^]*CephDisk n2-.*its disk is gone/);
     });
     const refused = await n1.try(`muster cloud disk remove n2 ${diskOf(n2, 2)} --yes`);
     assert.match(refused.stderr, /3 copies on as many members with a disk, and 2 would be left/);
