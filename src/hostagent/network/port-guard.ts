@@ -4,19 +4,23 @@ import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
-import type { RenderedText } from './driver.ts';
+import type { NetworkRef, RenderedText } from './driver.ts';
+import { isAnothers, markOf } from './network-mark.ts';
 import { parsePortDigests, removePortRules } from './port-rules.ts';
 
 /** Keeps what each instance may send. The rules are in files, for the moment at which an interface appears. */
 export interface PortGuard {
-  put(id: string, rules: RenderedText): Promise<void>;
+  put(network: NetworkRef, id: string, rules: RenderedText): Promise<void>;
   /**
    * Interfaces that are there get rules that they lack: after an upgrade, or when somebody flushed them. With
    * `bridge`, only its ports: a card that is still on its former network must not get the rules of the next.
    */
   enforce(ids: readonly string[], signal: AbortSignal, bridge?: string): Promise<void>;
-  /** False, and nothing happens, while the interface is there: without its rules it could do anything. */
-  remove(id: string, signal: AbortSignal): Promise<boolean>;
+  /**
+   * False, and nothing happens, while the interface is on that network: without its rules it could do anything. Those
+   * that the card's next network has written stay.
+   */
+  remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean>;
   /** Throws `NotSupported` where the kernel cannot hold rules for one interface. */
   checkKernel(signal: AbortSignal): Promise<void>;
 }
@@ -47,7 +51,8 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
   }
 
   return {
-    async put(id, { text }) {
+    async put(network, id, rules) {
+      const text = `${markOf(network)}\n${rules.text}`;
       if ((await readText(pathOf(id))) === text) return;
       await mkdir(directory, { recursive: true, mode: 0o700 });
       await writeFileAtomic(pathOf(id), text, 0o600);
@@ -69,12 +74,14 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
       }
     },
 
-    async remove(id, signal) {
-      if ((await listLinks(signal)).has(id)) return false;
+    async remove(network, id, signal) {
+      const links = await listLinks(signal);
+      if (await isAnothers(pathOf(id), network)) return links.get(id) !== network.interface;
+      if (links.has(id)) return false;
       // Removing rules that are not there fails only where the kernel can have none.
       if (kernel.isKnownGood || (await listDigests(signal)).has(id))
         await runNft(removePortRules(id), signal);
-      await rm(pathOf(id), { force: true });
+      if (!(await isAnothers(pathOf(id), network))) await rm(pathOf(id), { force: true });
       return true;
     },
 

@@ -103,16 +103,22 @@ describe('host: cards on a parent', function () {
     await lab.unplug('bare', card);
   });
 
-  it('host-bridge: leaves a card that has gone over to a bridge its new rules', async () => {
-    const former = await make('lan', { type: 'host-bridge', parent: 'their0' });
-    await lab.keep(former, buildCard('mover', former));
-    const card = buildCard('mover', await make('inner', { type: 'bridge' }));
-    // The pass of the former network comes between the two steps of a start.
-    const attachments = await lab.attach(card);
-    await lab.keep(former);
-    await lab.plugAttached('bare', card, attachments);
-    await lab.unplug('bare', card);
-  });
+  const [onParent, onBridge] = [{ type: 'host-bridge', parent: 'their0' }, { type: 'bridge' }] as const;
+  for (const [from, to] of [
+    [onParent, onBridge],
+    [onBridge, onParent],
+  ] as const) {
+    it(`${from.type}: leaves a card that has gone over to a ${to.type} its new rules`, async () => {
+      const former = await make('lan', from);
+      await lab.keep(former, buildCard('mover', former));
+      const card = buildCard('mover', await make('inner', to));
+      // The pass of the former network comes between the two steps of a start.
+      const attachments = await lab.attach(card);
+      await lab.keep(former);
+      await lab.plugAttached('bare', card, attachments);
+      await lab.unplug('bare', card);
+    });
+  }
 
   it('host-bridge: refuses a VLAN on a bridge that would not keep it apart', async () => {
     const card = buildCard('bare', await make('lan', { type: 'host-bridge', parent: 'their0', vlan: 7 }));

@@ -240,7 +240,7 @@ async function putHost(
   policies.note(id, host.owner);
   if (host.isBarred === true) {
     await routing.remove(id, signal);
-    return ports.put(id, buildBarredPort(id));
+    return ports.put(spec, id, buildBarredPort(id));
   }
   if (!isUnfiltered) await ports.checkKernel(signal);
   const book = await openBook();
@@ -248,7 +248,7 @@ async function putHost(
   const guard = (held: Seat, routes: readonly string[]): Promise<void> => {
     policies.note(id, host.owner, routes);
     const addresses = { ...addressesOf(spec, held), routes };
-    return ports.put(id, isUnfiltered ? buildOpenPort(id, host) : buildPortRules(id, addresses, host));
+    return ports.put(spec, id, isUnfiltered ? buildOpenPort(id, host) : buildPortRules(id, addresses, host));
   };
   let seat = book.get(id);
   try {
@@ -292,7 +292,7 @@ async function removeHost(
   signal: AbortSignal,
 ): Promise<void> {
   await tools.routing.remove(id, signal);
-  if (await tools.ports.remove(id, signal)) await forgetHost(tools, network.interface, id, signal);
+  if (await tools.ports.remove(network, id, signal)) await forgetHost(tools, network.interface, id, signal);
 }
 
 async function forgetHost(
@@ -310,7 +310,7 @@ async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: Ab
   const { pieces, hostIds } = await observe(tools, network, signal);
   for (const id of hostIds) {
     await tools.routing.remove(id, signal);
-    await tools.ports.remove(id, signal);
+    await tools.ports.remove(network, id, signal);
   }
   await tools.policies.remove(network, signal);
   tools.closeBook();

@@ -106,7 +106,7 @@ class OvnPorts {
     if (!isNoted) await writeFileAtomic(note, '');
     const end = switchEndOf(id, await this.#openSwitch(signal));
     const rules = buildSplice(host, end);
-    await this.#guard.put(id, rules);
+    await this.#guard.put(network, id, rules);
     await putPortScript(this.#deps.portsDirectory, id, buildSpliceScript(id, end));
     const port = { end, logicalPort: logicalPortName(network, id), mtu: network.mtu, digest: rules.digest };
     const known = this.#added.get(id);
@@ -156,7 +156,7 @@ class OvnPorts {
       this.#added.delete(id);
       await vswitch?.change([['--if-exists', 'del-port', end]], signal);
       if (isSpliced) await removePortScript(portsDirectory, id);
-      if (isSpliced && !(await this.#guard.remove(id, signal))) return;
+      if (isSpliced && !(await this.#guard.remove(network, id, signal))) return;
     }
     await rm(join(this.folderOf(network), id), { force: true });
   }

@@ -8,6 +8,7 @@ import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driver.ts';
+import { isAnothers, markOf } from '../network-mark.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules } from '../port-rules.ts';
 import {
@@ -60,8 +61,7 @@ export class ParentCards {
     if (!host.isUnfiltered) await this.#guard.checkKernel(signal);
     await mkdir(this.#folderOf(network), { recursive: true, mode: 0o700 });
     await writeFile(join(this.#folderOf(network), id), '');
-    const rules = buildRules(this.#type, host);
-    await this.#guard.put(id, { ...rules, text: `${markOf(network)}\n${rules.text}` });
+    await this.#guard.put(network, id, buildRules(this.#type, host));
     const wiring = { host, card, parent: network.parent ?? '', undoPath: portUndoOf(portsDirectory, id) };
     const refusal =
       card.refusal === undefined ? undefined : [`echo ${quoteForShell(card.refusal)} >&2`, 'exit 1'];
@@ -108,10 +108,7 @@ export class ParentCards {
     const undo = await this.#readUndo(id);
     const hasHostEnd = (await listLinks(commands, signal)).has(id);
     if (await isInUse(undo, hasHostEnd)) return false;
-    if (!(await this.#undo(id, signal))) return false;
-    // A bridge writes rules, but no script.
-    const hasNewRules = await isAnothers(join(portsDirectory, id), network);
-    if (!hasNewRules && !(await this.#guard.remove(id, signal))) return false;
+    if (!(await this.#undo(id, signal)) || !(await this.#guard.remove(network, id, signal))) return false;
     await removePortScript(portsDirectory, id);
     await rm(`${portUndoOf(portsDirectory, id)}~`, { force: true });
     return true;
@@ -132,16 +129,6 @@ export class ParentCards {
   #folderOf({ name }: NetworkRef): string {
     return join(this.#deps.directory, name, 'cards');
   }
-}
-
-function markOf({ name }: NetworkRef): string {
-  return `# of network ${name}`;
-}
-
-/** A card keeps its id, and so the names of its files, when it is put on another network. */
-async function isAnothers(file: string, network: NetworkRef): Promise<boolean> {
-  const text = await readText(file);
-  return text !== '' && !text.includes(`${markOf(network)}\n`);
 }
 
 function wire(type: ParentType, wiring: Wiring): Lines {
