@@ -11,12 +11,18 @@ import { runMuster } from '../support/clients/run-muster.ts';
 // What a host has for an instance bears its name, or is a link, a rule or a port.
 const tracesScript = `
   find "$1/members" -maxdepth 5 -not -path '*/rootfs/*'
+  find "$1/members/n1/pools/cephfs" -maxdepth 5
   cat /proc/self/mounts /sys/block/loop*/loop/backing_file | grep -F "$1/"
   ps -eo args | grep -F "$1/members/"`;
 const networkScript = `
   ip -brief link | cut -d' ' -f1 | cut -d@ -f1 | sort; nft --stateless list ruleset | sort; ip neigh show proxy; ip route | cut -d' ' -f1-3`;
 
-export async function describeNetworks({ cluster }: Stage): Promise<readonly string[]> {
+/** What the hosts have for their networks, without what they have for the cards of instances. */
+export async function describeBareNetworks(stage: Stage): Promise<readonly string[]> {
+  return (await describeNetworks(stage)).filter((line) => !/mv[0-9a-f]{12}/.test(line));
+}
+
+async function describeNetworks({ cluster }: Stage): Promise<readonly string[]> {
   const lines: string[] = [];
   for (const member of await cluster.lab.listMembers()) {
     const { stdout } = await cluster.onHost(member, ['sh', '-c', networkScript]);

@@ -12,6 +12,10 @@ export class Journal {
     this.#counts.set(what, (this.#counts.get(what) ?? 0) + times);
   }
 
+  countOf(what: string): number {
+    return this.#counts.get(what) ?? 0;
+  }
+
   found(check: string, what: string): void {
     this.finds.push(`${check}: ${what}`);
     this.tell(`FOUND ${check}: ${what}`);

@@ -9,10 +9,11 @@ import { runFaults } from '../proof/run/run-faults.ts';
 import type { TestCeph } from '../support/ceph/ceph.ts';
 import { findOverlaps } from '../support/runs/find-overlaps.ts';
 import { judgeGrowth, measureHolding, type Holding } from './check-growth.ts';
-import { checkLeftovers, describeNetworks, findTraces } from './check-leftovers.ts';
+import { checkLeftovers, describeBareNetworks, findTraces } from './check-leftovers.ts';
 import { findToldSecrets } from './check-secrets.ts';
 import { listFaults, listUpgrades, sparedMember } from './faults.ts';
 import { furnishAll, furnishBasics, startSoakCeph } from './furnish.ts';
+import type { Journal } from './journal.ts';
 import { openStage, type Stage } from './stage.ts';
 import { runTenant, type Tenant } from './tenant.ts';
 
@@ -71,6 +72,7 @@ export async function runSoak(options: SoakOptions): Promise<readonly string[]> 
   for (const overlap of findOverlaps(stage.cluster.runs.list())) journal.found('twice', overlap);
   journal.count('healed instances', stage.healed.size);
   journal.count('starts of instances', stage.cluster.runs.list().length);
+  for (const unseen of listUnseen(journal)) journal.found('blind', unseen);
   for (const line of journal.listCounts()) journal.tell(line);
   if (journal.finds.length > 0) await keepLogs(stage, options.seed);
   await stage.close();
@@ -94,10 +96,17 @@ async function soak(stage: Stage, ceph: TestCeph, { seed, minutes, faultNames }:
   try {
     await runRound(stage, random, random.shuffle(listUpgrades(stage)));
     await furnishAll(stage, ceph);
-    before = await describeNetworks(stage);
+    before = await describeBareNetworks(stage);
     working.push(...laterTenants.map(begin));
     const { pid } = await cluster.pidOf(cluster.lab.member(Number(sparedMember.slice(1))));
-    sampler = setInterval(() => samples.push(measureHolding(pid)), sampleEveryMs);
+    sampler = setInterval(() => {
+      try {
+        samples.push(measureHolding(pid));
+      } catch {
+        journal.found('crash', `the musterd of ${sparedMember} has ended`);
+        clearInterval(sampler);
+      }
+    }, sampleEveryMs);
     const faults = listFaults(stage).filter(({ name }) => faultNames?.includes(name) ?? true);
     assert.equal(
       faults.length,
@@ -127,8 +136,8 @@ async function soak(stage: Stage, ceph: TestCeph, { seed, minutes, faultNames }:
     else journal.tell(`${sparedMember} held ${what}`);
   }
   for (const told of await findToldSecrets(stage, ceph)) journal.found('secret', told);
-  if (journal.finds.length === 0)
-    await journal.attempt('leftover', () => checkLeftovers(stage, ceph, before));
+  if (journal.finds.length > 0) journal.tell('leftovers are not looked for: what was found wrong has stayed');
+  else await journal.attempt('leftover', () => checkLeftovers(stage, ceph, before));
 }
 
 /** Meanwhile clients write and watch objects of their own, and all that they were told is judged. */
@@ -147,6 +156,21 @@ async function runRound(stage: Stage, random: Random, faults: readonly Fault[]):
     const reply = await faulty.members[member - 1]?.client.send('DELETE', collection, { timeoutMs: 60_000 });
     assert(reply?.kind === 'answer' && reply.code === 200, JSON.stringify(reply));
   });
+}
+
+/** A check that has had nothing to judge has not passed. */
+function listUnseen(journal: Journal): readonly string[] {
+  const made = journal.countOf('made: containers') + journal.countOf('made: machines');
+  // One outage may hit a member without instances on Ceph, and one that rests starts no program.
+  const outages = journal.countOf('fault long-kill') + journal.countOf('fault long-cut');
+  const least = {
+    'starts of instances': made,
+    'healed instances': outages >= 6 ? 1 : 0,
+    'tools stopped': journal.countOf('fault hung-tools') >= 3 ? 1 : 0,
+  };
+  return Object.entries(least)
+    .filter(([what, count]) => journal.countOf(what) < count)
+    .map(([what, count]) => `${what}: ${journal.countOf(what)}, and not at least ${count}`);
 }
 
 async function keepLogs({ cluster, journal }: Stage, seed: number): Promise<void> {
