@@ -2,9 +2,13 @@ import { isApiError, type Status, type StatusCause } from '../api/api-error.ts';
 import * as resources from '../api/generated/resources.ts';
 import { describeError } from '../base/describe-error.ts';
 
-const nameRule = 'take lower-case letters, digits and dashes, with a letter first and no dash last';
-/** How the API words it: for every kind, and for those whose names are host names too. */
-const wrongNameMarks = ['a lowercase RFC 1123 ', "should match '^[a-z]([a-z0-9-]*[a-z0-9])?$'"];
+const addressRule = 'write tcp:ADDRESS:PORT, udp:ADDRESS:PORT or unix:PATH, as in tcp:0.0.0.0:80';
+/** How the API words a wrong name, and what would be right. The strictest first: a name that fits it fits the others. */
+const nameRules = [
+  ["should match '^[a-z]([a-z0-9-]*[a-z0-9])?$'", 'digits and dashes, with a letter first and no dash last'],
+  ['a lowercase RFC 1123 label', 'digits and dashes, with no dash first or last'],
+  ['a lowercase RFC 1123 subdomain', 'digits, dashes and dots, with a letter or digit first and last'],
+] as const;
 
 /** For a person at a prompt. The API has to word its refusals as Kubernetes does, and Node has its own ways. */
 export function sayError(error: unknown): string {
@@ -30,13 +34,19 @@ function sayRefusal({
     return known && `${known.kind} "${name}" already exists${state}`;
   }
   if (reason !== 'Invalid' || causes.length === 0) return undefined;
-  const lines = [...new Set(causes.map(sayCause))];
+  const ruleOf = ({ field, message }: StatusCause) =>
+    field === 'metadata.name' ? nameRules.find(([mark]) => message.includes(mark)) : undefined;
+  const [, rule] = nameRules.find((one) => causes.some((cause) => ruleOf(cause) === one)) ?? [];
+  const lines = [
+    ...(rule === undefined ? [] : [`for its name, take lower-case letters, ${rule}`]),
+    ...new Set(causes.filter((cause) => ruleOf(cause) === undefined).map(sayCause)),
+  ];
   return [`${kind} "${name}" is invalid:`, ...lines].join(lines.length === 1 ? ' ' : '\n  ');
 }
 
 function sayCause({ field = '', message }: StatusCause): string {
-  if (field === 'metadata.name' && wrongNameMarks.some((mark) => message.includes(mark)))
-    return `for its name, ${nameRule}`;
+  if (/\.proxy\.(?:listen|connect)$/.test(field) && message.includes('should match'))
+    return `${field}: ${addressRule}`;
   // Of a rule that fails, Kubernetes gives the type as the value.
   const said = message
     .replace(/^Invalid value: "(?:array|boolean|integer|number|object|string)": /, '')

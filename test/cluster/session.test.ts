@@ -132,6 +132,7 @@ const session: readonly Typed[] = [
     code: 2,
   },
   { line: 'exec db -- sh -c echo${IFS}dear>/root/letter;sync', prints: /^$/ },
+  { line: 'snapshot list db', prints: /"muster info INSTANCE" lists them/, code: 2 },
   { line: 'snapshot db', prints: /db\/snap0 keeps db as it is now\n$/ },
   { line: 'snapshot db before --expiry 7d', prints: /db\/before keeps db as it is now\n$/ },
   {

@@ -165,9 +165,13 @@ function isAbsent({ kind }: ResourceContext): Error {
   return apiError('MethodNotAllowed', message, resourceDetails(kind.served));
 }
 
-function isView({ kind }: ResourceContext, source: ResourceKind): Error {
+function isView({ info, kind }: ResourceContext, source: ResourceKind): Error {
   const { kind: shown, singular } = source.served;
-  const message = `a ${kind.served.kind} only shows the ${shown} of its name, which can be changed: kubectl edit ${singular}`;
+  const way =
+    info.verb === 'create'
+      ? `made by its YAML: kubectl explain ${singular}`
+      : `changed: kubectl edit ${singular}`;
+  const message = `a ${kind.served.kind} only shows the ${shown} of its name, which can be ${way}`;
   return apiError('MethodNotAllowed', message, resourceDetails(kind.served));
 }
 

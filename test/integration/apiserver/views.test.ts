@@ -151,7 +151,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
       await refuse('delete pod web'),
       /only shows the Instance of its name.*kubectl edit instance/,
     );
-    assert.match(await refuse('run new --image=debian'), /only shows the Instance/);
+    assert.match(await refuse('run new --image=debian'), /only shows the Instance.*kubectl explain instance/);
     assert.equal((await api.send('GET', `${instances}/web`)).code, 200);
   });
 

@@ -27,6 +27,14 @@ describe('cli: an error for people', () => {
       'Instance "web" is invalid: spec.size: give it a unit',
     ],
     [
+      invalid(['spec.devices.http.proxy.listen', `Invalid value: "80": should match '^tcp'`]),
+      'Instance "web" is invalid: spec.devices.http.proxy.listen: write tcp:ADDRESS:PORT, udp:ADDRESS:PORT or unix:PATH, as in tcp:0.0.0.0:80',
+    ],
+    [
+      invalid(['metadata.name', 'a lowercase RFC 1123 subdomain must consist of']),
+      'Instance "web" is invalid: for its name, take lower-case letters, digits, dashes and dots, with a letter or digit first and last',
+    ],
+    [
       new Error('importing', {
         cause: invalid(
           ['spec.a', `Invalid value: "8": spec.a in body should match '^x$'`],

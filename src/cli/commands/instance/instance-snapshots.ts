@@ -19,6 +19,7 @@ import { judgeProgress } from '../../../api/instance/instance-progress.ts';
 import { getSnapshot, listSnapshots, explainSnapshot } from '../../instances/snapshot-access.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { takeSnapshotOf } from '../../instances/take-snapshot.ts';
+import { findUsageHint } from '../../program/lxc-words.ts';
 import { UsageError } from '../../usage-error.ts';
 
 interface SnapshotFlags {
@@ -26,13 +27,21 @@ interface SnapshotFlags {
   readonly stateful?: boolean;
 }
 
+/** What follows `incus snapshot`. An instance may be called so too. */
+const incusWords: ReadonlySet<string> = new Set(['create', 'delete', 'list', 'rename', 'restore', 'show']);
+
 export async function takeSnapshot(
   connection: ClusterConnection,
   name: string,
   given: string | undefined,
   { expiry, stateful }: SnapshotFlags,
 ): Promise<void> {
-  const instance = await getInstance(connection, name);
+  const instance = await getInstance(connection, name).catch((error: unknown) => {
+    if (!(error instanceof UsageError && incusWords.has(name))) throw error;
+    throw new UsageError(
+      `this takes a snapshot: muster snapshot INSTANCE [NAME]\n${findUsageHint('snapshot')}`,
+    );
+  });
   if (stateful === true) requireMemory(instance);
   const snapshot = given ?? chooseName(await listSnapshots(connection, instance));
   const taken = await takeOne(connection, instance, snapshot, expiry, stateful);
