@@ -321,6 +321,18 @@ describe('apiserver: a tenant at its limits', function () {
       assert.equal((await fetch(tenant)).text, 'disk');
     });
 
+    it("keeps the snapshots of the cluster's backup from the tenant", async () => {
+      const { path, create, patch } = await openNamespace();
+      const ofBackup = { labels: { 'muster.dev/backup': 'nightly' } };
+      const [one, why] = [`${path('Snapshot')}/web.one`, "for the snapshots of the cluster's backup"];
+      refuse(await create(tenant, 'Snapshot', 'web.one', ofWeb, ofBackup), why);
+      succeed(await create(controller, 'Snapshot', 'web.one', ofWeb, ofBackup));
+      refuse(await patch(tenant, 'Snapshot', 'web.one', { expiresAt: '2099-01-01T00:00:00Z' }), why);
+      refuse(await tenant.send('PATCH', one, { metadata: { labels: null } }, merge), why);
+      refuse(await tenant.send('DELETE', one), why);
+      succeed(await controller.send('DELETE', one));
+    });
+
     it('lets controllers take snapshots for a rename and a standby copy, and nobody pose as that', async () => {
       const { create, restrict } = await openNamespace();
       await restrict({});
