@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { compareText } from '../base/compare-text.ts';
 import { BackupFolder } from './backup-folder.ts';
 import type { BackupLabel } from './backup-index.ts';
-import type { Shelf } from './shelf.ts';
+import { isBucket, type Shelf } from './shelf.ts';
 
 const idPattern = /^[a-z][a-z\d-]*-\d{8}-\d{6}-[\da-f]{6}$/;
 
@@ -18,8 +18,9 @@ export function nameBackup(schedule: string, nowMs: number): string {
 export function splitBackupFolder(
   folder: string,
 ): { readonly place: string; readonly id: string } | undefined {
-  const id = basename(folder);
-  return idPattern.test(id) ? { place: dirname(folder), id } : undefined;
+  const whole = isBucket(folder) ? folder : resolve(folder);
+  const id = basename(whole);
+  return idPattern.test(id) ? { place: dirname(whole), id } : undefined;
 }
 
 /** Newest first. */

@@ -1,6 +1,8 @@
+import { plainLine } from './plain-line.ts';
+
 /** Left-aligned columns as kubectl prints them: two or more blanks apart, nothing after the last one. */
 export function formatTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const all = [header, ...rows];
+  const all = [header, ...rows].map((row) => row.map(plainLine));
   const widths = header.map((_, column) => Math.max(...all.map((row) => (row[column] ?? '').length)));
   return all
     .map((row) =>

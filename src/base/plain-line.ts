@@ -20,3 +20,8 @@ export function briefLine(text: string, mostChars: number): string {
     .trim();
   return (line.length > mostChars ? `${line.slice(0, mostChars - 1)}…` : line).toWellFormed();
 }
+
+/** The same for text of several lines. */
+export function plainLines(text: string): string {
+  return text.split('\n').map(plainLine).join('\n');
+}

@@ -2,6 +2,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { withoutOwners } from '../api/without-owners.ts';
 import { formatYaml } from './yaml.ts';
 import { formatTable } from '../base/format-table.ts';
+import { plainLine, plainLines } from '../base/plain-line.ts';
 
 export const outputForms = ['table', 'wide', 'name', 'csv', 'json', 'yaml'] as const;
 export type OutputForm = (typeof outputForms)[number];
@@ -39,7 +40,7 @@ export function formatObjects<T extends KubernetesObject>(
       return objects.map((object) => `${nameOf(object)}\n`).join('');
     case 'csv':
       return rowsOf(columns.filter(({ isWide = false }) => !isWide))
-        .map((row) => `${row.map(quoteForCsv).join(',')}\n`)
+        .map((row) => `${row.map(plainLine).map(quoteForCsv).join(',')}\n`)
         .join('');
     case 'table':
     case 'wide': {
@@ -51,7 +52,7 @@ export function formatObjects<T extends KubernetesObject>(
 }
 
 export function formatWhole(content: object, form: 'json' | 'yaml'): string {
-  return form === 'json' ? `${JSON.stringify(content, undefined, 2)}\n` : formatYaml(content);
+  return form === 'json' ? plainLines(`${JSON.stringify(content, undefined, 2)}\n`) : formatYaml(content);
 }
 
 /** As kubectl writes it and takes it again: `instance.muster.dev/web`. */
@@ -62,5 +63,5 @@ function nameOf({ apiVersion, kind, metadata }: KubernetesObject): string {
 }
 
 function quoteForCsv(cell: string): string {
-  return /[",\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
+  return /[",]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }

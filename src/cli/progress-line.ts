@@ -1,3 +1,5 @@
+import { plainLine } from '../base/plain-line.ts';
+
 /** Says how far something is: in one line that is redrawn on a terminal, elsewhere in a line for each change. */
 export interface ProgressLine extends Disposable {
   /** A percentage in the message, such as "40 %", is also drawn as a bar. */
@@ -25,7 +27,8 @@ export function openProgressLine(output: Output = process.stderr): ProgressLine 
     shown = '';
   };
   return {
-    show(message) {
+    show(text) {
+      const message = plainLine(text);
       if (message === shown) return;
       shown = message;
       // A line that wraps cannot be redrawn.

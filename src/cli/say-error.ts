@@ -1,6 +1,7 @@
 import { isApiError, type Status, type StatusCause } from '../api/api-error.ts';
 import * as resources from '../api/generated/resources.ts';
 import { describeError } from '../base/describe-error.ts';
+import { plainLines } from '../base/plain-line.ts';
 
 const addressRule = 'write tcp:ADDRESS:PORT, udp:ADDRESS:PORT or unix:PATH, as in tcp:0.0.0.0:80';
 /** How the API words a wrong name, and what would be right. The strictest first: a name that fits it fits the others. */
@@ -15,7 +16,7 @@ export function sayError(error: unknown): string {
   const text = describeError(error).replace(/\bE[A-Z]+: ([a-z /-]+), [a-z]+ '([^']*)'$/, '$2: $1');
   const status = findStatus(error);
   const plain = status && sayRefusal(status);
-  return plain === undefined ? text : text.replace(status?.message ?? '', () => plain);
+  return plainLines(plain === undefined ? text : text.replace(status?.message ?? '', () => plain));
 }
 
 function findStatus(error: unknown): Status | undefined {

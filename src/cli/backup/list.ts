@@ -2,7 +2,7 @@ import { sayBytes } from '../../api/formats/quantity.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import type { BackupLabel } from '../../backup/backup-index.ts';
-import { listBackups } from '../../backup/catalog.ts';
+import { listBackups, splitBackupFolder } from '../../backup/catalog.ts';
 import { openShelf, readBucketAccess } from '../../backup/open-shelf.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { formatObjects, type Column } from '../output.ts';
@@ -22,16 +22,19 @@ export async function listSchedulesOrBackups(
     process.stdout.write(formatObjects(items, scheduleColumns, output));
     return;
   }
+  const one = splitBackupFolder(place);
   const labels = await listBackups(
-    await openShelf(place, () => readBucketAccess(process.env)),
+    await openShelf(one?.place ?? place, () => readBucketAccess(process.env)),
     AbortSignal.timeout(listingMs),
   );
-  const rows = labels.map((label) => ({
-    apiVersion: 'v1',
-    kind: 'Backup',
-    metadata: { name: label.id },
-    ...label,
-  }));
+  const rows = labels
+    .filter(({ id }) => id === (one?.id ?? id))
+    .map((label) => ({
+      apiVersion: 'v1',
+      kind: 'Backup',
+      metadata: { name: label.id },
+      ...label,
+    }));
   process.stdout.write(formatObjects<(typeof rows)[number]>(rows, backupColumns, output));
 }
 

@@ -18,7 +18,6 @@ import {
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { cephName } from '../../api/storage/ceph.ts';
-import { plainLine } from '../../base/plain-line.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -141,7 +140,6 @@ export function describeDisks({ name, disks }: CloudHost): readonly (readonly st
   return disks.map(({ names: [path = ''], sizeBytes, type, model, content, inUse }) => {
     const state =
       inUse === undefined ? (content === undefined ? 'empty' : `holds ${content}`) : `in use: ${inUse}`;
-    // A disk says itself what it is called.
-    return [name, path, sayBytes(sizeBytes), type, model, state].map(plainLine);
+    return [name, path, sayBytes(sizeBytes), type, model, state];
   });
 }

@@ -1,3 +1,5 @@
+import { plainLine } from '../../base/plain-line.ts';
+
 /** What one look has found; `help` is there when something should be done. */
 export interface Finding {
   readonly subject: string;
@@ -34,8 +36,8 @@ export function formatFindings(findings: readonly Finding[]): string {
   const width = Math.max(0, ...findings.map(({ subject }) => subject.length));
   return findings
     .map(({ subject, state, message, help }) => {
-      const line = `${marks[state].padEnd(4)}  ${subject.padEnd(width)}  ${message}\n`;
-      return help === undefined ? line : `${line}${' '.repeat(width + 8)}-> ${help}\n`;
+      const line = `${marks[state].padEnd(4)}  ${subject.padEnd(width)}  ${plainLine(message)}\n`;
+      return help === undefined ? line : `${line}${' '.repeat(width + 8)}-> ${plainLine(help)}\n`;
     })
     .join('');
 }

@@ -5,6 +5,7 @@ import type { Instance, InstanceResources } from '../../api/generated/instance.t
 import { describeHealed } from '../../api/healing/describe-healed.ts';
 import { findDeferred, judgeProgress } from '../../api/instance/instance-progress.ts';
 import type { DiskSpace } from '../../api/storage/disk-space.ts';
+import { plainLine } from '../../base/plain-line.ts';
 
 /** The same as `lxc info` in its order, and what is missing when something is. The resources are those with the profiles'. */
 export function describeInstance(
@@ -33,7 +34,9 @@ export function describeInstance(
     ...describeHealing(instance),
     ['Description', spec.description],
   ];
-  return lines.map(([title, value]) => (value === undefined ? '' : `${title}: ${value}\n`)).join('');
+  return lines
+    .map(([title, value]) => (value === undefined ? '' : `${title}: ${plainLine(value)}\n`))
+    .join('');
 }
 
 function describeHealing({ status }: Instance): readonly (readonly [string, string | undefined])[] {

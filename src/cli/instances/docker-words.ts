@@ -1,8 +1,9 @@
+import { hash } from 'node:crypto';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
 
 export type NamedDevice = readonly [name: string, InstanceDevice];
 
-export const publishForm = '[ADDRESS:]PORT:PORT[/udp], such as 8080:80';
+export const publishForm = '[ADDRESS:]PORT:PORT[/udp], such as 8080:80, with ports up to 65535';
 export const volumeForm = 'VOLUME:/PATH[:ro] or /FOLDER:/PATH[:ro], such as data:/data';
 
 /** A port as Docker publishes it. Undefined: it is not of `publishForm`. */
@@ -10,6 +11,8 @@ export function readPublish(text: string): NamedDevice | undefined {
   const [, address = '0.0.0.0', outside, inside = '', protocol = 'tcp'] =
     /^(?:([\d.]+|\[[\da-f:]+\]):)?(\d+(?:-\d+)?):(\d+(?:-\d+)?)(?:\/(tcp|udp))?$/.exec(text) ?? [];
   if (outside === undefined) return undefined;
+  if (`${outside}-${inside}`.split('-').some((port) => Number(port) < 1 || Number(port) > 65_535))
+    return undefined;
   const proxy = { listen: `${protocol}:${address}:${outside}`, connect: `${protocol}:127.0.0.1:${inside}` };
   const name = toName(`${protocol}-${address === '0.0.0.0' ? '' : address}-${outside}`);
   return [name, { type: 'proxy', proxy }];
@@ -22,7 +25,15 @@ export function readMount(text: string): NamedDevice | undefined {
   if (source === undefined) return undefined;
   const from = source.startsWith('/') ? { source } : { volume: toName(source) };
   const disk = { ...from, path, ...(access === 'ro' && { readOnly: true }) };
-  return [toName(`at-${toName(path).slice(-60)}`), { type: 'disk', disk }];
+  return [nameMount(path), { type: 'disk', disk }];
+}
+
+/** Two paths never get one name: one of them would not be mounted. */
+function nameMount(path: string): string {
+  const isReadable = /^(?:\/[a-z0-9]+)+$/.test(path) && path.length <= 60;
+  return toName(
+    isReadable ? `at${path}` : `at-${toName(path).slice(-53)}-${hash('sha256', path).slice(0, 6)}`,
+  );
 }
 
 /** The nearest name that an object or a device may have. */

@@ -2,7 +2,7 @@ import type { InstanceDevice, InstancePlacement, InstanceSpec } from '../../api/
 import { translateDevice } from '../lxd/translate-device.ts';
 import { readKeyValues } from '../words/key-values.ts';
 import { UsageError } from '../usage-error.ts';
-import { publishForm, readMount, readPublish, volumeForm, type NamedDevice } from './docker-words.ts';
+import { publishForm, readMount, readPublish, toName, volumeForm, type NamedDevice } from './docker-words.ts';
 import { configChangeFor } from './instance-config.ts';
 
 /** What `lxc launch` takes besides image and name. */
@@ -65,10 +65,12 @@ function readDockerDevices({ publish = [], volume = [] }: LaunchWishes): readonl
   const refuse = (flag: string, text: string, form: string): never => {
     throw new UsageError(`${flag} "${text}": write ${form}`);
   };
-  return [
-    ...publish.map((text) => readPublish(text) ?? refuse('--publish', text, publishForm)),
-    ...volume.map((text) => readMount(text) ?? refuse('--volume', text, volumeForm)),
-  ];
+  const mounts = volume.map((text) => readMount(text) ?? refuse('--volume', text, volumeForm));
+  const words = new Set(volume.flatMap((text) => /^[^/:]+/.exec(text) ?? []));
+  for (const [name, same] of Map.groupBy(words, toName))
+    if (same.length > 1)
+      throw new UsageError(`--volume: ${same.join(' and ')} would be one volume, ${name}; rename one`);
+  return [...publish.map((text) => readPublish(text) ?? refuse('--publish', text, publishForm)), ...mounts];
 }
 
 /** Undefined: the default ones. */

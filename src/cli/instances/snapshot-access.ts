@@ -39,7 +39,9 @@ export async function getSnapshot(
   snapshot: string,
 ): Promise<Snapshot> {
   const known = await listSnapshots(connection, source);
-  const found = known.find((one) => [shortNameOf(one), one.metadata.name].includes(snapshot));
+  const found = known.find((one) =>
+    [shortNameOf(one), `${source.metadata.name}/${shortNameOf(one)}`, one.metadata.name].includes(snapshot),
+  );
   if (found !== undefined) return found;
   const names = known.map(shortNameOf).join(', ') || 'none';
   const of: SnapshotOf = {

@@ -91,7 +91,7 @@ const parentHint =
   'a card names a network, such as one of "muster network create lan --type macvlan parent=eth0"';
 
 export function translateDevice(device: Values, where: string): object {
-  const { type = '', ...fields } = expandMaximum(device);
+  const { type = '', ...fields } = nameVolume(expandMaximum(device));
   const known = requireServed(type, fields, where);
   if (type === 'none') return { type };
   const translated = Object.entries(fields).map(([field, value]) => {
@@ -115,6 +115,13 @@ export function translateUnset(type: string, key: string, where: string): object
   return {
     [partOf(type)]: Object.fromEntries(Object.keys(fields).map((field) => [known[field] ?? field, null])),
   };
+}
+
+/** LXD names a volume by its pool and a source that is no path. Here a volume knows its pool. */
+function nameVolume(device: Values): Values {
+  const { pool, source, ...rest } = device;
+  const isVolume = device['type'] === 'disk' && pool !== undefined && source?.includes('/') === false;
+  return isVolume ? { ...rest, volume: source } : device;
 }
 
 function partOf(type: string): string {

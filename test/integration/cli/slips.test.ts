@@ -75,6 +75,21 @@ describe('cli: slips of somebody who is new', function () {
     assert.equal((await api.send('GET', `${inBlue}/storagevolumes/www`)).code, 200);
   });
 
+  it('shows what a tenant wrote, and lets no terminal obey it', async () => {
+    const spec = { image: 'small', description: 'x\u001b[2J\u009b2J\nState: Fake' };
+    const instance = { apiVersion, kind: 'Instance', metadata: { name: 'sly' }, spec };
+    assert.equal((await api.send('POST', `${inBlue}/instances`, instance)).code, 201);
+    for (const line of ['info sly', 'list -c nd', 'list -c nd -o csv', 'list -o json', 'config show sly']) {
+      const { stdout } = await muster(`${line} -n blue`);
+      assert.match(stdout, /Fake/, line);
+      assert.doesNotMatch(stdout.replaceAll(/\n(?!State: Fake)/g, ''), /\p{Cc}/u, line);
+    }
+  });
+
+  it('knows a namespace that is missing from one that is empty', async () => {
+    assert.match((await muster('list -n bleu')).stderr, /^muster: .*"bleu" does not exist/);
+  });
+
   it('says how an image of a remote is written', () =>
     refuse('launch nginx', /is written as .*docker:nginx/));
 

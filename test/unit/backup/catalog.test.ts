@@ -18,7 +18,7 @@ describe('backup: the folder of one', () => {
   const id = 'nightly-20260102-030000-0a1b2c';
   for (const [folder, place] of [
     [`/mnt/backups/${id}/`, '/mnt/backups'],
-    [id, '.'],
+    [id, process.cwd()],
     [`https://s3.example.org/bucket/${id}`, 'https://s3.example.org/bucket'],
     ['/mnt/backups', undefined],
   ] as const)

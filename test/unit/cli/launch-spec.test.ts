@@ -36,6 +36,21 @@ describe('cli: muster launch', () => {
     [{ env: ['A'] }, /^"A" has no value/],
     [{ publish: ['80'] }, /^--publish "80": write /],
     [{ volume: ['data:/'] }, /^--volume "data:\/": write /],
+    [{ publish: ['99999:80'] }, /ports up to 65535/],
+    [{ volume: ['My_Data:/a', 'my.data:/b'] }, /My_Data and my\.data would be one volume/],
+    [
+      { volume: ['one:/x/y', 'two:/x-y'] },
+      {
+        devices: {
+          'at-x-y': { type: 'disk', disk: { volume: 'one', path: '/x/y' } },
+          'at-x-y-79a434': { type: 'disk', disk: { volume: 'two', path: '/x-y' } },
+        },
+      },
+    ],
+    [
+      { device: ['d,type=disk,pool=local,source=data,path=/mnt'] },
+      { devices: { d: { type: 'disk', disk: { volume: 'data', path: '/mnt' } } } },
+    ],
     [{ vm: true }, { type: 'virtual-machine' }],
     [
       { device: ['root,pool=fast'] },

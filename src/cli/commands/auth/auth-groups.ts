@@ -2,7 +2,6 @@ import { clusterRoleBindings, roleBindings } from '../../../api/builtin.ts';
 import { clusters, identities } from '../../../api/generated/resources.ts';
 import { clusterName } from '../../../api/names.ts';
 import { formatTable } from '../../../base/format-table.ts';
-import { plainLine } from '../../../base/plain-line.ts';
 import { nameRole, sayScope } from '../../auth/ready-roles.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { UsageError } from '../../usage-error.ts';
@@ -37,7 +36,7 @@ export async function listGroups({ clusterApi, signal }: ClusterConnection): Pro
   const rows = [...byGroup.keys()].toSorted().map((group) => {
     const cellOf = (wanted: number): string =>
       (byGroup.get(group) ?? []).flatMap(({ column, text }) => (column === wanted ? [text] : [])).join(', ');
-    return [group, ...[0, 1, 2].map(cellOf)].map(plainLine);
+    return [group, ...[0, 1, 2].map(cellOf)];
   });
   console.log(formatTable(['NAME', 'LOGINS', 'PROVIDER GROUPS', 'ROLES'], rows));
 }

@@ -2,7 +2,6 @@ import { permissions, type Permission, type Rule } from '../../../api/access/per
 import { isApiError } from '../../../api/api-error.ts';
 import { resourcePath } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
-import { plainLine } from '../../../base/plain-line.ts';
 import { requestOnce } from '../../../runtime/request.ts';
 import { formatSubject, parseSubject } from '../../auth/subjects.ts';
 import { nameRole, sayScope } from '../../auth/ready-roles.ts';
@@ -110,12 +109,6 @@ function print(
   titles: readonly string[],
   rows: readonly (readonly string[])[],
 ): void {
-  if (output === 'table' || output === 'wide')
-    console.log(
-      formatTable(
-        titles,
-        rows.map((row) => row.map(plainLine)),
-      ),
-    );
-  else process.stdout.write(formatWhole({ items }, output).split('\n').map(plainLine).join('\n'));
+  if (output === 'table' || output === 'wide') console.log(formatTable(titles, rows));
+  else process.stdout.write(formatWhole({ items }, output));
 }

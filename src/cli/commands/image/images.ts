@@ -160,12 +160,22 @@ export async function deleteImages(
   { force }: ForceFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  const found = await Promise.all(words.map((word) => getImage(connection, word)));
+  const named = await Promise.all(words.map((word) => listNames(connection, word)));
+  const found = [...new Map(named.flat().map((image) => [image.metadata.name, image])).values()];
   if (force !== true) await requireUnused(connection, found);
   for (const { metadata } of found) {
     const { name, namespace = '', uid } = metadata;
     await clusterApi.delete(images, { name, namespace }, uid === undefined ? {} : { uid }, signal);
   }
+}
+
+/** A fingerprint means the content, under all its names. */
+async function listNames(connection: ClusterConnection, word: string): Promise<readonly Image[]> {
+  const { clusterApi, namespace, signal } = connection;
+  const image = await getImage(connection, word);
+  if (image.metadata.name === word) return [image];
+  const { items } = await clusterApi.list(images, { namespace }, signal);
+  return items.filter((one) => fingerprintOf(one) === fingerprintOf(image));
 }
 
 /** The deletion would wait for its instances, cannot be taken back, and until then keeps all others from the name. */

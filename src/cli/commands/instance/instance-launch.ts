@@ -10,12 +10,10 @@ import {
   networks,
   profiles,
   storagePools,
-  storageVolumes,
 } from '../../../api/generated/resources.ts';
-import { isApiError } from '../../../api/api-error.ts';
 import { parseRemoteWord } from '../../../api/image/remote-word.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
-import { readMount, readPublish } from '../../instances/docker-words.ts';
+import { createWithVolumes } from '../../instances/create-with-volumes.ts';
 import { buildLaunchSpec, namedProfiles, type LaunchWishes } from '../../instances/launch-spec.ts';
 import {
   listIfAllowed,
@@ -43,7 +41,7 @@ export async function launchWithWords(
   if (more !== undefined) throw new UsageError(`"${more}" is one word too many; a command comes after --`);
   // -p is a profile to lxc and a port to Docker, and no word can be both.
   const { port = [], profile = [] } = Object.groupBy(wishes.profile, (word) =>
-    readPublish(word) === undefined ? 'profile' : 'port',
+    word.includes(':') ? 'port' : 'profile',
   );
   await launchInstance(connection, image, name, {
     ...wishes,
@@ -59,7 +57,7 @@ async function launchInstance(
   given: string | undefined,
   wishes: LaunchWishes & WaitFlags,
 ): Promise<void> {
-  const { clusterApi, namespace, signal } = connection;
+  const { namespace } = connection;
   await requireNamespace(connection, namespace);
   const image = await findImage(connection, word, given, wishes);
   await requireExisting(connection, namespace, namedIn(image, wishes));
@@ -73,34 +71,9 @@ async function launchInstance(
   const name = image === undefined ? word : (given ?? makeName(image));
   const { apiVersion, kind } = instances;
   const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };
-  if (pool !== undefined) await makeVolumes(connection, wanted, pool, wishes);
-  const created = await clusterApi.create(instances, wanted, signal);
+  const created = await createWithVolumes(connection, wanted, pool, wishes.volume ?? []);
   console.error(`${wishes.start === false ? 'Making' : 'Launching'} ${name}`);
   if (wishes.wait !== false) await awaitLaunch(connection, created);
-}
-
-/** Those of `--volume` that are not there yet, as Docker does. */
-async function makeVolumes(
-  { clusterApi, namespace, signal }: ClusterConnection,
-  instance: Instance,
-  pool: string,
-  { volume = [] }: LaunchWishes,
-): Promise<void> {
-  // An instance that is refused must leave no volume behind.
-  if (volume.length > 0) await clusterApi.create(instances, instance, signal, { isDryRun: true });
-  const { apiVersion, kind } = storageVolumes;
-  for (const name of volume.flatMap((text) => readMount(text)?.[1].disk?.volume ?? [])) {
-    try {
-      await clusterApi.create(
-        storageVolumes,
-        { apiVersion, kind, metadata: { namespace, name }, spec: { pool } },
-        signal,
-      );
-      console.error(`Made volume ${name} in pool ${pool}`);
-    } catch (error) {
-      if (!isApiError(error, 'AlreadyExists')) throw error;
-    }
-  }
 }
 
 async function awaitLaunch(connection: ClusterConnection, created: Instance): Promise<void> {

@@ -58,8 +58,11 @@ async function renameUnlessMember(
   newName: string,
   flags: MoveFlags,
 ): Promise<void> {
-  const known = await listIfAllowed(connection, members, '');
-  if (known?.some(({ metadata }) => metadata.name === newName) === true)
+  // A tenant knows of the members only where instances are.
+  const known =
+    (await listIfAllowed(connection, members, ''))?.map(({ metadata }) => metadata.name) ??
+    (await listIfAllowed(connection, instances, connection.namespace))?.map(({ status }) => status?.member);
+  if (known?.includes(newName) === true)
     throw new UsageError(
       `${newName} is a member: "muster move ${name} --target ${newName}" moves it there, "muster rename ${name} ${newName}" gives it that name`,
     );

@@ -7,6 +7,8 @@ import { parseFilter } from '../../instances/parse-filter.ts';
 import { formatObjects } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
+import { requireExisting } from '../../instances/require-existing.ts';
+import { namespaces } from '../../../api/builtin.ts';
 
 interface ListFlags extends OutputFlags {
   readonly allNamespaces?: boolean;
@@ -36,6 +38,8 @@ export async function listInstances(
   const chosen = choose(items, names).filter((one) =>
     filters.every((holds) => holds({ ...one, spec: expandSpec(one, shared) ?? one.spec })),
   );
+  if (items.length === 0 && !isEverywhere)
+    await requireExisting({ clusterApi, signal }, '', [['namespace', namespaces, [namespace]]]);
   if (chosen.length === 0 && (output === 'table' || output === 'wide')) {
     const named = names.length === 0 ? 'instance' : `instance whose name begins with ${names.join(' or ')}`;
     const what = filters.length === 0 && selector === undefined ? named : 'such instance';

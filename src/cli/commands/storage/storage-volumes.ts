@@ -28,6 +28,7 @@ import {
 import { waitUntilReady } from '../../wait-until-ready.ts';
 import { removeSnapshot } from '../instance/instance-snapshots.ts';
 import { readVolumePatch, readVolumeSettings } from './volume-settings.ts';
+import { plainLine } from '../../../base/plain-line.ts';
 
 const columns: readonly Column<StorageVolume>[] = [
   { title: 'POOL', cell: ({ spec }) => spec.pool },
@@ -69,7 +70,7 @@ export async function printVolume(
     'Used by': (await listUsers(connection, volume)).join(', ') || 'none',
     Schedule: spec.snapshots?.schedule,
     Description: spec.description,
-  }).map(([title, value]) => (value === undefined ? '' : `${title}: ${value}\n`));
+  }).map(([title, value]) => (value === undefined ? '' : `${title}: ${plainLine(value)}\n`));
   process.stdout.write(lines.join('') + describeSnapshots(await listSnapshots(connection, volume)));
 }
 
