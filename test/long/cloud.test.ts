@@ -225,4 +225,9 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     await assertHealthy();
     assert.match(await ceph('osd stat'), /3 osds: 3 up/);
   });
+
+  it('finds its way out again when the router of the uplink is replaced', async () => {
+    await runCommand('ip', ['-n', lab.hubNamespace, 'link', 'set', 'br1', 'address', '02:00:00:00:01:fd']);
+    await eventually('answer', 150_000, () => run('muster exec web -- ping -c1 -w3 198.51.100.1'));
+  });
 });

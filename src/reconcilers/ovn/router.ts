@@ -33,8 +33,12 @@ export function renderRouter(logical: LogicalNetwork, balancers: readonly Row[])
     name: logicalName(network.metadata),
     ...{ ports: all('ports'), static_routes: all('routes'), policies: all('policies'), nat: all('nat') },
     load_balancer: balancers,
-    // Otherwise each router on an uplink has flows for each other one.
-    options: pairs({ always_learn_from_arp_request: 'false', dynamic_neigh_routers: 'true' }),
+    options: pairs({
+      // Otherwise each router on an uplink has flows for each other one.
+      ...{ always_learn_from_arp_request: 'false', dynamic_neigh_routers: 'true' },
+      // Seconds. OVN would keep the hardware address of the uplink's router for ever, also when that is replaced.
+      mac_binding_age_threshold: 60,
+    }),
   });
   return [router, ...all('switches')];
 }

@@ -57,7 +57,12 @@ export class BareHosts {
     await this.remove();
     await mkdir(this.sharedFolder, { recursive: true });
     await ensureHub(this.spec);
-    const uplink = ['link add br1 type bridge', `address add ${uplinkGateway} dev br1`, 'link set br1 up'];
+    // Without an address of its own, it would take that of a host that boots.
+    const uplink = [
+      'link add br1 address 02:00:00:00:01:fe type bridge',
+      `address add ${uplinkGateway} dev br1`,
+      'link set br1 up',
+    ];
     await runCommand('ip', ['-n', this.hubNamespace, '-batch', '-'], { input: uplink.join('\n') });
     await ensureLayersFor(options);
     return Promise.all(Array.from({ length: count }, (_, index) => this.add(index + 1, options)));
