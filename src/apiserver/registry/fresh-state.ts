@@ -1,5 +1,5 @@
 import { isApiError } from '../../api/api-error.ts';
-import type { Store } from '../../consensus/store/store.ts';
+import type { Store, StoredEntry } from '../../consensus/store/store.ts';
 
 /** The write lost against another one that changed the same state meanwhile: look again. */
 export class LostRace extends Error {
@@ -34,6 +34,20 @@ export async function withFreshState<T>(
       if (!(error instanceof LostRace) && !mayBeStale) throw error;
     }
   }
+}
+
+/**
+ * For a write that would change nothing of `entry`. No commit compares that with the store, and a member that lags or is cut off would
+ * say yes to a wish that only its cache fulfils.
+ */
+export async function requireNewest(
+  store: Store,
+  { key, revision }: StoredEntry,
+  refuse: () => Error,
+  signal: AbortSignal,
+): Promise<void> {
+  await store.readBarrier(signal);
+  if (store.get(key)?.revision !== revision) throw new LostRace(refuse());
 }
 
 /** Resolves once this member has seen the state of the cluster since it started; rejects when that takes too long. */

@@ -4,7 +4,7 @@ import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { admitDelete } from '../../admission/admit.ts';
 import { commitWrite, replaceStored } from '../../registry/commit-write.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
-import { LostRace, withFreshState } from '../../registry/fresh-state.ts';
+import { LostRace, requireNewest, withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
 import { withRevision } from '../../registry/object-codec.ts';
 import { conflict, resourceDetails } from '../../registry/refusals.ts';
@@ -41,7 +41,10 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   const object = markForDeletion(kind, stored, options.propagationPolicy, deps.clock.now());
   const { isGone, ...replacement } = replaceStored(kind, entry.key, object);
   // A second request changes nothing any more.
-  if (!isGone && object === stored) return { object: stored, isGone };
+  if (!isGone && object === stored) {
+    await requireNewest(deps.store, entry, () => conflict(kind, place.name), signal);
+    return { object: stored, isGone };
+  }
   const conditions = [{ key: entry.key, revision: entry.revision }];
   const write = { ...replacement, conditions, isDryRun: options.isDryRun, term };
   const result = await commitWrite(deps, write, signal);

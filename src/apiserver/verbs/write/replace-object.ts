@@ -8,7 +8,7 @@ import { managedFieldsOf } from '../../managed-fields/managed-fields-of.ts';
 import { type Tracking, trackWrite } from '../../managed-fields/track-write.ts';
 import { commitWithinQuotas } from '../../quota/commit-within-quotas.ts';
 import { replaceStored } from '../../registry/commit-write.ts';
-import { LostRace } from '../../registry/fresh-state.ts';
+import { LostRace, requireNewest } from '../../registry/fresh-state.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
 import { withRevision } from '../../registry/object-codec.ts';
 import { prepareUpdate, validateObject } from '../../registry/prepare-object.ts';
@@ -55,6 +55,7 @@ export async function replaceObject(
     ...{ time: formatTimestamp(deps.clock.now()), findType: typesOfKind(deps.registry, kind) },
   });
   if (!isChanged && managedFieldsOf(object) === managedFieldsOf(stored)) {
+    await requireNewest(deps.store, entry, () => conflict(kind, place.name), exchange.signal);
     return { kind: 'object', code: 200, object: stored };
   }
   const { isGone, ...replacement } = replaceStored(kind, entry.key, object);
