@@ -70,6 +70,25 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     assert(!existsSync(pool.source));
   });
 
+  it('is mounted anew when the kernel has given it up, since the disk below its file was full', async () => {
+    const below = join(test.dataDir, 'below');
+    mkdirSync(below);
+    run('mount', '-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', below);
+    const pool = build('starved', join(below, 'starved.img'));
+    await apply(pool, create, createVolume('default_web_1'));
+    run('sync', '-f', join(pools, 'starved'));
+    const starve = `cat /dev/zero >"$0/filler"; cd "$1"
+      for one in $(seq 50); do seq 100000 >$one; sync -f .; [ -w . ] || exit 0; done; exit 1`;
+    run('sh', '-c', `(${starve}) 2>/dev/null`, below, join(pools, 'starved', 'instances', 'default_web_1'));
+    rmSync(join(below, 'filler'));
+    await assert.rejects(apply(pool, createVolume('default_web_2')));
+    await apply(pool, { action: 'openPool' }, { action: 'removeLeftovers' }, createVolume('default_web_2'));
+    const names = (await observe(pool)).volumes.map(({ name }) => name).toSorted();
+    assert.deepEqual(names, ['default_web_1', 'default_web_2']);
+    await apply(pool, ...names.map((name) => ({ action: 'deleteVolume', name }) as const), remove);
+    run('umount', '--lazy', below);
+  });
+
   it('says which size it needs at least', async () => {
     await assert.rejects(apply(build('tiny'), { ...create, sizeBytes: 2 ** 20 }), /needs a size of 256MiB/);
   });

@@ -20,6 +20,8 @@ export interface BtrfsDisks {
   make(pool: PoolRef, directory: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
   /** Nothing happens when the pool's own file system is not there. */
   mount(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
+  /** Unmounts a file system that the kernel has given up, as when the disk below its file was full. Only a new mount mends that. */
+  dropIfAborted(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
   grow(pool: PoolRef, directory: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
   /** Of a pool that holds nothing any more. */
   remove(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
@@ -77,6 +79,12 @@ fi
 [ ! -e "$1" ] || rmdir -- "$1"
 `;
 
+// The kernel makes the file system read-only, and leaves the mount as it was; a person who remounts it changes both.
+const dropScript = `
+set -- "$1" $(findmnt --noheadings --first-only --nocanonicalize --output VFS-OPTIONS,FS-OPTIONS --mountpoint "$1")
+case "$2, $3," in rw,*' ro,'*) exec umount -- "$1" ;; esac
+`;
+
 export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
   const script = (text: string, args: readonly string[], signal: AbortSignal, timeoutMs?: number) =>
     files.run('sh', ['-c', text, 'disk', ...args], signal, timeoutMs);
@@ -131,6 +139,10 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
         await (ground === 'file' ? makeFile(pool, sizeBytes, signal) : formatDisk(pool, signal));
       }
       await mount(pool, directory, signal);
+    },
+
+    async dropIfAborted({ source }, directory, signal) {
+      if (lieOn(source) !== 'folder') await script(dropScript, [directory], signal, formatMs);
     },
 
     async grow(pool, directory, sizeBytes, signal) {

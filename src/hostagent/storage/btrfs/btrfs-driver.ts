@@ -55,22 +55,30 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
   const disks = createBtrfsDisks(files);
   const mounted = (pool: PoolRef): PoolRef =>
     lieOn(pool.source) === 'folder' ? pool : { ...pool, source: join(directory, pool.name) };
+  /** The pool is then missing, and the next pass mounts it. */
+  const orDrop = <T>(pool: PoolRef, work: Promise<T>, signal: AbortSignal): Promise<T> =>
+    work.catch(async (error: unknown) => {
+      if (isHostError(error, 'CommandFailed', 'NoSpace'))
+        await disks.dropIfAborted(pool, mounted(pool).source, signal).catch(() => undefined);
+      throw error;
+    });
   return {
     name: 'btrfs',
     defaultSource: (own, name) => join(own, `${name}.img`),
-    observe: (pool, signal) => volumes.observe(mounted(pool), signal),
+    observe: (pool, signal) => orDrop(pool, volumes.observe(mounted(pool), signal), signal),
     measure: (pool, signal) => volumes.measure(mounted(pool), signal),
     grow: (pool, sizeBytes, signal) => disks.grow(pool, mounted(pool).source, sizeBytes, signal),
     pack: (pool, snapshot, signal) => volumes.pack(mounted(pool), snapshot, signal),
     send: (pool, sending, signal) => sendTree(tools, mounted(pool), sending, signal),
-    receive: (pool, reception, signal, tell) => receiveTree(tools, mounted(pool), reception, signal, tell),
+    receive: (pool, reception, signal, tell) =>
+      orDrop(pool, receiveTree(tools, mounted(pool), reception, signal, tell), signal),
     async apply(pool, step, signal, tell) {
       const place = mounted(pool);
       if (step.action === 'createPool') await disks.make(pool, place.source, step.sizeBytes, signal);
       if (step.action === 'openPool' || step.action === 'deletePool') {
         await disks.mount(pool, place.source, signal);
       }
-      await volumes.apply(place, step, signal, tell);
+      await orDrop(pool, volumes.apply(place, step, signal, tell), signal);
       if (step.action === 'deletePool') await disks.remove(pool, place.source, signal);
     },
   };
