@@ -8,6 +8,7 @@ import { instances, snapshots, storageVolumes } from '../../src/api/generated/re
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { defaultNamespace as namespace } from '../../src/api/names.ts';
 import type { Resource } from '../../src/api/resource.ts';
+import { valueAt } from '../../src/base/json-object.ts';
 import { hostSegment } from './furnish.ts';
 import type { Stage } from './stage.ts';
 
@@ -79,6 +80,9 @@ export class Guest {
         status = {},
       } = (await api.get(instances, { name: this.name, namespace }, signal)) ?? assert.fail('it is gone');
       this.#noteHealing(status);
+      for (const [field, value] of Object.entries(wish))
+        if (typeof value === 'boolean')
+          assert.equal(valueAt(spec, [field]), value, `the wish for ${field} is lost`);
       const ready = findCondition(status, 'Ready');
       const state = spec.running === false ? 'Stopped' : spec.frozen === true ? 'Frozen' : 'Running';
       const isReady = ready?.status === 'True' && ready.observedGeneration === metadata.generation;
