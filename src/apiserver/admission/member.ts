@@ -5,9 +5,8 @@ import { musterGroup } from '../../api/meta.ts';
 import { clusterName, nameHostRecord, renameAnnotation } from '../../api/names.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import { storagePrefix } from '../registry/storage-key.ts';
+import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
-import { viewStore } from './store-view.ts';
 
 const memberPrefix = storagePrefix(musterGroup, members.plural);
 
@@ -27,7 +26,7 @@ export const admitMemberChange: AdmissionRule = (
   if (
     is !== undefined &&
     is !== was &&
-    viewStore(store).get(configMaps, nameHostRecord(place.name)) !== undefined
+    store.get(storageKey(storagePrefix('', configMaps.plural), nameHostRecord(place.name))) !== undefined
   )
     throw forbiddenWrite(
       kind,

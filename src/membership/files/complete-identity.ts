@@ -11,7 +11,7 @@ export async function completeIdentity(dataDir: DataDir, name: string, clock: Cl
   if (await isThere(dataDir.controllerCert)) return;
   const files = [dataDir.clusterCert, dataDir.clusterKey, dataDir.memberKey];
   // `readIdentity` comes next, and says what else is missing.
-  if (!(await Promise.all(files.map(isThere))).every(Boolean)) return;
+  if (!(await Promise.all(files.map((file) => isThere(file)))).every(Boolean)) return;
   const [certPem = '', keyPem = '', memberKeyPem = ''] = await Promise.all(
     files.map((file) => readFile(file, 'utf8')),
   );

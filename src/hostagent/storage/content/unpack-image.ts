@@ -66,7 +66,9 @@ export async function unpackImage(
   if (image.isBare === true) await files.run('mkdir', ['--', rootfs], signal);
   const own = image.isBare === true ? [folder, rootfs] : [folder];
   await files.run('chown', [`${storedAs}:${storedAs}`, '--', ...own], signal);
-  const timeoutMs = unpackTimeoutMs + Math.floor((await stat(image.path)).size / slowestBytesPerMs);
+  // Of a file that is not there, the command says so.
+  const { size } = await stat(image.path).catch(() => ({ size: 0 }));
+  const timeoutMs = unpackTimeoutMs + Math.floor(size / slowestBytesPerMs);
   const unpack = { ...buildUnpackCommand(image, folder, ids), timeoutMs };
   {
     using _ = tellHowFar(clock, image.path, tell);
