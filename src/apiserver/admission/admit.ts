@@ -5,7 +5,7 @@ import { forbiddenWrite } from '../registry/refusals.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
-import { admitBackupSnapshot } from './backup-snapshot.ts';
+import { admitExcusedSnapshot } from './excused-snapshot.ts';
 import { admitDefinition } from './definition.ts';
 import { admitEvacuation } from './evacuation.ts';
 import { admitFeatureLevel } from './feature-level.ts';
@@ -64,7 +64,7 @@ const rules: readonly AdmissionRule[] = [
   admitTokenSecret,
   admitGitRepository,
   admitBackupSchedule,
-  admitBackupSnapshot,
+  admitExcusedSnapshot,
   admitOwnership,
   admitMemberChange,
   admitEvacuation,

@@ -334,7 +334,7 @@ describe('apiserver: a tenant at its limits', function () {
     });
 
     it('lets controllers take snapshots for a rename and a standby copy, and nobody pose as that', async () => {
-      const { create, restrict } = await openNamespace();
+      const { path, create, restrict } = await openNamespace();
       await restrict({});
       const renamedFrom = {
         name: 'a',
@@ -347,6 +347,8 @@ describe('apiserver: a tenant at its limits', function () {
       refuse(await create(tenant, 'Snapshot', 'web.b', ofWeb, standby), 'a snapshot');
       succeed(await create(controller, 'Snapshot', 'web.a', { ...ofWeb, renamedFrom }));
       succeed(await create(controller, 'Snapshot', 'web.b', ofWeb, standby));
+      for (const metadata of [{ labels: null }, { finalizers: ['example.org/ever'] }])
+        refuse(await tenant.send('PATCH', `${path('Snapshot')}/web.b`, { metadata }, merge), 'standby copy');
     });
 
     it('lets a set that violates it be scaled, and take no template that it could make nothing of', async () => {

@@ -1,0 +1,33 @@
+import { backupLabel } from '../../api/cluster/backup.ts';
+import { snapshots } from '../../api/generated/resources.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { standbyLabel } from '../../api/storage/snapshot-names.ts';
+import { valueAt } from '../../base/json-object.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
+import { storagePrefix } from '../registry/storage-key.ts';
+import type { AdmissionRule } from './admission-rule.ts';
+
+const prefix = storagePrefix(musterGroup, snapshots.plural);
+
+/**
+ * Backups and standby copies take snapshots in the namespaces of tenants, whatever a Restriction says. A tenant who could change
+ * one would keep what is forbidden, and one who could delete those of a backup would make every backup of the cluster partial.
+ */
+export const admitExcusedSnapshot: AdmissionRule = (request, { authorizer }) => {
+  const { operation, kind, place, user, subresource } = request;
+  if (kind.prefix !== prefix || subresource !== undefined) return undefined;
+  const problem = findProblem(request);
+  if (problem === undefined) return undefined;
+  if (authorizer.decide(user, { verb: operation, group: musterGroup, resource: snapshots.plural }).isAllowed)
+    return undefined;
+  throw forbiddenWrite(kind, place.name, problem);
+};
+
+function findProblem({ operation, object, stored }: Parameters<AdmissionRule>[0]): string | undefined {
+  const bears = (one: unknown, label: string) => valueAt(one, ['metadata', 'labels', label]) !== undefined;
+  if (bears(object, backupLabel) || bears(stored, backupLabel))
+    return `the label ${backupLabel} is for the snapshots of the cluster's backup, which deletes them when it ends`;
+  if (operation === 'update' && bears(stored, standbyLabel))
+    return "it is for a standby copy, and goes when that has been sent; change the instance's spec.standby instead";
+  return undefined;
+}
