@@ -50,7 +50,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
     return parsePortDigests(await commands.run({ program: 'nft', args }, signal));
   }
 
-  return {
+  const guard: PortGuard = {
     async put(network, id, rules) {
       const text = `${markOf(network)}\n${rules.text}`;
       if ((await readText(pathOf(id))) === text) return;
@@ -81,7 +81,9 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
       // Removing rules that are not there fails only where the kernel can have none.
       if (kernel.isKnownGood || (await listDigests(signal)).has(id))
         await runNft(removePortRules(id), signal);
-      if (!(await isAnothers(pathOf(id), network))) await rm(pathOf(id), { force: true });
+      // The next network may have taken the card meanwhile, and then the rules that have just gone were its own.
+      if (await isAnothers(pathOf(id), network)) await guard.enforce([id], signal);
+      else await rm(pathOf(id), { force: true });
       return true;
     },
 
@@ -100,4 +102,5 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
       kernel.isKnownGood = true;
     },
   };
+  return guard;
 }
