@@ -130,14 +130,17 @@ describe('cluster: shells in an instance, through another member', function () {
     it(`says so when member ${number} is killed, and leaves nothing behind`, async () => {
       const { done } = start('exec', 'far', '--', 'sh', '-c', 'sleep 4322 & sleep 4323');
       await eventually('the program', 30_000, async () => assert.equal(await count('sleep 4323'), 1));
+      const byKubectl = cluster().tryKubectl(['exec', 'far', '--', 'sleep', '4324']);
+      await eventually('that of kubectl', 30_000, async () => assert.equal(await count('sleep 4324'), 1));
       const member = cluster().lab.member(number);
       const ended = done();
       await cluster().kill(member);
       const { stderr, code } = await ended;
       assert.match(stderr, /the connection was lost, and the program has been ended/);
       assert.equal(code, 1);
+      assert.equal((await byKubectl).code, 1);
       await cluster().lab.start(member);
-      await eventually('its end', 60_000, async () => assert.equal(await count('sleep 432[23]'), 0));
+      await eventually('its end', 60_000, async () => assert.equal(await count('sleep 432[234]'), 0));
     });
   }
 });

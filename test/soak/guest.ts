@@ -182,7 +182,7 @@ export class Guest {
   }
 
   #run(script: string): Promise<string> {
-    // Behind a session that has lost its member, kubectl may end as if all was well.
+    // A write counts as promised by the word of the guest itself, whatever the exit code of kubectl says.
     const words = ['exec', this.name, '--', 'sh', '-c', `(${script}) && echo done`];
     return this.#stage.insist(`success of \`${script}\``, async (_api, _signal, member) => {
       const output = await this.#stage.cluster.kubectl(words, { member, timeoutMs: 30_000 });

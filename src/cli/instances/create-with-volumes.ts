@@ -20,8 +20,12 @@ export async function createWithVolumes(
     for (const name of names) {
       if ((await clusterApi.get(storageVolumes, { namespace, name }, signal)) !== undefined) continue;
       const volume = { apiVersion, kind, metadata: { namespace, name }, spec: { pool } };
-      await clusterApi.create(storageVolumes, volume, signal);
-      made.push(name);
+      try {
+        await clusterApi.create(storageVolumes, volume, signal);
+        made.push(name);
+      } catch (error) {
+        if (!isApiError(error, 'AlreadyExists')) throw error; // by a launch beside this one
+      }
     }
   } catch (error) {
     // As by a quota. After any other failure the same command goes on with those that are there.

@@ -55,6 +55,21 @@ describe('cli: slips of somebody who is new', function () {
     assert.equal((await api.send('GET', `${inBlue}/images/old`)).code, 404);
   });
 
+  it('deletes an image under all its names by its fingerprint', async () => {
+    const source = { url: 'https://example.org/twice.tar' };
+    const status = { digest: `sha256:${'ab'.repeat(32)}` };
+    const merge = { 'content-type': 'application/merge-patch+json' };
+    for (const name of ['first', 'second']) {
+      const image = { apiVersion, kind: 'Image', metadata: { name }, spec: { source } };
+      assert.equal((await api.send('POST', `${inBlue}/images`, image)).code, 201);
+      assert.equal((await api.send('PATCH', `${inBlue}/images/${name}/status`, { status }, merge)).code, 200);
+    }
+    const { code, stderr } = await muster('image delete abababababab -n blue');
+    assert.equal(code, 0, stderr);
+    for (const [name, want] of Object.entries({ first: 404, second: 404, small: 200 }))
+      assert.equal((await api.send('GET', `${inBlue}/images/${name}`)).code, want, name);
+  });
+
   it('does not name an instance after the member that it was to move to', () =>
     refuse('move web n2', /^muster: n2 is a member: "muster move web --target n2" moves it there/));
 
@@ -66,6 +81,15 @@ describe('cli: slips of somebody who is new', function () {
     assert.equal((await api.send('GET', `${inBlue}/storagevolumes/data`)).code, 404);
   });
 
+  it('takes back the volumes of a launch that a quota refuses halfway', async () => {
+    const quotas = '/api/v1/namespaces/blue/resourcequotas';
+    const spec = { hard: { 'count/storagevolumes.muster.dev': '1' } };
+    assert.equal((await api.send('POST', quotas, { metadata: { name: 'one' }, spec })).code, 201);
+    await refuse('launch small greedy -v a:/a -v b:/b', /exceeded quota: one/);
+    await api.send('DELETE', `${quotas}/one`);
+    assert.equal((await api.send('GET', `${inBlue}/storagevolumes/a`)).code, 404);
+  });
+
   it('takes -p and -v as Docker does', async () => {
     const { code, stderr } = await muster('launch small shop -p 8080:80 -v www:/www --no-wait -n blue');
     assert.equal(code, 0, stderr);
@@ -73,6 +97,12 @@ describe('cli: slips of somebody who is new', function () {
     assert.equal(profiles, undefined);
     assert.equal(valueAt(devices, ['tcp-8080', 'proxy', 'connect']), 'tcp:127.0.0.1:80');
     assert.equal((await api.send('GET', `${inBlue}/storagevolumes/www`)).code, 200);
+  });
+
+  it('lets several launches at once share a volume that is new', async () => {
+    const lines = [1, 2, 3, 4].map((n) => `launch small twin${n} -v both:/both --no-wait -n blue`);
+    for (const { code, stderr } of await Promise.all(lines.map((line) => muster(line))))
+      assert.equal(code, 0, stderr);
   });
 
   it('shows what a tenant wrote, and lets no terminal obey it', async () => {
