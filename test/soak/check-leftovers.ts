@@ -9,11 +9,12 @@ import { askNorthbound } from '../support/clusters/ovn-cluster.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 
 // What a host has for an instance bears its name, or is a link, a rule or a port.
-const tracesScript = `
-  find "$1/members" -maxdepth 5 -not -path '*/rootfs/*'
-  find "$1/members/n1/pools/cephfs" -maxdepth 5
-  cat /proc/self/mounts /sys/block/loop*/loop/backing_file | grep -F "$1/"
-  ps -eo args | grep -F "$1/members/"`;
+const searches = {
+  files: `find "$1/members" -maxdepth 5 -not -path '*/rootfs/*'`,
+  mounts: 'cat /proc/self/mounts /sys/block/loop*/loop/backing_file | grep -F "$1/"',
+  processes: 'ps -eo args | grep -F "$1/members/"',
+  cephfs: 'find "$1/members/n1/pools/cephfs" -maxdepth 5',
+};
 const networkScript = `
   ip -brief link | cut -d' ' -f1 | cut -d@ -f1 | sort; nft --stateless list ruleset | sort; ip neigh show proxy; ip route | cut -d' ' -f1-3`;
 
@@ -33,24 +34,35 @@ async function describeNetworks({ cluster }: Stage): Promise<readonly string[]> 
 
 /** When every instance is deleted: no host, no Ceph and no OVN has anything of one, and the hosts' networks are as `before`. */
 export async function checkLeftovers(stage: Stage, ceph: TestCeph, before: readonly string[]): Promise<void> {
-  await discardStrays(stage);
   await stage.insist('hosts without leftovers', async () => {
+    await discardStrays(stage);
     const left = Object.values(await findTraces(stage, ceph, before)).flat();
     assert(left.length === 0, left.slice(0, 40).join('\n'));
   });
 }
 
+/** A search that finds nothing while there are instances would find nothing after them. Each has to find something once. */
+export async function requireTraces(stage: Stage, ceph: TestCeph, before: readonly string[]): Promise<void> {
+  const seen = new Set<string>();
+  await stage.insist('traces of instances in each place', async () => {
+    const places = Object.entries(await findTraces(stage, ceph, before));
+    for (const [place, traces] of places) if (traces.length > 0) seen.add(place);
+    const blind = places.map(([place]) => place).filter((place) => !seen.has(place));
+    assert(blind.length === 0, `none in ${blind.join(', ')}`);
+  });
+}
+
 /** What there is of instances, by where it was looked for. */
-export async function findTraces(
+async function findTraces(
   stage: Stage,
   ceph: TestCeph,
   before: readonly string[],
 ): Promise<Record<string, readonly string[]>> {
   const known = new Set(before);
   return {
-    hosts: (await listOnHosts(stage)).filter(isOfGuest),
+    ...(await searchHosts(stage)),
     networks: (await describeNetworks(stage)).filter((line) => !known.has(line)),
-    ceph: (await listInCeph(ceph)).filter(isOfGuest),
+    ceph: await listInCeph(ceph),
     ovn: await listOvnPorts(stage),
   };
 }
@@ -81,20 +93,28 @@ async function listOvnPorts({ cluster }: Stage): Promise<readonly string[]> {
 }
 
 function isOfGuest(line: string): boolean {
-  return /default_t\d+x\d+|\/records\/rbd\/./.test(line);
+  return /default_t\d+x\d+|mv[0-9a-f]{12}|\/records\/rbd\/./.test(line);
 }
 
-async function listOnHosts({ cluster }: Stage): Promise<readonly string[]> {
-  const { stdout } = await tryCommand('sh', ['-c', tracesScript, 'traces', cluster.directory]);
-  const found = await Promise.all(
-    (await cluster.lab.listMembers()).map(({ dataDirectory }) => listCgroups(dataDirectory)),
-  );
-  return [...stdout.split('\n'), ...found.flat()];
+async function searchHosts({ cluster }: Stage): Promise<Record<string, readonly string[]>> {
+  const hosts = await cluster.lab.listMembers();
+  const cgroups = await Promise.all(hosts.map(({ dataDirectory }) => listCgroups(dataDirectory)));
+  const found: Record<string, readonly string[]> = { cgroups: cgroups.flat().filter(isOfGuest) };
+  for (const [place, script] of Object.entries(searches)) {
+    const { code, stdout, stderr } = await tryCommand('sh', ['-c', script, 'search', cluster.directory]);
+    // 1 is no match, or a file that went meanwhile; more is a search that was cut off.
+    assert(code <= 1, `searching ${place}: ${stderr}`);
+    found[place] = stdout.split('\n').filter(isOfGuest);
+  }
+  return found;
 }
 
 async function listInCeph(ceph: TestCeph): Promise<readonly string[]> {
   const split = (text: string): string[] => text.split('\n').filter(Boolean);
   const namespaces = split(await ceph.run('rbd', 'namespace', 'ls', 'ceph')).slice(1);
-  const lists = namespaces.map((one) => ceph.run('rbd', 'ls', '--long', `ceph/${one.trim()}`));
-  return (await Promise.all(lists)).flatMap(split);
+  const lists = namespaces.flatMap((one) => [
+    ceph.run('rbd', 'ls', '--long', `ceph/${one.trim()}`),
+    ceph.run('rbd', 'trash', 'ls', '--all', `ceph/${one.trim()}`),
+  ]);
+  return (await Promise.all(lists)).flatMap(split).filter(isOfGuest);
 }

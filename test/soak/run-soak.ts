@@ -9,8 +9,8 @@ import { runFaults } from '../proof/run/run-faults.ts';
 import type { TestCeph } from '../support/ceph/ceph.ts';
 import { findOverlaps } from '../support/runs/find-overlaps.ts';
 import { judgeGrowth, measureHolding, type Holding } from './check-growth.ts';
-import { checkLeftovers, describeBareNetworks, findTraces } from './check-leftovers.ts';
-import { findToldSecrets } from './check-secrets.ts';
+import { checkLeftovers, describeBareNetworks, requireTraces } from './check-leftovers.ts';
+import { collectEvents, findToldSecrets } from './check-secrets.ts';
 import { listFaults, listUpgrades, sparedMember } from './faults.ts';
 import { furnishAll, furnishBasics, startSoakCeph } from './furnish.ts';
 import type { Journal } from './journal.ts';
@@ -90,12 +90,14 @@ async function soak(stage: Stage, ceph: TestCeph, { seed, minutes, faultNames }:
     runTenant(stage, tenant, random.fork(`tenant ${tenant.number}`), ending.signal);
   const endMs = performance.now() + minutes * 60_000;
   const samples: Holding[] = [];
+  const events = new Set<string>();
   const working = earlyTenants.map(begin);
   let before: readonly string[];
   let sampler: NodeJS.Timeout | undefined;
   try {
     await runRound(stage, random, random.shuffle(listUpgrades(stage)));
     await furnishAll(stage, ceph);
+    await collectEvents(stage, events);
     before = await describeBareNetworks(stage);
     working.push(...laterTenants.map(begin));
     const { pid } = await cluster.pidOf(cluster.lab.member(Number(sparedMember.slice(1))));
@@ -116,15 +118,10 @@ async function soak(stage: Stage, ceph: TestCeph, { seed, minutes, faultNames }:
     for (const due: Fault[] = []; performance.now() < endMs;) {
       if (due.length === 0) due.push(...random.shuffle(faults));
       await runRound(stage, random, due.splice(0, faultsPerRound));
+      await collectEvents(stage, events);
     }
-    // A search that finds nothing while there are instances would find nothing after them.
-    await stage.insist('traces of instances in each place', async () => {
-      const places = Object.entries(await findTraces(stage, ceph, before));
-      assert.deepEqual(
-        places.filter(([, traces]) => traces.length === 0),
-        [],
-      );
-    });
+    // After a find, the tenant that had them may have stopped.
+    if (journal.finds.length === 0) await journal.attempt('blind', () => requireTraces(stage, ceph, before));
   } finally {
     clearInterval(sampler);
     journal.tell('the tenants delete what they have');
@@ -135,7 +132,7 @@ async function soak(stage: Stage, ceph: TestCeph, { seed, minutes, faultNames }:
     if (isGrowing) journal.found('growth', `${sparedMember} held ${what}`);
     else journal.tell(`${sparedMember} held ${what}`);
   }
-  for (const told of await findToldSecrets(stage, ceph)) journal.found('secret', told);
+  for (const told of await findToldSecrets(stage, ceph, events)) journal.found('secret', told);
   if (journal.finds.length > 0) journal.tell('leftovers are not looked for: what was found wrong has stayed');
   else await journal.attempt('leftover', () => checkLeftovers(stage, ceph, before));
 }
