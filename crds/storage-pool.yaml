@@ -94,6 +94,12 @@ spec:
                   messageExpression: >-
                     'with the driver %s a source is an absolute path, and "%s" is none'.format([self.driver,
                     self.members.filter(m, has(m.source) && !m.source.startsWith('/'))[0].source])
+                - rule: self.driver == 'btrfs' || !has(self.btrfs)
+                  fieldPath: .btrfs
+                  message: only for a pool with the driver btrfs
+                - rule: has(self.btrfs) == has(oldSelf.btrfs) && (!has(self.btrfs) || self.btrfs == oldSelf.btrfs)
+                  fieldPath: .btrfs
+                  message: cannot be changed; make a new pool and move the volumes
                 - rule: self.driver == 'lvm' || !has(self.lvm)
                   fieldPath: .lvm
                   message: only for a pool with the driver lvm
@@ -167,6 +173,15 @@ spec:
                     Allows the use of a volume group, zpool or Ceph pool that is there already. What it holds is never
                     touched, and it stays when this object goes. LXD: lvm.vg.force_reuse.
                   type: boolean
+                btrfs:
+                  description: For the driver btrfs. Cannot be changed.
+                  type: object
+                  properties:
+                    preallocate:
+                      description: >-
+                        A pool in a file takes its whole size from the disk below at once, and so works on when that
+                        runs full. Default: it takes room as it is written.
+                      type: boolean
                 lvm:
                   description: >-
                     For the driver lvm. Cannot be changed.

@@ -59,7 +59,8 @@ export async function furnishAll(stage: Stage, { configFile }: TestCeph): Promis
     physical: { type: 'physical', parent: 'spare0', unfilteredInstances: ['*'] },
   };
   const pools = {
-    btrfs: { driver: 'btrfs', size: '2GiB' },
+    // Without its room, a full disk leaves the instances on it read-only until a person restarts them.
+    btrfs: { driver: 'btrfs', size: '2GiB', btrfs: { preallocate: true } },
     ceph: { driver: 'ceph', ceph: { configFile, user: testUsers.ceph, client: 'Userspace' } },
     cephfs: { driver: 'cephfs', cephfs: { configFile, user: testUsers.cephfs, fileSystem: testFileSystem } },
   };

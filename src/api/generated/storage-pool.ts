@@ -44,6 +44,7 @@ export interface StoragePoolSpec {
    * Allows the use of a volume group, zpool or Ceph pool that is there already. What it holds is never touched, and it stays when this object goes. LXD: lvm.vg.force_reuse.
    */
   takeOver?: boolean | undefined;
+  btrfs?: StoragePoolBtrfs | undefined;
   lvm?: StoragePoolLvm | undefined;
   zfs?: StoragePoolZfs | undefined;
   ceph?: StoragePoolCeph | undefined;
@@ -70,6 +71,15 @@ export interface StoragePoolSpec {
    * @maxItems 1000
    */
   members?: StoragePoolMember[] | undefined;
+}
+/**
+ * For the driver btrfs. Cannot be changed.
+ */
+export interface StoragePoolBtrfs {
+  /**
+   * A pool in a file takes its whole size from the disk below at once, and so works on when that runs full. Default: it takes room as it is written.
+   */
+  preallocate?: boolean | undefined;
 }
 /**
  * For the driver lvm. Cannot be changed.

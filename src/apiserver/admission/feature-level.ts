@@ -44,6 +44,7 @@ const novelties: readonly Novelty[] = [
   [3, clusters, 'spec', 'upgrade'],
   [3, cephClusters],
   [3, cephDisks],
+  [3, storagePools, 'spec', 'btrfs'],
   [3, storagePools, 'spec', 'ceph', 'managed'],
   [3, storagePools, 'spec', 'cephfs', 'managed'],
   [3, storagePools, 'spec', 'waitsForEntries'],

@@ -56,9 +56,8 @@ export interface PoolRef {
 }
 
 /** What the pool's object says to its driver. */
-export type PoolSettings = {
-  readonly [Key in 'ceph' | 'cephfs' | 'lvm' | 'takeOver' | 'volumeSize' | 'zfs']?: StoragePoolSpec[Key];
-};
+export type PoolSettings = { readonly [Key in SettingKey]?: StoragePoolSpec[Key] };
+type SettingKey = 'btrfs' | 'ceph' | 'cephfs' | 'lvm' | 'takeOver' | 'volumeSize' | 'zfs';
 
 export type StorageStep =
   /**

@@ -19,6 +19,7 @@ const blankMs = 60_000;
 // As LXD: a fifth of what is free, within these.
 const leastBytes = 5 * gibibyte;
 const mostBytes = 30 * gibibyte;
+const spareBytes = 256 * 1024 ** 2;
 
 // Of the file system on which the path is, or would be.
 const ancestorScript = `
@@ -108,15 +109,35 @@ export async function describeGround(
   return (await files.run('sh', ['-c', ancestorScript, 'disk', path, format], signal)).trim();
 }
 
+async function measureFree(files: PoolFiles, path: string, signal: AbortSignal): Promise<number> {
+  const [blockBytes = 0, blocks = 0] = (await describeGround(files, path, '%S %a', signal))
+    .split(' ')
+    .map(Number);
+  return blockBytes * blocks;
+}
+
+/** Before room is taken at once: to try and fail would fill the disk, which may be that of the store. */
+export async function requireRoom(
+  files: PoolFiles,
+  { name, source }: PoolRef,
+  bytes: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const freeBytes = await measureFree(files, source, signal);
+  if (bytes + spareBytes <= freeBytes) return;
+  throw new HostError(
+    'NoSpace',
+    `taking ${sayBytes(bytes)} for pool ${name} at ${source}: ${Math.floor(freeBytes / 1024 ** 2)} MiB are free, ` +
+      `and ${sayBytes(spareBytes)} of them stay so; make room, or give spec.size less`,
+  );
+}
+
 export async function chooseFileSize(
   files: PoolFiles,
   { name, source }: PoolRef,
   signal: AbortSignal,
 ): Promise<number> {
-  const [blockBytes = 0, blocks = 0] = (await describeGround(files, source, '%S %a', signal))
-    .split(' ')
-    .map(Number);
-  const freeBytes = blockBytes * blocks;
+  const freeBytes = await measureFree(files, source, signal);
   if (freeBytes < leastBytes) {
     const free = `${Math.floor(freeBytes / 1024 ** 2)} MiB`;
     throw new HostError(

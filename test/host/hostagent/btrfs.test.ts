@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -73,19 +73,44 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
   it('is mounted anew when the kernel has given it up, since the disk below its file was full', async () => {
     const below = join(test.dataDir, 'below');
     mkdirSync(below);
-    run('mount', '-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', below);
+    run('mount', '-t', 'tmpfs', '-o', 'size=320m', 'tmpfs', below);
     const pool = build('starved', join(below, 'starved.img'));
     await apply(pool, create, createVolume('default_web_1'));
     run('sync', '-f', join(pools, 'starved'));
     const starve = `cat /dev/zero >"$0/filler"; cd "$1"
       for one in $(seq 50); do seq 100000 >$one; sync -f .; [ -w . ] || exit 0; done; exit 1`;
     run('sh', '-c', `(${starve}) 2>/dev/null`, below, join(pools, 'starved', 'instances', 'default_web_1'));
+    await assert.rejects(apply(pool, createVolume('default_web_2')));
+    assert(existsSync(join(pools, 'starved', 'instances')), 'it stays readable while there is no room');
     rmSync(join(below, 'filler'));
     await assert.rejects(apply(pool, createVolume('default_web_2')));
     await apply(pool, { action: 'openPool' }, { action: 'removeLeftovers' }, createVolume('default_web_2'));
     const names = (await observe(pool)).volumes.map(({ name }) => name).toSorted();
     assert.deepEqual(names, ['default_web_1', 'default_web_2']);
     await apply(pool, ...names.map((name) => ({ action: 'deleteVolume', name }) as const), remove);
+    run('umount', '--lazy', below);
+  });
+
+  it('works on while the disk below its file is full, if it has taken its room at once', async () => {
+    const below = join(test.dataDir, 'ext4');
+    mkdirSync(below);
+    run('mkfs.ext4', '-q', '-m', '0', `${below}.disk`, '800M');
+    run('mount', '-o', 'loop', `${below}.disk`, below);
+    const pool = { ...build('fed', join(below, 'fed.img')), settings: { btrfs: { preallocate: true } } };
+    const tooMuch = /taking \S+ for pool fed at \S+: \d+ MiB are free/;
+    await assert.rejects(apply(pool, { ...create, sizeBytes: 3 * sizeBytes }), tooMuch);
+    run('fallocate', `--length=${sizeBytes}`, `${pool.source}.new-${pool.uid}`); // as a kill leaves it
+    await apply(pool, create, createVolume('default_web_1'));
+    await assert.rejects(async () => driver.grow?.(pool, 3 * sizeBytes, signal), tooMuch);
+    await driver.grow?.(pool, 1.5 * sizeBytes, signal);
+    const { size, blocks } = statSync(pool.source);
+    assert.deepEqual([size, blocks * 512 >= size], [1.5 * sizeBytes, true]);
+    assert.doesNotMatch(run('findmnt', '--output', 'OPTIONS', join(pools, 'fed')), /\bdiscard/);
+
+    const starve = `cat /dev/zero >"$0/filler" 2>/dev/null; cd "$1"
+      for one in $(seq 50); do seq 100000 >$one && sync -f . || exit; done`;
+    run('sh', '-c', starve, below, join(pools, 'fed', 'instances', 'default_web_1'));
+    await apply(pool, { action: 'deleteVolume', name: 'default_web_1' }, remove);
     run('umount', '--lazy', below);
   });
 

@@ -6,6 +6,7 @@ type Key = readonly [field: string, read?: (value: string, key: string) => unkno
 const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
   ['size', ['size']],
   ['volume.size', ['volumeSize']],
+  ['btrfs.preallocate', ['btrfs.preallocate', readSwitch]],
   ['ceph.cluster_name', ['ceph.configFile', locateCephConfig]],
   ['ceph.user.name', ['ceph.user']],
   ['ceph.osd.pool_name', ['ceph.osdPool']],

@@ -12,6 +12,7 @@ import {
   lieOn,
   occupied,
   requireBlank,
+  requireRoom,
 } from '../pool-ground.ts';
 
 /** Brings a pool's file system to its place. The uid of the pool is that of the file system, which says whose it is. */
@@ -20,7 +21,10 @@ export interface BtrfsDisks {
   make(pool: PoolRef, directory: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
   /** Nothing happens when the pool's own file system is not there. */
   mount(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
-  /** Unmounts a file system that the kernel has given up, as when the disk below its file was full. Only a new mount mends that. */
+  /**
+   * Unmounts a file system that the kernel has given up, once the disk below its file has room again. Only a new mount mends
+   * that. One on a disk of its own stays: that may be dying, and this mount the last from which anything can be saved.
+   */
   dropIfAborted(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
   grow(pool: PoolRef, directory: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
   /** Of a pool that holds nothing any more. */
@@ -38,10 +42,10 @@ const makeFileScript = `
 set -e
 umask 077
 mkdir -p -- "$(dirname -- "$1")"
-rm -f -- "$5"
 trap 'rm -f -- "$5"' EXIT
 truncate --size="$2" -- "$5"
 mkfs.btrfs --quiet --uuid "$3" --label "$4" -- "$5"
+[ "$6" != true ] || fallocate --length="$2" -- "$5"
 sync -- "$5"
 mv -T -- "$5" "$1"
 `;
@@ -53,7 +57,7 @@ const mountFileScript = `
 mkdir -p -- "$2"
 device=$(losetup --find --nooverlap --direct-io=on --show -- "$1" 2>/dev/null) ||
   device=$(losetup --find --nooverlap --show -- "$1") || exit
-mount -t btrfs -o user_subvol_rm_allowed -- "$device" "$2"
+mount -t btrfs -o "user_subvol_rm_allowed$3" -- "$device" "$2"
 code=$?
 losetup --detach "$device"
 exit $code
@@ -97,13 +101,17 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     if (lieOn(source) === 'disk')
       await script(mountDiskScript, [listUuids(pool), directory], signal, formatMs);
     if (lieOn(source) === 'file' && (await isOurs(pool, signal))) {
-      await script(mountFileScript, [source, directory], signal, formatMs);
+      // What btrfs discards is given back to the disk below.
+      const options = isPreallocated(pool) ? ',nodiscard' : '';
+      await script(mountFileScript, [source, directory, options], signal, formatMs);
     }
   }
 
   async function makeFile(pool: PoolRef, sizeBytes: number | undefined, signal: AbortSignal): Promise<void> {
     const { name, source, uid } = pool;
     if ((await files.list(source, signal)).length > 0) throw occupied(pool, 'there is a file already');
+    // That of a try that was killed may hold the room that this one needs.
+    await files.run('rm', ['-f', '--', draftOf(pool)], signal, formatMs);
     const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
     if (size < leastMebibytes * 1024 ** 2)
       throw new HostError(
@@ -111,7 +119,18 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
         `creating pool ${name}: btrfs needs a size of ${leastMebibytes}MiB at least`,
       );
     const uuid = uid.slice(0, ownChars) + crypto.randomUUID().slice(ownChars);
-    await script(makeFileScript, [source, `${size}`, uuid, name, draftOf(pool)], signal, formatMs);
+    if (isPreallocated(pool)) await requireRoom(files, pool, size, signal);
+    const args = [source, `${size}`, uuid, name, draftOf(pool), `${isPreallocated(pool)}`];
+    await script(makeFileScript, args, signal, formatMs);
+  }
+
+  async function preallocateMore(pool: PoolRef, sizeBytes: number, signal: AbortSignal): Promise<void> {
+    const had = Number(await files.run('stat', ['--dereference', '--format=%s', '--', pool.source], signal));
+    if (sizeBytes <= had) return;
+    await requireRoom(files, pool, sizeBytes - had, signal);
+    // Only what was measured: holes that somebody has punched into the rest may be more than there is room for.
+    const range = [`--offset=${had}`, `--length=${sizeBytes - had}`];
+    await files.run('fallocate', [...range, '--', pool.source], signal, growMs);
   }
 
   async function formatDisk(pool: PoolRef, signal: AbortSignal): Promise<void> {
@@ -141,12 +160,15 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       await mount(pool, directory, signal);
     },
 
-    async dropIfAborted({ source }, directory, signal) {
-      if (lieOn(source) !== 'folder') await script(dropScript, [directory], signal, formatMs);
+    async dropIfAborted(pool, directory, signal) {
+      if (lieOn(pool.source) !== 'file') return;
+      await requireRoom(files, pool, 0, signal);
+      await script(dropScript, [directory], signal, formatMs);
     },
 
     async grow(pool, directory, sizeBytes, signal) {
       if (lieOn(pool.source) !== 'file') return;
+      if (isPreallocated(pool)) await preallocateMore(pool, sizeBytes, signal);
       await growFile(files, pool, sizeBytes, signal);
       await files.run('btrfs', ['filesystem', 'resize', 'max', directory], signal, growMs);
     },
@@ -172,6 +194,10 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       if (isDisk) await blankDisk(files, place, signal);
     },
   };
+}
+
+function isPreallocated({ settings }: PoolRef): boolean {
+  return settings?.btrfs?.preallocate === true;
 }
 
 /** A member may see the disks of others, as on a SAN, and must not mount one of those. */
