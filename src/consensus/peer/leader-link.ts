@@ -56,6 +56,8 @@ const askedARound = 3;
 const patientMs = 1_000;
 const patientRounds = 5;
 const answerLimitMs = 1_000;
+// A new leader fills its caches, and answers late. Unless it is told, it counts this member's vote, and takes that of one who stays.
+const heirLimitMs = 5_000;
 const leavePauseMs = 25;
 
 /** Keeps one connection to the leading member, follows its feed and offers it as the commit target. */
@@ -114,7 +116,8 @@ export class LeaderLink {
   async leave(isElecting: boolean, signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#options;
     this.#isLeaving = true;
-    for (let untilMs = clock.monotonicMs() + answerLimitMs; clock.monotonicMs() < untilMs;) {
+    const firstLimitMs = isElecting ? heirLimitMs : answerLimitMs;
+    for (let untilMs = clock.monotonicMs() + firstLimitMs; clock.monotonicMs() < untilMs;) {
       const answer = await this.#askToLeave(signal);
       if (answer?.isDone === true) return true;
       // Somebody is at it.
