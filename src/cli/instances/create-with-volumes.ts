@@ -20,12 +20,10 @@ export async function createWithVolumes(
     for (const name of names) {
       if ((await clusterApi.get(storageVolumes, { namespace, name }, signal)) !== undefined) continue;
       const volume = { apiVersion, kind, metadata: { namespace, name }, spec: { pool } };
-      try {
-        await clusterApi.create(storageVolumes, volume, signal);
-        made.push(name);
-      } catch (error) {
+      const created = await clusterApi.create(storageVolumes, volume, signal).catch((error: unknown) => {
         if (!isApiError(error, 'AlreadyExists')) throw error; // by a launch beside this one
-      }
+      });
+      if (created !== undefined) made.push(name);
     }
   } catch (error) {
     // As by a quota. After any other failure the same command goes on with those that are there.

@@ -29,7 +29,7 @@ describe('hostagent/network/bridge/port-guard', () => {
     const loaded: string[] = [];
     const guard = createPortGuard(
       {
-        async run({ program, args = [], input }) {
+        async run({ program, args, input }) {
           if (program === 'ip') return JSON.stringify(links);
           if (input?.kind !== 'text') return '{"nftables":[]}';
           if (args.includes('--check')) return '';
