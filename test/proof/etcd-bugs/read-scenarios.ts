@@ -36,6 +36,7 @@ export async function readsAcrossLeaderChange(cluster: ConsensusCluster): Promis
 /** One client counts up; others read through every member, and never see less than was acknowledged before they asked. */
 async function readWhile(cluster: ConsensusCluster, disturb: () => Promise<void>): Promise<void> {
   const state = { isOver: false, acknowledged: 0, reads: 0 };
+  const isEnough = (): boolean => state.acknowledged > 20 && state.reads > 20;
   await disturbed(
     [
       ...cluster.members.map((_, index) => repeat(() => readOnce(cluster, index, state))),
@@ -43,9 +44,13 @@ async function readWhile(cluster: ConsensusCluster, disturb: () => Promise<void>
       repeat(() => countUp(cluster, state)),
     ],
     state,
-    disturb,
+    async () => {
+      // A busy machine gets less done meanwhile, and is disturbed more often.
+      await disturb();
+      for (let again = 0; again < 8 && !isEnough(); again += 1) await disturb();
+    },
   );
-  assert(state.acknowledged > 20 && state.reads > 20, JSON.stringify(state));
+  assert(isEnough(), JSON.stringify(state));
 
   async function repeat(act: () => Promise<void>): Promise<void> {
     while (!state.isOver) await act();
