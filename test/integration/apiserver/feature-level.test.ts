@@ -71,6 +71,15 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     });
   }
 
+  it('refuses a preallocated pool until all are upgraded', async () => {
+    const spec = { driver: 'btrfs', btrfs: { preallocate: true } };
+    const pool = { apiVersion, kind: 'StoragePool', metadata: { name: 'fast' }, spec };
+    await setLevel(2);
+    assert.match(await send('POST', `${root}/storagepools`, pool), /^403 .*spec.btrfs needs feature level 3/);
+    await setLevel(3);
+    assert.match(await send('POST', `${root}/storagepools`, pool), /^201/);
+  });
+
   it('lets what is there already stay, and go', async () => {
     await setLevel(1);
     assert.match(await changeWeb({ description: 'held' }), /^200/);
