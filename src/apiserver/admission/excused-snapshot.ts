@@ -5,7 +5,7 @@ import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
-import type { AdmissionRule } from './admission-rule.ts';
+import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
 
 const prefix = storagePrefix(musterGroup, snapshots.plural);
 
@@ -23,7 +23,7 @@ export const admitExcusedSnapshot: AdmissionRule = (request, { authorizer }) => 
   throw forbiddenWrite(kind, place.name, problem);
 };
 
-function findProblem({ operation, object, stored }: Parameters<AdmissionRule>[0]): string | undefined {
+function findProblem({ operation, object, stored }: AdmissionRequest): string | undefined {
   const bears = (one: unknown, label: string) => valueAt(one, ['metadata', 'labels', label]) !== undefined;
   if (bears(object, backupLabel) || bears(stored, backupLabel))
     return `the label ${backupLabel} is for the snapshots of the cluster's backup, which deletes them when it ends`;
