@@ -1,6 +1,16 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -24,6 +34,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
   let broker: CommandBroker;
   let driver: StorageDriver;
   let pools = '';
+  const bystanders: ChildProcess[] = [];
   const apply = async (pool: PoolRef, ...steps: readonly StorageStep[]): Promise<void> => {
     for (const step of steps) await driver.apply(pool, step, signal);
   };
@@ -52,6 +63,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     pools = host.places.pools;
   });
   after(() => {
+    for (const bystander of bystanders) bystander.kill();
     broker.close();
     test.dispose();
   });
@@ -77,6 +89,12 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     const pool = build('starved', join(below, 'starved.img'));
     await apply(pool, create, createVolume('default_web_1'));
     run('sync', '-f', join(pools, 'starved'));
+    // As any service that has begun meanwhile with mounts of its own.
+    const bystander = spawn('unshare', ['--mount', 'sh', '-c', 'echo; exec cat']);
+    bystanders.push(bystander);
+    await once(bystander.stdout, 'data');
+    const running = join(test.dataDir, 'running');
+    run('mount', '--mkdir', '--bind', join(pools, 'starved', 'instances', 'default_web_1'), running);
     const starve = `cat /dev/zero >"$0/filler"; cd "$1"
       for one in $(seq 50); do seq 100000 >$one; sync -f .; [ -w . ] || exit 0; done; exit 1`;
     run('sh', '-c', `(${starve}) 2>/dev/null`, below, join(pools, 'starved', 'instances', 'default_web_1'));
@@ -84,6 +102,9 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     assert(existsSync(join(pools, 'starved', 'instances')), 'it stays readable while there is no room');
     rmSync(join(below, 'filler'));
     await assert.rejects(apply(pool, createVolume('default_web_2')));
+    await assert.rejects(apply(pool, { action: 'openPool' }), /is still in use.*stop the instances/);
+    run('umount', running);
+    rmdirSync(running);
     await apply(pool, { action: 'openPool' }, { action: 'removeLeftovers' }, createVolume('default_web_2'));
     const names = (await observe(pool)).volumes.map(({ name }) => name).toSorted();
     assert.deepEqual(names, ['default_web_1', 'default_web_2']);

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { HostError } from '../../exec/host-error.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import {
@@ -50,8 +50,10 @@ sync -- "$5"
 mv -T -- "$5" "$1"
 `;
 
+const heldExitCode = 75;
+
 // The file may be attached already, as when a container still has it mounted: two devices of one file would spoil it.
-// Detached at once, the device goes with its last user.
+// Detached at once, the device goes with its last user. A file system that lives and cannot be mounted has been given up.
 const mountFileScript = `
 ! mountpoint --quiet -- "$2" || exit 0
 mkdir -p -- "$2"
@@ -59,6 +61,7 @@ device=$(losetup --find --nooverlap --direct-io=on --show -- "$1" 2>/dev/null) |
   device=$(losetup --find --nooverlap --show -- "$1") || exit
 mount -t btrfs -o "user_subvol_rm_allowed$3" -- "$device" "$2"
 code=$?
+[ $code = 0 ] || ! ls -d /sys/fs/btrfs/*/devices/"\${device##*/}" >/dev/null 2>&1 || code=${heldExitCode}
 losetup --detach "$device"
 exit $code
 `;
@@ -84,9 +87,10 @@ fi
 `;
 
 // The kernel makes the file system read-only, and leaves the mount as it was; a person who remounts it changes both.
+// Copies of the mount, as services have in namespaces of their own, would keep it alive; they go with the folder.
 const dropScript = `
 set -- "$1" $(findmnt --noheadings --first-only --nocanonicalize --output VFS-OPTIONS,FS-OPTIONS --mountpoint "$1")
-case "$2, $3," in rw,*' ro,'*) exec umount -- "$1" ;; esac
+case "$2, $3," in rw,*' ro,'*) umount -- "$1" && exec rmdir -- "$1" ;; esac
 `;
 
 export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
@@ -103,7 +107,11 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     if (lieOn(source) === 'file' && (await isOurs(pool, signal))) {
       // What btrfs discards is given back to the disk below.
       const options = isPreallocated(pool) ? ',nodiscard' : '';
-      await script(mountFileScript, [source, directory, options], signal, formatMs);
+      await script(mountFileScript, [source, directory, options], signal, formatMs).catch(
+        (error: unknown) => {
+          throw isHostError(error) && error.failed?.exitCode === heldExitCode ? stillHeld(pool) : error;
+        },
+      );
     }
   }
 
@@ -213,6 +221,14 @@ function listUuids(pool: PoolRef): string {
 /** With the uid, which says that it is ours: the folder may be anybody's. */
 function draftOf({ source, uid }: PoolRef): string {
   return `${source}.new-${uid}`;
+}
+
+function stillHeld({ name, source }: PoolRef): HostError {
+  return new HostError(
+    'InUse',
+    `mounting pool ${name} anew: the kernel has made it read-only, as after a full disk below ${source}, ` +
+      'and it is still in use; stop the instances that run on it',
+  );
 }
 
 function sayNoBtrfs({ name, source }: PoolRef, type: string): string {
