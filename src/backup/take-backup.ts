@@ -1,12 +1,14 @@
 import { buffer } from 'node:stream/consumers';
 import { backupLabel } from '../api/cluster/backup.ts';
 import { images, instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
+import { findSource } from '../api/storage/snapshot-source.ts';
 import { describeError } from '../base/describe-error.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { BackupFolder, nameDiskFile, storeFile } from './backup-folder.ts';
 import { nameSubject, type BackupIndex, type BackupItem, type BackupLabel } from './backup-index.ts';
 import { listBackups, listExpired, listSiblings } from './catalog.ts';
 import type { BackupKey } from './encryption.ts';
+import { explainAbsence } from './explain-absence.ts';
 import { listWanted, type Wanted } from './list-wanted.ts';
 import { openImage, openSnapshot, takeSnapshot, type Content, type ContentDeps } from './open-content.ts';
 import type { Chunks, Shelf } from './shelf.ts';
@@ -50,13 +52,15 @@ export async function takeBackup(
     for (const one of leftovers) await new BackupFolder(shelf, one.id).remove(one, until);
     await folder.writeLabel(label, until);
   });
-  // First: every disk that it knows of is then in the list below, and it knows of none of our snapshots.
+  const atStart = await findWanted(deps, signal);
+  // Between two lists, which then have every disk that it knows of; and it knows of none of our snapshots.
   const store = await inTime(async (until) => {
     const written = await folder.write(storeFile, await deps.packStore(until), until);
     await deps.tryStore(await buffer(folder.read(written, until)));
     return written;
   });
-  const wanted = await findWanted(deps, signal);
+  const listed = [...atStart, ...(await findWanted(deps, signal))];
+  const wanted = [...new Map(listed.map((one) => [one.uid, one])).values()];
   const items: BackupItem[] = [];
   const missing: BackupIndex['missing'][number][] = [];
   for (const [at, one] of wanted.entries()) {
@@ -65,8 +69,9 @@ export async function takeBackup(
       items.push(await save(deps, folder, { ...one, schedule: label.schedule }, signal));
     } catch (error) {
       signal.throwIfAborted();
-      if (await isStillThere(deps, one, signal))
-        missing.push({ ...one, reason: briefLine(describeError(error), 500) });
+      const failure = briefLine(describeError(error), 500);
+      const reason = await explainLack(deps, { one, failure, atStart }, signal).catch(() => failure);
+      if (reason !== undefined) missing.push({ ...one, reason });
     }
     // What cannot be deleted now goes with the next disk, or expires.
     await removeSnapshots(deps, label.schedule, signal).catch(() => undefined);
@@ -110,6 +115,8 @@ async function save(
   const { kind, namespace, name, uid } = wanted;
   const snapshot =
     kind === 'Image' ? undefined : await takeSnapshot(deps, { kind, namespace, name }, schedule, signal);
+  if (snapshot !== undefined && findSource(snapshot)?.uid !== uid)
+    throw new Error('another one has its name by now');
   const open = (until: AbortSignal): Promise<Content> =>
     snapshot === undefined ? openImage(deps, wanted, until) : openSnapshot(deps, snapshot, until);
   return whileMoving(
@@ -131,16 +138,22 @@ async function* watched(chunks: Chunks, moved: () => void): Chunks {
   }
 }
 
-/** What has been deleted since the backup began is not missed. */
-async function isStillThere(
+interface Lack {
+  readonly one: Wanted;
+  readonly failure: string;
+  readonly atStart: readonly Wanted[];
+}
+
+/** Undefined for what has been deleted since the backup began: that is not missed. */
+async function explainLack(
   { clusterApi }: TakingDeps,
-  wanted: Wanted,
+  { one, failure, atStart }: Lack,
   signal: AbortSignal,
-): Promise<boolean> {
-  return getSubject(clusterApi, wanted, signal).then(
-    (found) => found?.metadata.uid === wanted.uid,
-    () => true,
-  );
+): Promise<string | undefined> {
+  if ((await getSubject(clusterApi, one, signal))?.metadata.uid === one.uid) return failure;
+  if (one.kind !== 'Instance') return undefined;
+  const { items } = await clusterApi.list(instances, { namespace: one.namespace }, signal);
+  return explainAbsence(one, items, atStart);
 }
 
 async function removeSnapshots(
