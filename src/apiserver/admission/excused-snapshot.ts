@@ -1,13 +1,12 @@
+import { isDeepStrictEqual } from 'node:util';
 import { backupLabel } from '../../api/cluster/backup.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { valueAt } from '../../base/json-object.ts';
+import { snapshotPrefix } from '../quota/prefixes.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import { storagePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
-
-const prefix = storagePrefix(musterGroup, snapshots.plural);
 
 /**
  * Backups and standby copies take snapshots in the namespaces of tenants, whatever a Restriction says. A tenant who could change
@@ -15,7 +14,7 @@ const prefix = storagePrefix(musterGroup, snapshots.plural);
  */
 export const admitExcusedSnapshot: AdmissionRule = (request, { authorizer }) => {
   const { operation, kind, place, user, subresource } = request;
-  if (kind.prefix !== prefix || subresource !== undefined) return undefined;
+  if (kind.prefix !== snapshotPrefix || subresource !== undefined) return undefined;
   const problem = findProblem(request);
   if (problem === undefined) return undefined;
   if (authorizer.decide(user, { verb: operation, group: musterGroup, resource: snapshots.plural }).isAllowed)
@@ -27,7 +26,11 @@ function findProblem({ operation, object, stored }: AdmissionRequest): string | 
   const bears = (one: unknown, label: string) => valueAt(one, ['metadata', 'labels', label]) !== undefined;
   if (bears(object, backupLabel) || bears(stored, backupLabel))
     return `the label ${backupLabel} is for the snapshots of the cluster's backup, which deletes them when it ends`;
-  if (operation === 'update' && bears(stored, standbyLabel))
+  if (operation === 'delete') return undefined;
+  // A second object for a snapshot on the disk, which would go with either.
+  if (!isDeepStrictEqual(valueAt(object, ['spec', 'renamedFrom']), valueAt(stored, ['spec', 'renamedFrom'])))
+    return 'spec.renamedFrom is set by the cluster, when an instance is renamed';
+  if (bears(object, standbyLabel) || bears(stored, standbyLabel))
     return "it is for a standby copy, and goes when that has been sent; change the instance's spec.standby instead";
   return undefined;
 }

@@ -1,4 +1,5 @@
 import { apiError, limitRequiredCause } from '../../api/api-error.ts';
+import { backupLabel } from '../../api/cluster/backup.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import type { User } from '../authn/user.ts';
@@ -7,10 +8,10 @@ import { forbiddenWrite, resourceDetails } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { eventPrefix, type ObjectPlace } from '../registry/storage-key.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import type { JsonObject } from '../../base/json-object.ts';
+import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import { compareUse, type CountedWrite, type Difference } from './judge-write.ts';
 import { buildStatus, formatUse, type Quota, type QuotaLimit, type Quotas } from './quotas.ts';
-import { quotaPrefix, restrictionPrefix } from './prefixes.ts';
+import { quotaPrefix, restrictionPrefix, snapshotPrefix } from './prefixes.ts';
 import { sayWhomToAsk } from './whom-to-ask.ts';
 
 interface QuotaDeps {
@@ -79,6 +80,13 @@ function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite
   if (kind.prefix === quotaPrefix || kind.prefix === restrictionPrefix) return undefined;
   const isSystem = user.groups.includes(membersGroup) || user.groups.includes(controllersGroup);
   if (isSystem && (stored !== undefined || kind.prefix === eventPrefix)) return undefined;
+  // Nor must it keep the cluster from being backed up. That snapshot is gone when it has been read.
+  if (
+    isSystem &&
+    kind.prefix === snapshotPrefix &&
+    valueAt(object, ['metadata', 'labels', backupLabel]) !== undefined
+  )
+    return undefined;
   return { kind, operation, object, place: { namespace, name }, ...(stored === undefined ? {} : { stored }) };
 }
 

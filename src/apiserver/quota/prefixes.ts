@@ -5,6 +5,7 @@ import { storagePrefix } from '../registry/storage-key.ts';
 export const instancePrefix = storagePrefix(musterGroup, 'instances');
 export const instanceSetPrefix = storagePrefix(musterGroup, 'instancesets');
 export const profilePrefix = storagePrefix(musterGroup, 'profiles');
+export const snapshotPrefix = storagePrefix(musterGroup, 'snapshots');
 export const limitRangePrefix = storagePrefix('', 'limitranges');
 export const restrictionPrefix = storagePrefix(musterGroup, 'restrictions');
 export const quotaPrefix = storagePrefix('', 'resourcequotas');

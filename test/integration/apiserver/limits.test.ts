@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { backupLabel } from '../../../src/api/cluster/backup.ts';
 import type { RestrictionSpec } from '../../../src/api/generated/restriction.ts';
 import { controllersGroup } from '../../../src/api/names.ts';
 import { quotaResourceNames } from '../../../src/apiserver/quota/quota-resource.ts';
@@ -87,6 +88,12 @@ describe('apiserver: a tenant at its limits', function () {
       ['secrets', '0', 'Secret', '1'],
       ['muster.dev/object-bytes', '10', 'ConfigMap', '\\d+'],
     ];
+    it('keeps no backup from taking its snapshot', async () => {
+      const { create } = await openNamespace();
+      succeed(await create(admin, 'ResourceQuota', 'team', { hard: { 'muster.dev/object-bytes': '10' } }));
+      refuse(await create(controller, 'Snapshot', 'web.auto', ofWeb), 'exceeded quota');
+      succeed(await create(controller, 'Snapshot', 'web.a', ofWeb, { labels: { [backupLabel]: 'nightly' } }));
+    });
     it('has a case for each resource', () => {
       const names = cases.map(([name]) => name.replace(/^count\/.*/, 'count/PLURAL.GROUP'));
       assert.deepEqual(names.toSorted(), quotaResourceNames.toSorted());
@@ -343,8 +350,13 @@ describe('apiserver: a tenant at its limits', function () {
       };
       const standby = { labels: { 'muster.dev/standby': 'web' } };
       refuse(await create(controller, 'Snapshot', 'web.auto', ofWeb), 'a snapshot');
-      refuse(await create(tenant, 'Snapshot', 'web.a', { ...ofWeb, renamedFrom }), 'a snapshot');
-      refuse(await create(tenant, 'Snapshot', 'web.b', ofWeb, standby), 'a snapshot');
+      for (const one of [{ create }, await openNamespace()]) {
+        refuse(
+          await one.create(tenant, 'Snapshot', 'web.a', { ...ofWeb, renamedFrom }),
+          'set by the cluster',
+        );
+        refuse(await one.create(tenant, 'Snapshot', 'web.b', ofWeb, standby), 'standby copy');
+      }
       succeed(await create(controller, 'Snapshot', 'web.a', { ...ofWeb, renamedFrom }));
       succeed(await create(controller, 'Snapshot', 'web.b', ofWeb, standby));
       for (const metadata of [{ labels: null }, { finalizers: ['example.org/ever'] }])
