@@ -1,5 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Turns } from '../../base/turns.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
@@ -10,7 +11,7 @@ import { parsePortDigests, removePortRules } from './port-rules.ts';
 
 /** Keeps what each instance may send. The rules are in files, for the moment at which an interface appears. */
 export interface PortGuard {
-  put(network: NetworkRef, id: string, rules: RenderedText): Promise<void>;
+  put(network: NetworkRef, id: string, rules: RenderedText, signal: AbortSignal): Promise<void>;
   /**
    * Interfaces that are there get rules that they lack: after an upgrade, or when somebody flushed them. With
    * `bridge`, only its ports: a card that is still on its former network must not get the rules of the next.
@@ -32,6 +33,9 @@ const probe = `table netdev muster.probe {
 }
 `;
 
+// By the file of a card, for the guards of all drivers: its next network may take it while the former lets it go.
+const turns = new Turns();
+
 export function createPortGuard(commands: CommandRunner, directory: string): PortGuard {
   const pathOf = (id: string): string => join(directory, id);
   const runNft = (text: string, signal: AbortSignal, ...options: readonly string[]): Promise<string> =>
@@ -50,13 +54,14 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
     return parsePortDigests(await commands.run({ program: 'nft', args }, signal));
   }
 
-  const guard: PortGuard = {
-    async put(network, id, rules) {
-      const text = `${markOf(network)}\n${rules.text}`;
-      if ((await readText(pathOf(id))) === text) return;
-      await mkdir(directory, { recursive: true, mode: 0o700 });
-      await writeFileAtomic(pathOf(id), text, 0o600);
-    },
+  return {
+    put: (network, id, rules, signal) =>
+      turns.take(pathOf(id), signal, async () => {
+        const text = `${markOf(network)}\n${rules.text}`;
+        if ((await readText(pathOf(id))) === text) return;
+        await mkdir(directory, { recursive: true, mode: 0o700 });
+        await writeFileAtomic(pathOf(id), text, 0o600);
+      }),
 
     async enforce(ids, signal, bridge) {
       if (ids.length === 0) return;
@@ -74,18 +79,17 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
       }
     },
 
-    async remove(network, id, signal) {
-      const links = await listLinks(signal);
-      if (await isAnothers(pathOf(id), network)) return links.get(id) !== network.interface;
-      if (links.has(id)) return false;
-      // Removing rules that are not there fails only where the kernel can have none.
-      if (kernel.isKnownGood || (await listDigests(signal)).has(id))
-        await runNft(removePortRules(id), signal);
-      // The next network may have taken the card meanwhile, and then the rules that have just gone were its own.
-      if (await isAnothers(pathOf(id), network)) await guard.enforce([id], signal);
-      else await rm(pathOf(id), { force: true });
-      return true;
-    },
+    remove: (network, id, signal) =>
+      turns.take(pathOf(id), signal, async () => {
+        const links = await listLinks(signal);
+        if (await isAnothers(pathOf(id), network)) return links.get(id) !== network.interface;
+        if (links.has(id)) return false;
+        // Removing rules that are not there fails only where the kernel can have none.
+        if (kernel.isKnownGood || (await listDigests(signal)).has(id))
+          await runNft(removePortRules(id), signal);
+        await rm(pathOf(id), { force: true });
+        return true;
+      }),
 
     async checkKernel(signal) {
       if (kernel.isKnownGood) return;
@@ -102,5 +106,4 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
       kernel.isKnownGood = true;
     },
   };
-  return guard;
 }

@@ -240,7 +240,7 @@ async function putHost(
   policies.note(id, host.owner);
   if (host.isBarred === true) {
     await routing.remove(id, signal);
-    return ports.put(spec, id, buildBarredPort(id));
+    return ports.put(spec, id, buildBarredPort(id), signal);
   }
   if (!isUnfiltered) await ports.checkKernel(signal);
   const book = await openBook();
@@ -248,7 +248,8 @@ async function putHost(
   const guard = (held: Seat, routes: readonly string[]): Promise<void> => {
     policies.note(id, host.owner, routes);
     const addresses = { ...addressesOf(spec, held), routes };
-    return ports.put(spec, id, isUnfiltered ? buildOpenPort(id, host) : buildPortRules(id, addresses, host));
+    const rules = isUnfiltered ? buildOpenPort(id, host) : buildPortRules(id, addresses, host);
+    return ports.put(spec, id, rules, signal);
   };
   let seat = book.get(id);
   try {

@@ -106,7 +106,7 @@ class OvnPorts {
     if (!isNoted) await writeFileAtomic(note, '');
     const end = switchEndOf(id, await this.#openSwitch(signal));
     const rules = buildSplice(host, end);
-    await this.#guard.put(network, id, rules);
+    await this.#guard.put(network, id, rules, signal);
     await putPortScript(this.#deps.portsDirectory, id, buildSpliceScript(id, end));
     const port = { end, logicalPort: logicalPortName(network, id), mtu: network.mtu, digest: rules.digest };
     const known = this.#added.get(id);

@@ -61,7 +61,7 @@ export class ParentCards {
     if (!host.isUnfiltered) await this.#guard.checkKernel(signal);
     await mkdir(this.#folderOf(network), { recursive: true, mode: 0o700 });
     await writeFile(join(this.#folderOf(network), id), '');
-    await this.#guard.put(network, id, buildRules(this.#type, host));
+    await this.#guard.put(network, id, buildRules(this.#type, host), signal);
     const wiring = { host, card, parent: network.parent ?? '', undoPath: portUndoOf(portsDirectory, id) };
     const refusal =
       card.refusal === undefined ? undefined : [`echo ${quoteForShell(card.refusal)} >&2`, 'exit 1'];

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { HostError, isHostError } from '../../../../../src/hostagent/exec/host-error.ts';
 import { createPortGuard } from '../../../../../src/hostagent/network/port-guard.ts';
 
@@ -15,7 +16,7 @@ describe('hostagent/network/bridge/port-guard', () => {
     });
   });
 
-  it('gives a card the rules of its next network back, if that took it while the former removed them', async () => {
+  it('lets the next network of a card wait while the former removes its rules', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'muster-guard-'));
     const { signal } = new AbortController();
     const [former, next] = ['former', 'next'].map((name) => ({
@@ -25,26 +26,28 @@ describe('hostagent/network/bridge/port-guard', () => {
       takenInterfaces: [],
     }));
     assert(former !== undefined && next !== undefined);
-    const links: object[] = [];
-    const loaded: string[] = [];
+    const done: string[] = [];
+    const other = createPortGuard({ run: () => assert.fail() }, folder);
+    let taken = Promise.resolve(0);
     const guard = createPortGuard(
       {
-        async run({ program, args, input }) {
-          if (program === 'ip') return JSON.stringify(links);
-          if (input?.kind !== 'text') return '{"nftables":[]}';
-          if (args.includes('--check')) return '';
-          if (loaded.push(input.text) > 1) return '';
-          await guard.put(next, 'mv1', { digest: 'b', text: 'chain rules_b {}' });
-          links.push({ ifname: 'mv1', master: 'next' });
+        async run({ program, args }) {
+          if (program === 'ip' || args.includes('--check')) return '[]';
+          const rules = { digest: 'b', text: 'chain rules_b {}' };
+          taken = other.put(next, 'mv1', rules, signal).then(() => done.push('put'));
+          await Promise.race([taken, delay(200)]);
+          done.push('removed');
           return '';
         },
       },
       folder,
     );
     await guard.checkKernel(signal);
-    await guard.put(former, 'mv1', { digest: 'a', text: 'chain rules_a {}' });
+    await guard.put(former, 'mv1', { digest: 'a', text: 'chain rules_a {}' }, signal);
     await guard.remove(former, 'mv1', signal);
+    await taken;
+    assert.deepEqual(done, ['removed', 'put']);
+    assert.match(await readFile(join(folder, 'mv1'), 'utf8'), /rules_b/);
     await rm(folder, { recursive: true });
-    assert.match(loaded.at(-1) ?? '', /rules_b/);
   });
 });
