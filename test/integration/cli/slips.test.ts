@@ -81,13 +81,13 @@ describe('cli: slips of somebody who is new', function () {
     assert.equal((await api.send('GET', `${inBlue}/storagevolumes/data`)).code, 404);
   });
 
-  it('takes back the volumes of a launch that a quota refuses halfway', async () => {
+  it('names and keeps the volumes of a launch that a quota refuses halfway', async () => {
     const quotas = '/api/v1/namespaces/blue/resourcequotas';
     const spec = { hard: { 'count/storagevolumes.muster.dev': '1' } };
     assert.equal((await api.send('POST', quotas, { metadata: { name: 'one' }, spec })).code, 201);
-    await refuse('launch small greedy -v a:/a -v b:/b', /exceeded quota: one/);
+    await refuse('launch small greedy -v a:/a -v b:/b', /Made volume a .*exceeded quota: one/s);
     await api.send('DELETE', `${quotas}/one`);
-    assert.equal((await api.send('GET', `${inBlue}/storagevolumes/a`)).code, 404);
+    assert.equal((await api.send('GET', `${inBlue}/storagevolumes/a`)).code, 200);
   });
 
   it('takes -p and -v as Docker does', async () => {
