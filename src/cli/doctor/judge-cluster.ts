@@ -46,6 +46,7 @@ export function judgeCluster(reading: ClusterReading): readonly Finding[] {
     ...judgeAuthority(reading),
     ...judgeAcme(reading),
     ...reading.members.map((member) => judgeMember(member, reading)),
+    ...reading.members.flatMap(judgeDisk),
     ...reading.members.flatMap(judgeAddresses),
     ...reading.members.flatMap(judgeStrays),
     ...judgeCeph(reading.ceph, reading.cephDisks ?? [], reading.members.length),
@@ -125,6 +126,13 @@ function judgeMember({ metadata: { name }, status }: Member, reading: ClusterRea
     );
   }
   return good(subject, `${state}: ${status?.message ?? ''}`);
+}
+
+function judgeDisk({ metadata: { name }, status }: Member): readonly Finding[] {
+  const condition = findCondition(status, 'DiskPressure');
+  if (condition?.status !== 'True') return [];
+  const say = condition.reason === 'DiskFull' ? bad : warning;
+  return [say(`member ${name}`, condition.message, `muster doctor on ${name} says how much is free`)];
 }
 
 /** Addresses that the member was told to serve at, and cannot; each says in its message what would help. */

@@ -105,6 +105,7 @@ describe('cli/doctor', () => {
   const missed = buildCondition('AuthorityTrusted', {
     ...{ status: 'False', reason: 'Missed', message: 'it was away' },
   });
+  const full = buildCondition('DiskPressure', { reason: 'DiskFull', message: 'no room' });
   const replicator = (lastRunStatus: 'Failed' | 'Running', type: string) => ({
     ...({ apiVersion: 'muster.dev/v1alpha1', kind: 'Replicator' } as const),
     ...{ metadata: { name: 'safe', namespace: 'blue' }, spec: { cluster: 'rome' } },
@@ -122,6 +123,11 @@ describe('cli/doctor', () => {
         /^warning database: nobody leads; 2 of 3 voters are online$/,
         /^bad member n3: Offline: No heartbeat since/,
       ],
+    ],
+    [
+      'a full disk',
+      { members: [n1, n2, { ...n3, status: { ...n3.status, conditions: [full] } }] },
+      [/^bad member n3: no room$/],
     ],
     [
       'clocks that differ',
