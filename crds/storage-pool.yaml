@@ -180,7 +180,7 @@ spec:
                     preallocate:
                       description: >-
                         A pool in a file takes its whole size from the disk below at once, and so works on when that
-                        runs full. Default: it takes room as it is written.
+                        runs full, if it overwrites in place as ext4 and XFS do. Default: it takes room as it is written.
                       type: boolean
                 lvm:
                   description: >-

@@ -77,7 +77,7 @@ export interface StoragePoolSpec {
  */
 export interface StoragePoolBtrfs {
   /**
-   * A pool in a file takes its whole size from the disk below at once, and so works on when that runs full. Default: it takes room as it is written.
+   * A pool in a file takes its whole size from the disk below at once, and so works on when that runs full, if it overwrites in place as ext4 and XFS do. Default: it takes room as it is written.
    */
   preallocate?: boolean | undefined;
 }

@@ -4,6 +4,7 @@ interface Mount {
   readonly source: string;
   readonly folder: string;
   readonly type: string;
+  readonly isReadOnly: boolean;
 }
 
 /** Oldest first. The kernel tells them without asking any disk. */
@@ -12,8 +13,8 @@ export async function readMounts(): Promise<readonly Mount[]> {
     .trim()
     .split('\n')
     .map((line) => {
-      const [source = '', folder = '', type = ''] = line.split(' ', 3).map(unescapeWord);
-      return { source, folder, type };
+      const [source = '', folder = '', type = '', options = ''] = line.split(' ', 4).map(unescapeWord);
+      return { source, folder, type, isReadOnly: options.split(',').includes('ro') };
     });
 }
 

@@ -100,6 +100,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     run('sh', '-c', `(${starve}) 2>/dev/null`, below, join(pools, 'starved', 'instances', 'default_web_1'));
     await assert.rejects(apply(pool, createVolume('default_web_2')));
     assert(existsSync(join(pools, 'starved', 'instances')), 'it stays readable while there is no room');
+    assert.match((await driver.measure(pool, signal)).health?.faults?.[0] ?? '', /is read-only/);
     rmSync(join(below, 'filler'));
     await assert.rejects(apply(pool, createVolume('default_web_2')));
     await assert.rejects(apply(pool, { action: 'openPool' }), /is still in use.*stop the instances/);
@@ -132,6 +133,17 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       for one in $(seq 50); do seq 100000 >$one && sync -f . || exit; done`;
     run('sh', '-c', starve, below, join(pools, 'fed', 'instances', 'default_web_1'));
     await apply(pool, { action: 'deleteVolume', name: 'default_web_1' }, remove);
+    run('umount', '--lazy', below);
+  });
+
+  it('gives the same room to only one of two that take it at once', async () => {
+    const below = join(test.dataDir, 'narrow');
+    run('mount', '--mkdir', '-t', 'tmpfs', '-o', 'size=600m', 'tmpfs', below);
+    const settings = { btrfs: { preallocate: true } };
+    const both = ['one', 'two'].map((name) => ({ ...build(name, join(below, `${name}.img`)), settings }));
+    const ends = await Promise.allSettled(both.map((pool) => apply(pool, create)));
+    assert.deepEqual(ends.map(({ status }) => status).toSorted(), ['fulfilled', 'rejected']);
+    for (const pool of both) await apply(pool, remove);
     run('umount', '--lazy', below);
   });
 

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { Turns } from '../../../base/turns.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
@@ -97,6 +98,14 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
   const script = (text: string, args: readonly string[], signal: AbortSignal, timeoutMs?: number) =>
     files.run('sh', ['-c', text, 'disk', ...args], signal, timeoutMs);
 
+  const turns = new Turns();
+  /** One at a time, or two pools would count on the same room. */
+  const takeRoom = (pool: PoolRef, bytes: number, signal: AbortSignal, take: () => Promise<unknown>) =>
+    turns.take('room', signal, async () => {
+      await requireRoom(files, pool, bytes, signal);
+      await take();
+    });
+
   const isOurs = async ({ source, uid }: PoolRef, signal: AbortSignal): Promise<boolean> =>
     (await identify(files, source, signal)).get('UUID')?.slice(0, ownChars) === uid.slice(0, ownChars);
 
@@ -127,18 +136,19 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
         `creating pool ${name}: btrfs needs a size of ${leastMebibytes}MiB at least`,
       );
     const uuid = uid.slice(0, ownChars) + crypto.randomUUID().slice(ownChars);
-    if (isPreallocated(pool)) await requireRoom(files, pool, size, signal);
     const args = [source, `${size}`, uuid, name, draftOf(pool), `${isPreallocated(pool)}`];
-    await script(makeFileScript, args, signal, formatMs);
+    const make = () => script(makeFileScript, args, signal, formatMs);
+    await (isPreallocated(pool) ? takeRoom(pool, size, signal, make) : make());
   }
 
   async function preallocateMore(pool: PoolRef, sizeBytes: number, signal: AbortSignal): Promise<void> {
     const had = Number(await files.run('stat', ['--dereference', '--format=%s', '--', pool.source], signal));
     if (sizeBytes <= had) return;
-    await requireRoom(files, pool, sizeBytes - had, signal);
     // Only what was measured: holes that somebody has punched into the rest may be more than there is room for.
     const range = [`--offset=${had}`, `--length=${sizeBytes - had}`];
-    await files.run('fallocate', [...range, '--', pool.source], signal, growMs);
+    await takeRoom(pool, sizeBytes - had, signal, () =>
+      files.run('fallocate', [...range, '--', pool.source], signal, growMs),
+    );
   }
 
   async function formatDisk(pool: PoolRef, signal: AbortSignal): Promise<void> {
@@ -227,7 +237,7 @@ function stillHeld({ name, source }: PoolRef): HostError {
   return new HostError(
     'InUse',
     `mounting pool ${name} anew: the kernel has made it read-only, as after a full disk below ${source}, ` +
-      'and it is still in use; stop the instances that run on it',
+      'and it is still in use; stop the instances that have their disk or a volume in it',
   );
 }
 

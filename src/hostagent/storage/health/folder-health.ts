@@ -6,6 +6,9 @@ import type { PoolHealth } from '../driver.ts';
 import { readMounts } from '../read-mounts.ts';
 import { readBtrfsHealth } from './btrfs-health.ts';
 
+const readOnlyFault =
+  'its btrfs is read-only, as after a full or failing disk; see to that disk, and stop the instances that use the pool';
+
 /** Of the file system that a path without links is in. It reads what the kernel has counted: no program runs, and no pool's disk is asked. */
 export function readFolderHealth(path: string): Promise<PoolHealth> {
   // A pool works as well where these files cannot be read.
@@ -22,7 +25,14 @@ async function read(path: string, above: readonly string[] = []): Promise<PoolHe
   const device = basename(await realpath(mount.source));
   const { devices = [device], ...health } =
     mount.type === 'btrfs' ? await readBtrfsHealth(device, mount.folder) : await readExt4Health(device);
-  return { ...health, devices: await findDisks(devices, [...above, mount.folder]) };
+  // So btrfs answers a write that has failed.
+  const faults =
+    mount.type === 'btrfs' && mount.isReadOnly ? [readOnlyFault, ...(health.faults ?? [])] : health.faults;
+  return {
+    ...health,
+    ...(faults && { faults }),
+    devices: await findDisks(devices, [...above, mount.folder]),
+  };
 }
 
 async function readExt4Health(device: string): Promise<PoolHealth> {
