@@ -79,15 +79,14 @@ function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite
   // A tenant that fills its quota must not keep limits from being set.
   if (kind.prefix === quotaPrefix || kind.prefix === restrictionPrefix) return undefined;
   const isSystem = user.groups.includes(membersGroup) || user.groups.includes(controllersGroup);
-  if (isSystem && (stored !== undefined || kind.prefix === eventPrefix)) return undefined;
-  // Nor must it keep the cluster from being backed up. That snapshot is gone when it has been read.
-  if (
-    isSystem &&
-    kind.prefix === snapshotPrefix &&
-    valueAt(object, ['metadata', 'labels', backupLabel]) !== undefined
-  )
-    return undefined;
+  if (isSystem && (stored !== undefined || isForTheCluster(kind, object))) return undefined;
   return { kind, operation, object, place: { namespace, name }, ...(stored === undefined ? {} : { stored }) };
+}
+
+/** A full quota must silence no Event, and keep no backup from its snapshot, which is gone when it has been read. */
+function isForTheCluster({ prefix }: ResourceKind, object: JsonObject): boolean {
+  if (prefix !== snapshotPrefix) return prefix === eventPrefix;
+  return valueAt(object, ['metadata', 'labels', backupLabel]) !== undefined;
 }
 
 interface Judgement {
