@@ -54,6 +54,7 @@ export function judgeCluster(reading: ClusterReading): readonly Finding[] {
     ...(reading.replicators ?? []).flatMap(judgeReplicator),
     ...(reading.backups === undefined ? [] : judgeBackups(reading.backups.schedules, reading.backups.nowMs)),
     ...judgeUpgrade(reading.cluster, reading.members),
+    ...reading.others.flatMap(judgeHealth),
     ...judgeDrift(reading),
   ];
 }
@@ -165,6 +166,12 @@ function warnOf(object: KubernetesObject, message: string): Finding {
 }
 
 /** What is not as it is wanted, said by the objects themselves. */
+/** A pool that is read-only, or nearly full, is Ready all the same. */
+function judgeHealth(object: Conditioned): readonly Finding[] {
+  const condition = findCondition(object.status, 'Healthy');
+  return condition?.status === 'False' ? [warnOf(object, condition.message)] : [];
+}
+
 function judgeDrift({ instances, others }: ClusterReading): readonly Finding[] {
   const objects: readonly Conditioned[] = [...instances, ...others];
   const notReady = objects.flatMap((object) => {

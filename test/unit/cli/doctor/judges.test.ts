@@ -106,6 +106,11 @@ describe('cli/doctor', () => {
     ...{ status: 'False', reason: 'Missed', message: 'it was away' },
   });
   const full = buildCondition('DiskPressure', { reason: 'DiskFull', message: 'no room' });
+  const sick = buildCondition('Healthy', { status: 'False', message: 'read-only' });
+  const sickPool = {
+    ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name: 'fast' } },
+    status: { conditions: [buildCondition('Ready'), sick] },
+  };
   const replicator = (lastRunStatus: 'Failed' | 'Running', type: string) => ({
     ...({ apiVersion: 'muster.dev/v1alpha1', kind: 'Replicator' } as const),
     ...{ metadata: { name: 'safe', namespace: 'blue' }, spec: { cluster: 'rome' } },
@@ -129,6 +134,7 @@ describe('cli/doctor', () => {
       { members: [n1, n2, { ...n3, status: { ...n3.status, conditions: [full] } }] },
       [/^bad member n3: no room$/],
     ],
+    ['a pool that warns', { others: [sickPool] }, [/^warning .*fast: read-only$/]],
     [
       'clocks that differ',
       { clockSkewMs: new Map([['n2', -9_000]]) },
