@@ -83,10 +83,13 @@ function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite
   return { kind, operation, object, place: { namespace, name }, ...(stored === undefined ? {} : { stored }) };
 }
 
-/** A full quota must silence no Event, and keep no backup from its snapshot, which is gone when it has been read. */
+/** A full quota must hold up no Event, backup or rename. The snapshot of a backup goes soon, and a renamed one replaces another. */
 function isForTheCluster({ prefix }: ResourceKind, object: JsonObject): boolean {
   if (prefix !== snapshotPrefix) return prefix === eventPrefix;
-  return valueAt(object, ['metadata', 'labels', backupLabel]) !== undefined;
+  return (
+    (valueAt(object, ['metadata', 'labels', backupLabel]) ?? valueAt(object, ['spec', 'renamedFrom'])) !==
+    undefined
+  );
 }
 
 interface Judgement {

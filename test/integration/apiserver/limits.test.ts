@@ -19,6 +19,11 @@ const device = (type: string, settings: object, key = type) => ({
 });
 const disk = (settings: object) => device('disk', { path: '/d', ...settings });
 const ofWeb = { of: { kind: 'Instance', name: 'web' } };
+const renamedFrom = {
+  name: 'a',
+  uid: '0a1b2c3d-0a1b-4c3d-8e4f-0a1b2c3d4e5f',
+  takenAt: '2026-01-01T00:00:00Z',
+};
 
 describe('apiserver: a tenant at its limits', function () {
   this.timeout(30_000);
@@ -88,10 +93,11 @@ describe('apiserver: a tenant at its limits', function () {
       ['secrets', '0', 'Secret', '1'],
       ['muster.dev/object-bytes', '10', 'ConfigMap', '\\d+'],
     ];
-    it('keeps no backup from taking its snapshot', async () => {
+    it('keeps no backup and no rename from its snapshots', async () => {
       const { create } = await openNamespace();
       succeed(await create(admin, 'ResourceQuota', 'team', { hard: { 'muster.dev/object-bytes': '10' } }));
       refuse(await create(controller, 'Snapshot', 'web.auto', ofWeb), 'exceeded quota');
+      succeed(await create(controller, 'Snapshot', 'web.b', { ...ofWeb, renamedFrom }));
       succeed(await create(controller, 'Snapshot', 'web.a', ofWeb, { labels: { [backupLabel]: 'nightly' } }));
     });
     it('has a case for each resource', () => {
@@ -343,11 +349,6 @@ describe('apiserver: a tenant at its limits', function () {
     it('lets controllers take snapshots for a rename and a standby copy, and nobody pose as that', async () => {
       const { path, create, restrict } = await openNamespace();
       await restrict({});
-      const renamedFrom = {
-        name: 'a',
-        uid: '0a1b2c3d-0a1b-4c3d-8e4f-0a1b2c3d4e5f',
-        takenAt: '2026-01-01T00:00:00Z',
-      };
       const standby = { labels: { 'muster.dev/standby': 'web' } };
       refuse(await create(controller, 'Snapshot', 'web.auto', ofWeb), 'a snapshot');
       for (const one of [{ create }, await openNamespace()]) {
