@@ -82,36 +82,41 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     assert(!existsSync(pool.source));
   });
 
-  it('is mounted anew when the kernel has given it up, since the disk below its file was full', async () => {
-    const below = join(test.dataDir, 'below');
-    mkdirSync(below);
-    run('mount', '-t', 'tmpfs', '-o', 'size=320m', 'tmpfs', below);
-    const pool = build('starved', join(below, 'starved.img'));
-    await apply(pool, create, createVolume('default_web_1'));
-    run('sync', '-f', join(pools, 'starved'));
-    // As any service that has begun meanwhile with mounts of its own.
-    const bystander = spawn('unshare', ['--mount', 'sh', '-c', 'echo; exec cat']);
-    bystanders.push(bystander);
-    await once(bystander.stdout, 'data');
-    const running = join(test.dataDir, 'running');
-    run('mount', '--mkdir', '--bind', join(pools, 'starved', 'instances', 'default_web_1'), running);
-    const starve = `cat /dev/zero >"$0/filler"; cd "$1"
+  const notices = {
+    write: (pool: PoolRef) => assert.rejects(apply(pool, createVolume('default_web_2'))),
+    look: (pool: PoolRef) => driver.measure(pool, signal),
+  };
+  for (const [occasion, notice] of Object.entries(notices))
+    it(`is mounted anew after a ${occasion}, when the kernel has given it up for a full disk below`, async () => {
+      const below = join(test.dataDir, `below-${occasion}`);
+      mkdirSync(below);
+      run('mount', '-t', 'tmpfs', '-o', 'size=320m', 'tmpfs', below);
+      const pool = build('starved', join(below, 'starved.img'));
+      await apply(pool, create, createVolume('default_web_1'));
+      run('sync', '-f', join(pools, 'starved'));
+      // As any service that has begun meanwhile with mounts of its own.
+      const bystander = spawn('unshare', ['--mount', 'sh', '-c', 'echo; exec cat']);
+      bystanders.push(bystander);
+      await once(bystander.stdout, 'data');
+      const running = join(test.dataDir, 'running');
+      run('mount', '--mkdir', '--bind', join(pools, 'starved', 'instances', 'default_web_1'), running);
+      const starve = `cat /dev/zero >"$0/filler"; cd "$1"
       for one in $(seq 50); do seq 100000 >$one; sync -f .; [ -w . ] || exit 0; done; exit 1`;
-    run('sh', '-c', `(${starve}) 2>/dev/null`, below, join(pools, 'starved', 'instances', 'default_web_1'));
-    await assert.rejects(apply(pool, createVolume('default_web_2')));
-    assert(existsSync(join(pools, 'starved', 'instances')), 'it stays readable while there is no room');
-    assert.match((await driver.measure(pool, signal)).health?.faults?.[0] ?? '', /is read-only/);
-    rmSync(join(below, 'filler'));
-    await assert.rejects(apply(pool, createVolume('default_web_2')));
-    await assert.rejects(apply(pool, { action: 'openPool' }), /is still in use.*stop the instances/);
-    run('umount', running);
-    rmdirSync(running);
-    await apply(pool, { action: 'openPool' }, { action: 'removeLeftovers' }, createVolume('default_web_2'));
-    const names = (await observe(pool)).volumes.map(({ name }) => name).toSorted();
-    assert.deepEqual(names, ['default_web_1', 'default_web_2']);
-    await apply(pool, ...names.map((name) => ({ action: 'deleteVolume', name }) as const), remove);
-    run('umount', '--lazy', below);
-  });
+      run('sh', '-c', `(${starve}) 2>/dev/null`, below, join(pools, 'starved', 'instances', 'default_web_1'));
+      await assert.rejects(apply(pool, createVolume('default_web_2')));
+      assert(existsSync(join(pools, 'starved', 'instances')), 'it stays readable while there is no room');
+      assert.match((await driver.measure(pool, signal)).health?.faults?.[0] ?? '', /is read-only/);
+      rmSync(join(below, 'filler'));
+      await notice(pool);
+      await assert.rejects(apply(pool, { action: 'openPool' }), /is still in use.*stop the instances/);
+      run('umount', running);
+      rmdirSync(running);
+      await apply(pool, { action: 'openPool' }, { action: 'removeLeftovers' }, createVolume('default_web_2'));
+      const names = (await observe(pool)).volumes.map(({ name }) => name).toSorted();
+      assert.deepEqual(names, ['default_web_1', 'default_web_2']);
+      await apply(pool, ...names.map((name) => ({ action: 'deleteVolume', name }) as const), remove);
+      run('umount', '--lazy', below);
+    });
 
   it('works on while the disk below its file is full, if it has taken its room at once', async () => {
     const below = join(test.dataDir, 'ext4');

@@ -56,17 +56,23 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
   const mounted = (pool: PoolRef): PoolRef =>
     lieOn(pool.source) === 'folder' ? pool : { ...pool, source: join(directory, pool.name) };
   /** The pool is then missing, and the next pass mounts it. */
+  const drop = (pool: PoolRef, signal: AbortSignal): Promise<void> =>
+    disks.dropIfAborted(pool, mounted(pool).source, signal).catch(() => undefined);
   const orDrop = <T>(pool: PoolRef, work: Promise<T>, signal: AbortSignal): Promise<T> =>
     work.catch(async (error: unknown) => {
-      if (isHostError(error, 'CommandFailed', 'NoSpace'))
-        await disks.dropIfAborted(pool, mounted(pool).source, signal).catch(() => undefined);
+      if (isHostError(error, 'CommandFailed', 'NoSpace')) await drop(pool, signal);
       throw error;
     });
   return {
     name: 'btrfs',
     defaultSource: (own, name) => join(own, `${name}.img`),
     observe: (pool, signal) => orDrop(pool, volumes.observe(mounted(pool), signal), signal),
-    measure: (pool, signal) => volumes.measure(mounted(pool), signal),
+    async measure(pool, signal) {
+      const usage = await volumes.measure(mounted(pool), signal);
+      // The start of an instance writes nothing through this driver, and would fail for ever.
+      if (usage.health?.faults?.[0] !== undefined) await drop(pool, signal);
+      return usage;
+    },
     grow: (pool, sizeBytes, signal) => disks.grow(pool, mounted(pool).source, sizeBytes, signal),
     pack: (pool, snapshot, signal) => volumes.pack(mounted(pool), snapshot, signal),
     send: (pool, sending, signal) => sendTree(tools, mounted(pool), sending, signal),
