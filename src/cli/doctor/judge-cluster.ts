@@ -165,13 +165,13 @@ function warnOf(object: KubernetesObject, message: string): Finding {
   return warning(`${object.kind} ${keyOf(object)}`, message, help);
 }
 
-/** What is not as it is wanted, said by the objects themselves. */
 /** A pool that is read-only, or nearly full, is Ready all the same. */
 function judgeHealth(object: Conditioned): readonly Finding[] {
   const condition = findCondition(object.status, 'Healthy');
   return condition?.status === 'False' ? [warnOf(object, condition.message)] : [];
 }
 
+/** What is not as it is wanted, said by the objects themselves. */
 function judgeDrift({ instances, others }: ClusterReading): readonly Finding[] {
   const objects: readonly Conditioned[] = [...instances, ...others];
   const notReady = objects.flatMap((object) => {
