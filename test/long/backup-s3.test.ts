@@ -32,7 +32,7 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
   let ceph: TestCeph | undefined;
   let gateway: ChildProcess | undefined;
   let bucket: S3mini;
-  let [place, osdPool, sums] = ['', '', ''];
+  let [place, sums] = ['', ''];
 
   before(async () => {
     const address = `${describeNetwork(cluster().lab.spec)}.1`;
@@ -56,7 +56,6 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
     await ceph.run('radosgw-admin', 'user', 'create', '--uid=backups', '--display-name=backups', ...keys);
     bucket = new S3mini({ ...access, endpoint: `http://${endpoint}/backups`, region: 'default' });
     place = `http://${endpoint}/backups/of rome`;
-    osdPool = /^(?!.*(?:rgw|mgr|metrics)).+$/m.exec(await ceph.run('ceph', 'osd', 'pool', 'ls'))?.[0] ?? '';
   });
   after(async () => {
     for (const name of Object.keys(variables)) Reflect.deleteProperty(process.env, name);
@@ -107,7 +106,9 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
   it('restores it on a new host, into a pool that is made anew', async () => {
     await muster('stop', 'db');
     await restoreOnNewHosts(cluster(), [place, ...key()], 1, async () => {
-      await ceph?.run('ceph', 'osd', 'pool', 'delete', osdPool, osdPool, '--yes-i-really-really-mean-it');
+      // Ceph also succeeds in deleting a pool that is not there.
+      assert.match((await ceph?.run('ceph', 'osd', 'pool', 'ls')) ?? '', /^shared$/m);
+      await ceph?.run('ceph', 'osd', 'pool', 'delete', 'shared', 'shared', '--yes-i-really-really-mean-it');
     });
     await eventually('a pool that is missed', 120_000, async () => {
       assert.equal((await cluster().get(storagePools, 'shared')).status?.members?.[0]?.state, 'Unavailable');
