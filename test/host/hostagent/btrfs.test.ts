@@ -344,6 +344,21 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       await apply(pool, remove);
     });
 
+    it('is free afterwards although it was held a moment longer, as by a container that starts', async () => {
+      const pool = build('disk', disk);
+      await apply(pool, create);
+      const holder = spawn('unshare', [
+        '--mount',
+        'sh',
+        '-c',
+        'cd "$0" && echo && sleep 2',
+        join(pools, 'disk'),
+      ]);
+      await once(holder.stdout, 'data');
+      await apply(pool, remove);
+      assert.equal(run('wipefs', disk), '');
+    });
+
     it('is found when Muster 0.1 has formatted it', async () => {
       const pool = build('disk', disk);
       run('mkfs.btrfs', '--quiet', '--uuid', pool.uid, disk);

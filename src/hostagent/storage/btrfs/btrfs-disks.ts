@@ -87,6 +87,15 @@ fi
 [ ! -e "$1" ] || rmdir -- "$1"
 `;
 
+// A container that starts has copies of all mounts for a moment, and the disk is busy until the last of them has gone.
+const wipeScript = `
+for try in $(seq 25); do
+  ! wipefs --all --quiet -- "$1" 2>/dev/null || exit 0
+  sleep 0.2
+done
+exec wipefs --all --quiet -- "$1"
+`;
+
 // The kernel makes the file system read-only, and leaves the mount as it was; a person who remounts it changes both.
 // Copies of the mount, as services have in namespaces of their own, would keep it alive; they go with the folder.
 const dropScript = `
@@ -206,8 +215,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
         throw new HostError('InUse', `deleting pool ${pool.name}: somebody has put ${names} into it`);
       }
       await script(unmountScript, [directory, isDisk ? 'disk' : 'file'], signal, formatMs);
-      const [program, ...args] = isDisk ? (['wipefs', '--all', '--quiet'] as const) : (['rm'] as const);
-      await files.run(program, [...args, '--', place], signal);
+      await (isDisk ? script(wipeScript, [place], signal, formatMs) : files.run('rm', ['--', place], signal));
       // Only after wipefs, which refuses a disk that is still mounted somewhere.
       if (isDisk) await blankDisk(files, place, signal);
     },
