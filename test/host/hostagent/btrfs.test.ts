@@ -111,7 +111,9 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       await assert.rejects(apply(pool, { action: 'openPool' }), /is still in use.*stop the instances/);
       run('umount', running);
       rmdirSync(running);
-      await apply(pool, { action: 'openPool' }, { action: 'removeLeftovers' }, createVolume('default_web_2'));
+      // As the agent tries again: a container of another test that starts just now has a copy of that mount.
+      await eventually('a new mount', 10_000, () => apply(pool, { action: 'openPool' }));
+      await apply(pool, { action: 'removeLeftovers' }, createVolume('default_web_2'));
       const names = (await observe(pool)).volumes.map(({ name }) => name).toSorted();
       assert.deepEqual(names, ['default_web_1', 'default_web_2']);
       await apply(pool, ...names.map((name) => ({ action: 'deleteVolume', name }) as const), remove);
