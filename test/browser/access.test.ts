@@ -82,7 +82,7 @@ describe('the web page: signing in, and rights', function () {
   });
 
   flow("opens none of one person's shells for the next", 'instances', stranger, async (visit) => {
-    visit.expect(/status of 40[13]|net::ERR_|WebSocket/);
+    visit.expect(/status of 401|net::ERR_|WebSocket/);
     await signIn(visit, 'edit');
     await visit.press('Shell web');
     await visit.see(visit.find('region', 'Dock'), '#');

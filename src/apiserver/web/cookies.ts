@@ -14,7 +14,6 @@ export const signOnCookie: Cookie = { name: '__Host-muster-sign-on', sameSite: '
 
 /** Goes with whatever is answered, a refusal too. An empty value deletes it. */
 export function setCookie({ response }: Exchange, { name, sameSite, lifeMs }: Cookie, value: string): void {
-  if (response.headersSent) return; // a watch whose login is looked at again
   const maxAge = value === '' ? 0 : lifeMs / 1_000;
   const others = [response.getHeader('set-cookie') ?? []].flat().map(String);
   response.setHeader('set-cookie', [

@@ -7,7 +7,7 @@ import { bearerTokenOf, type TokenAuthenticator } from '../authn/bearer-token.ts
 import type { Authenticator } from '../authn/client-certificate.ts';
 import { anonymousUser, unauthorized, type User } from '../authn/user.ts';
 import { connectionOf, type Exchange } from '../http/exchange.ts';
-import { sessionCookie, setCookie } from './cookies.ts';
+import { sessionCookie } from './cookies.ts';
 import type { Sessions } from './sessions.ts';
 
 export interface IdentifyDeps {
@@ -41,11 +41,11 @@ export async function identify(exchange: Exchange, deps: IdentifyDeps): Promise<
 async function identifyByCookie(exchange: Exchange, secret: string, deps: IdentifyDeps): Promise<Sender> {
   const { sessions } = deps;
   let found = await sessions.find('cookie', secret);
-  // Another member may have made it a moment ago. One that cannot know takes nobody's cookie away.
-  if (found === undefined && (await catchUp(deps, exchange.signal))) {
+  // Another member may have made it a moment ago.
+  if (found === undefined && (await catchUp(deps, exchange.signal)))
     found = await sessions.find('cookie', secret);
-    if (found === undefined) setCookie(exchange, sessionCookie, '');
-  }
+  // The cookie stays. A late refusal would delete that of the next session, and without one the page would be told that
+  // it lacks rights, and not that it has to sign in.
   if (found === undefined) throw unauthorized();
   sessions.renew(found);
   return { user: found.user, session: found.session };

@@ -89,6 +89,19 @@ describe('apiserver: sessions of the web page', function () {
     assert.equal(readState(again).user?.name, 'admin');
   });
 
+  it('deletes no cookie by a refusal, which may arrive after the next sign-in', async () => {
+    const cookie = await bench.cookieFor();
+    await bench.admin.send('DELETE', `${sessions}/${await nameOf(cookie)}`);
+    const answers = [await ask(cookie), await ask(cookie, '/ui/session')];
+    assert.deepEqual(
+      answers.map(({ code, headers }) => [code, headers['set-cookie']]),
+      [
+        [401, undefined],
+        [200, undefined],
+      ],
+    );
+  });
+
   it('refuses what is neither a code nor a token', async () => {
     const bodies = [
       '',
@@ -144,8 +157,7 @@ describe('apiserver: sessions of the web page', function () {
     await bench.admin.send('DELETE', identity);
     bench.time.aheadMs = 60_000;
     await create();
-    const refused = await ask(cookie);
-    assert.deepEqual([refused.code, cookieOf(refused)], [401, '']);
+    assert.equal((await ask(cookie)).code, 401);
     await eventually('a sweep', 10_000, async () => {
       assert.equal((await bench.admin.send('GET', `${sessions}/${name}`)).code, 404);
     });
@@ -243,7 +255,6 @@ describe('apiserver: sessions of the web page', function () {
         [503, 200],
       );
       assert.match((await bench.signIn({ code })).body.message, /no quorum/);
-      assert.equal((await ask('__Host-muster=of-a-newer-member')).headers['set-cookie'], undefined);
     } finally {
       store.failWith(undefined);
       store.setLeadership(2, 'member-1');
