@@ -81,18 +81,17 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
       // Node announces the length of a DELETE's body only when it is told.
       const framing = body === undefined ? {} : { 'content-length': `${Buffer.byteLength(body)}` };
       const asked = begin({ ...head, headers: { ...headers, ...framing } }, signal);
-      asked.end(body);
+      // An error that comes after the answer has begun is that of the response too.
+      asked.on('error', () => undefined).end(body);
       try {
-        const [response] = (await once(asked, 'response')) as [IncomingMessage]; // what the event carries
+        // A request that waits for a free connection tells of its end only when it gets one.
+        const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // what the event carries
         // Who reads it hears of an error there; who has stopped reading has no use for one.
         response.on('error', () => undefined);
         return response;
       } catch (error) {
         signal.throwIfAborted();
         throw error;
-      } finally {
-        // An error after this is that of the response.
-        asked.on('error', () => undefined);
       }
     },
     close() {
@@ -120,8 +119,6 @@ export function chooseAgent(endpoint: ApiEndpoint, maxSockets = mostConnections)
   };
   return isServer === undefined ? new PromptAgent(options) : new PinningAgent(options, isServer);
 }
-
-type Connected = (error: Error | null, stream: Duplex) => void;
 
 const doNothing = (): void => undefined;
 /** What Node's client asks of a connection that it keeps; without a network there is nothing to do for it. */
@@ -153,7 +150,7 @@ export class PromptAgent extends Agent {
   }
 }
 
-/** Recognises the server in another way than by its authority, before a request is written. */
+/** Recognises the server in another way than by its authority, before a request is sent. */
 class PinningAgent extends Agent {
   readonly #isServer: (certificate: X509Certificate) => boolean;
   #context: SecureContext | undefined;
@@ -166,22 +163,15 @@ class PinningAgent extends Agent {
     this.#isServer = isServer;
   }
 
-  override createConnection(options: ConnectionOptions, callback: Connected): undefined {
+  /** The request gets it before the handshake: without a connection it could not be aborted. */
+  override createConnection(options: ConnectionOptions): Duplex {
     this.#context ??= createSecureContext(options);
     const stream = connectTls({ ...options, secureContext: this.#context }).setNoDelay();
-    const fail = (error: Error): void => {
-      callback(error, stream);
-    };
-    stream.once('error', fail);
-    stream.once('secureConnect', () => {
-      stream.off('error', fail);
+    // In the turn in which Node checks an authority. What was written leaves after it, so nothing may be awaited here.
+    return stream.once('secureConnect', () => {
       const certificate = readPeerCertificate(stream);
-      if (certificate !== undefined && this.#isServer(certificate)) {
-        callback(null, stream);
-        return;
-      }
-      stream.destroy();
-      callback(new Error('the certificate that it presents is not the one expected'), stream);
+      if (certificate === undefined || !this.#isServer(certificate))
+        stream.destroy(new Error('the certificate that it presents is not the one expected'));
     });
   }
 }
