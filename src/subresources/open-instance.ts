@@ -2,14 +2,14 @@ import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { isHeldStill } from '../api/placement/move.ts';
 import { isHostError } from '../hostagent/exec/host-error.ts';
-import type { InstanceDriver } from '../hostagent/instance/driver.ts';
+import type { InstanceDriver, InstanceObservation } from '../hostagent/instance/driver.ts';
 import { instanceHostName } from '../hostagent/instance/names.ts';
 
 /** Opens something of an instance by the name that it has on this host; says to people why that is not possible. */
 export async function openInstance<T>(
   driver: Pick<InstanceDriver, 'observe'>,
   { metadata: { name, namespace = 'default', uid }, status }: Instance,
-  open: (hostName: string) => Promise<T>,
+  open: (hostName: string, observed: InstanceObservation) => Promise<T>,
   when: 'also stopped' | 'in any state' | 'only running' = 'only running',
 ): Promise<T> {
   const hostName = instanceHostName(namespace, name);
@@ -26,7 +26,7 @@ export async function openInstance<T>(
     throw apiError('Conflict', `instance ${name} is frozen: "muster unfreeze ${name}" lets it go on`);
   }
   try {
-    return await open(hostName);
+    return await open(hostName, observed);
   } catch (error) {
     if (isHostError(error, 'Busy', 'NotFound')) throw notRunning();
     if (isHostError(error, 'NotSupported', 'Unavailable'))

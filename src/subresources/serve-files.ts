@@ -13,7 +13,8 @@ import { isTrue } from '../apiserver/http/request-info.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Session } from '../hostagent/exec/session.ts';
 import { parseFileEntry, type FileEntry } from '../hostagent/instance/backend/file-work.ts';
-import type { FileWork, InstanceDriver } from '../hostagent/instance/driver.ts';
+import type { FileWork, InstanceDriver, InstanceObservation } from '../hostagent/instance/driver.ts';
+import { findAbsentMount } from './find-absent-mount.ts';
 import { openInstance } from './open-instance.ts';
 import { readId } from './read-id.ts';
 
@@ -33,7 +34,11 @@ export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriv
   const signal = AbortSignal.any([asked.signal, over.signal]);
   try {
     const instance = asked.object as unknown as Instance; // the API server has validated it
-    const session = await openInstance(driver, instance, (name) => files(name, work, signal), 'also stopped');
+    const open = (hostName: string, observed: InstanceObservation): Promise<Session> => {
+      requireMounts(instance, observed, work);
+      return files(hostName, work, signal);
+    };
+    const session = await openInstance(driver, instance, open, 'also stopped');
     session.ended.catch(() => undefined);
     session.stderr.resume();
     if (work.action === 'get') await sendEntry(session, work, asked.response);
@@ -42,6 +47,17 @@ export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriv
   } finally {
     over.abort(new Error('the client has all of it'));
   }
+}
+
+function requireMounts(
+  { metadata: { name } }: Instance,
+  { state, spec }: InstanceObservation,
+  work: FileWork,
+): void {
+  const mount = state === 'Stopped' ? findAbsentMount(spec?.devices ?? [], work) : undefined;
+  if (mount === undefined) return;
+  const message = `instance ${name} is stopped, and ${mount} is mounted only while it runs: "muster start ${name}" starts it`;
+  throw apiError('Conflict', message);
 }
 
 function readWork({ verb, query }: SubresourceRequest): FileWork {

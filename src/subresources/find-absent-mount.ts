@@ -1,0 +1,15 @@
+import { posix } from 'node:path';
+import type { DeviceSpec } from '../hostagent/device/driver.ts';
+import type { FileWork } from '../hostagent/instance/driver.ts';
+
+/** Of a stopped container only the root disk is there. This is the first mount that the work would miss, by its path inside. */
+export function findAbsentMount(devices: readonly DeviceSpec[], work: FileWork): string | undefined {
+  const isTree = work.action === 'delete' ? work.isRecursive : ['pack', 'unpack'].includes(work.action);
+  return devices
+    .filter((device) => device.type === 'directory')
+    .find(({ path }) => isWithin(work.path, path) || (isTree && isWithin(path, work.path)))?.path;
+}
+
+function isWithin(path: string, folder: string): boolean {
+  return posix.join(path, '/').startsWith(posix.join(folder, '/'));
+}
