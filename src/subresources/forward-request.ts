@@ -17,6 +17,7 @@ export interface Surroundings {
   /** As whom, and how, the other members are asked; they must let this identity act for others. */
   readonly connections: MemberConnections;
   readonly peers: Pick<PeerDirectory, 'findByName'>;
+  readonly isOffline: (member: string) => boolean;
 }
 
 export interface ForwardDeps extends Surroundings {
@@ -27,6 +28,8 @@ export interface ForwardDeps extends Surroundings {
 }
 
 const answerDeadlineMs = 15_000;
+/** A member that has just come back answers before it is called online again. */
+const offlineLookMs = 3_000;
 /** Names who has passed a request on: it is not passed on twice. */
 const forwardedHeader = 'muster-forwarded-by';
 /** Those of one connection alone, and those that say who asks, and from which page. */
@@ -42,7 +45,7 @@ const framingHeaders = new Set(['content-length', 'expect', 'te', 'trailer']);
 export async function forwardRequest(
   asked: SubresourceRequest,
   member: string,
-  { memberName, connections, peers, clock, what = 'instance' }: ForwardDeps,
+  { memberName, connections, peers, isOffline, clock, what = 'instance' }: ForwardDeps,
 ): Promise<void> {
   const { request, response, signal } = asked;
   const peer = peers.findByName(member);
@@ -65,6 +68,9 @@ export async function forwardRequest(
     },
     deadline.signal,
   );
+  const stopLooking = lookOften(clock, () => {
+    if (isOffline(member)) outgoing.destroy(new Error(`member ${member} is offline`));
+  });
   try {
     const answered = Promise.race([
       once(outgoing, 'response') as Promise<[IncomingMessage]>,
@@ -72,7 +78,7 @@ export async function forwardRequest(
     ]).catch((error: unknown) => {
       signal.throwIfAborted();
       throw unreachable(
-        `member ${member}, which has the ${what}, does not answer`,
+        `member ${member}, which has the ${what}, ${isOffline(member) ? 'is offline' : 'does not answer'}`,
         deadline.signal.aborted ? deadline.signal.reason : error,
       );
     });
@@ -88,6 +94,7 @@ export async function forwardRequest(
     }
     const [answer, socket, head] = await answered;
     deadline.lift();
+    stopLooking();
     const upgrade = asUpgrade(response);
     if (socket !== undefined && upgrade !== undefined) {
       // The other member sees a right end, but not a login. What the client has sent last still has to arrive there.
@@ -95,9 +102,19 @@ export async function forwardRequest(
       await joinConnections(upgrade, { answer, socket, head });
     } else await passAnswer(answer, asked);
   } finally {
+    stopLooking();
     // Only a connection whose request and answer were both whole serves the next one, who may be somebody else.
     outgoing.destroy();
   }
+}
+
+/** Until the answer is called. */
+function lookOften(clock: Clock, look: () => void): () => void {
+  let cancel = clock.after(offlineLookMs, function again() {
+    cancel = clock.after(offlineLookMs, again);
+    look();
+  });
+  return () => cancel();
 }
 
 /**

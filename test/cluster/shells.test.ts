@@ -4,9 +4,11 @@ import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 
+import { findMember } from '../../scripts/lab/member-process.ts';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { musterPath, openShellSocket } from '../support/apiserver/web-bench.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useKubectlInside } from '../support/clients/use-kubectl-inside.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -124,6 +126,33 @@ describe('cluster: shells in an instance, through another member', function () {
     await eventually('the program', 30_000, async () => assert.equal(await count('sleep 4321'), 1));
     child.kill('SIGKILL');
     await eventually('its end', 30_000, async () => assert.equal(await count('sleep 4321'), 0));
+  });
+
+  it('writes no file of a stopped container to where a volume will hide it', async () => {
+    for (const line of ['launch busybox still -v data:/data', 'stop still --force'])
+      await runMuster(cluster(), line.split(' '));
+    const { stderr, code } = await start('file', 'push', '-', 'still/data/word').done('said');
+    assert.match(stderr, /\/data is mounted only while it runs/);
+    assert.equal(code, 1);
+    await runMuster(cluster(), ['file', 'push', '-', 'still/word'], { input: 'said' });
+  });
+
+  it('keeps nobody waiting for a member that stands still', async () => {
+    const { pid } = (await findMember(cluster().lab.member(2))) ?? assert.fail();
+    process.kill(pid, 'SIGSTOP');
+    try {
+      const answers = await Promise.all([
+        start('file', 'push', '-', 'far/word').done('said'),
+        cluster().tryKubectl(['logs', 'far']),
+        start('exec', 'far', '--', 'true').done(),
+      ]);
+      for (const { stderr } of answers)
+        assert.match(stderr, /member n2, which has the instance, (does not answer|is offline)/);
+      assert.match((await start('exec', 'far', '--', 'true').done()).stderr, /n2.* is offline/);
+    } finally {
+      process.kill(pid, 'SIGCONT');
+    }
+    await waitUntilReady(cluster(), ['far']);
   });
 
   for (const number of [1, 2]) {

@@ -58,6 +58,7 @@ export interface HostAgentDeps {
   /** How this member reaches its own API; the other members are reached in the same way at their addresses. */
   readonly endpoint: ApiEndpoint;
   readonly peers: PeerDirectory;
+  readonly isOffline: Surroundings['isOffline'];
   readonly disk: DiskView;
 }
 
@@ -301,7 +302,7 @@ async function waitForKinds(
 function openSurroundings({ identity }: MemberContext, deps: HostAgentDeps): Surroundings {
   const { certPem, keyPem } = identity.controller;
   const endpoint = { ...deps.endpoint, certPem, keyPem };
-  return { peers: deps.peers, connections: new MemberConnections(endpoint) };
+  return { peers: deps.peers, isOffline: deps.isOffline, connections: new MemberConnections(endpoint) };
 }
 
 async function runAgent(

@@ -1,4 +1,7 @@
 import type { Duplex } from 'node:stream';
+import { members } from '../../api/generated/resources.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { memberServerName } from '../../api/names.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
@@ -129,6 +132,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Readonly<Record<string
   const { config, clock, random, logger } = context;
   const { store, membership, disk } = consensus;
   const { peers } = membership;
+  const isOffline = (name: string): boolean => isUnheard(viewStore(store).get(members, { name }));
   const events = createEventRecorder({
     ...{ clusterApi, component: 'muster-manifests', host: config.name, clock, random, logger },
   });
@@ -152,7 +156,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Readonly<Record<string
   return {
     events: (until) => events.run(until),
     'host agent': underOwnName((until) =>
-      hostAgent.run({ clusterApi: agentApi, endpoint: agentEndpoint, peers, disk }, until),
+      hostAgent.run({ clusterApi: agentApi, endpoint: agentEndpoint, peers, isOffline, disk }, until),
     ),
     certificates: (until) => keepCertificates(deps, until),
     acme: underOwnName((until) => serveAcme(deps, until)),

@@ -67,6 +67,7 @@ describe('subresources: hostile clients of sessions', function () {
       find: () => ({
         driver,
         peers: { findByName: () => undefined },
+        isOffline: () => false,
         connections: new MemberConnections(endpoint),
       }),
     });

@@ -49,6 +49,7 @@ describe('subresources: shells that wait', function () {
     const endpoint = { server: '', caPem: '' };
     const surroundings = {
       peers: { findByName: () => undefined },
+      isOffline: () => false,
       endpoint,
       connections: new MemberConnections(endpoint),
     };

@@ -34,6 +34,7 @@ describe('subresources: a part of a log or of an image', function () {
     const member = { memberName: 'member-1', clock, find: () => undefined };
     const surroundings = {
       peers: { findByName: () => undefined },
+      isOffline: () => false,
       connections: new MemberConnections({ server: '', caPem: '' }),
     };
     const open = (_digest: string, fromBytes = 0) =>
