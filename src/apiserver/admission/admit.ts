@@ -29,6 +29,7 @@ import { admitHeir, admitReplica, admitReplicaMode } from './replica.ts';
 import { admitReports } from './reports.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitRoom } from './room.ts';
+import { admitStaleWish } from './stale-wish.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 
 /** The settings of the cluster are one object, and without it nobody knows how many voters there should be. */
@@ -56,6 +57,7 @@ const rules: readonly AdmissionRule[] = [
   admitLiveTransfer,
   admitProtection,
   admitRename,
+  admitStaleWish,
   admitDefinition,
   admitPolicy,
   admitIdentity,

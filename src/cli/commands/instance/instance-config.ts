@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Instance, InstanceSpec } from '../../../api/generated/instance.ts';
 import { profiles } from '../../../api/generated/resources.ts';
 import { formatYaml } from '../../yaml.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
@@ -26,7 +28,16 @@ export async function showConfig(
     : instance.spec;
   if (spec === undefined)
     throw new Error(`a profile of ${name} does not exist; "muster info ${name}" says which`);
-  process.stdout.write(formatYaml(spec));
+  process.stdout.write(formatYaml(withoutCarriedOut(spec, instance)));
+}
+
+/** People put these settings back later, or into another instance, whose disk those wishes would erase. */
+function withoutCarriedOut({ rebuild, restore, ...spec }: InstanceSpec, { status }: Instance): InstanceSpec {
+  return {
+    ...spec,
+    ...(rebuild === undefined || rebuild === status?.rebuilt ? {} : { rebuild }),
+    ...(restore === undefined || isDeepStrictEqual(restore, status?.restored) ? {} : { restore }),
+  };
 }
 
 export async function printConfig(

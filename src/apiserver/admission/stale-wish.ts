@@ -1,0 +1,34 @@
+import { instances, storageVolumes } from '../../api/generated/resources.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { valueAt } from '../../base/json-object.ts';
+import { fieldCause, invalidObject } from '../schema/field-cause.ts';
+import type { AdmissionRule } from './admission-rule.ts';
+
+const plurals = new Set([instances.plural, storageVolumes.plural]);
+const wishes = [
+  { name: 'rebuild', asked: ['spec', 'rebuild'], done: ['status', 'rebuilt'] },
+  { name: 'restore', asked: ['spec', 'restore', 'request'], done: ['status', 'restored', 'request'] },
+];
+/** A time that is further ahead comes from a wrong clock, and must not hold up all later wishes. */
+const mostAheadMs = 60_000;
+
+/** Any change of these fields erases a disk, and a manifest that was saved before the last such change would be one. */
+export const admitStaleWish: AdmissionRule = ({ kind: { served }, object, stored, place }, { clock }) => {
+  if (served.group !== musterGroup || !plurals.has(served.plural)) return undefined;
+  const causes = wishes.flatMap(({ name, asked, done }) => {
+    const [wanted, last] = [valueAt(object, asked), valueAt(stored, done)];
+    const isStale = readTimeMs(wanted) < readTimeMs(last) && readTimeMs(last) < clock.now() + mostAheadMs;
+    if (!isStale || wanted === valueAt(stored, asked)) return [];
+    const problem =
+      `it is older than the last ${name}, of ${String(last)}, and would erase what was written since; ` +
+      `leave spec.${name} out to keep the disk, or give the present time to ${name} it again`;
+    return [fieldCause.invalid(asked.join('.'), wanted, problem)];
+  });
+  if (causes.length > 0) throw invalidObject(served, place.name, causes);
+  return undefined;
+};
+
+/** NaN for other texts, which have no order. By itself, `Date.parse` takes even "2". */
+function readTimeMs(text: unknown): number {
+  return typeof text === 'string' && /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : NaN;
+}
