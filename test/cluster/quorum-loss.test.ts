@@ -9,6 +9,7 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { createDatabaseClient } from '../../src/consensus/engine/wire/connection.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
 import { eventually } from '../support/eventually.ts';
@@ -33,6 +34,17 @@ describe('cluster: the loss of the quorum', function () {
     await assert.rejects(recover(3), /musterd runs on .*; stop it first/);
     await stopMember(member(3));
     await assert.rejects(recover(3), /these members are running: n1 \(.*\), n2 \(/);
+  });
+
+  it('is told by the doctor, with those who are missing', async () => {
+    await cluster().kill(member(2));
+    await eventually('the finding', 30_000, () =>
+      assert.rejects(
+        runMuster(cluster(), ['doctor']),
+        /FAIL +database .*no majority[^]*FAIL +member n2[^]*FAIL +member n3/,
+      ),
+    );
+    await cluster().lab.start(member(2));
   });
 
   it('says soon that it cannot tell, and never that something is not there', async () => {

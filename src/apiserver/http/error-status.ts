@@ -31,7 +31,10 @@ function statusOfConsensusError(error: ConsensusError): Status {
       return apiError('InsufficientStorage', `the store has no room: ${error.message}`).status;
     case 'NoQuorum':
       // Clients of Kubernetes would ask ten times before they say so, and an election has been waited for already.
-      return apiError('ServiceUnavailable', `the store cannot serve: ${error.message}`).status;
+      return apiError(
+        'ServiceUnavailable',
+        `the store cannot serve: ${error.message}; "muster doctor" says who is missing`,
+      ).status;
     case 'Busy':
     case 'Closed':
     case 'NotLeader':

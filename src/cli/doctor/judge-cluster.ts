@@ -17,6 +17,8 @@ import { judgeNetworks } from './judge-networks.ts';
 import { judgeBackups, judgeUpgrade } from './judge-upkeep.ts';
 
 export interface ClusterReading {
+  /** The member that was asked does: all objects are then as it has last heard of them. */
+  readonly lacksQuorum?: boolean;
   readonly cluster: Cluster | undefined;
   readonly members: readonly Member[];
   readonly instances: readonly Instance[];
@@ -41,6 +43,7 @@ const skewLimitMs = 5_000; // as LXD warns
 const namedAtMost = 10;
 
 export function judgeCluster(reading: ClusterReading): readonly Finding[] {
+  if (reading.lacksQuorum === true) return judgeWithoutQuorum(reading);
   return [
     judgeQuorum(reading),
     ...judgeAuthority(reading),
@@ -56,6 +59,23 @@ export function judgeCluster(reading: ClusterReading): readonly Finding[] {
     ...judgeUpgrade(reading.cluster, reading.members),
     ...reading.others.flatMap(judgeHealth),
     ...judgeDrift(reading),
+  ];
+}
+
+/** What the objects say is of the time before, when all may have been well. */
+function judgeWithoutQuorum({ members, unreachable }: ClusterReading): readonly Finding[] {
+  const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
+  const names = voters.map(({ metadata }) => metadata.name).join(', ');
+  return [
+    bad(
+      'database',
+      `the member that was asked reaches no majority of the voters (${names}), and can change nothing`,
+      'start those that are down, or mend the network between them; if they are lost for good: musterd cluster recover-from-quorum-loss',
+    ),
+    ...Array.from(unreachable, ([name, problem]) =>
+      bad(`member ${name}`, `does not answer: ${problem}`, `look at the log of musterd on ${name}`),
+    ),
+    ...members.flatMap(judgeDisk),
   ];
 }
 

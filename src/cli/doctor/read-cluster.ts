@@ -1,4 +1,5 @@
 import { request } from 'node:https';
+import { isApiError } from '../../api/api-error.ts';
 import {
   backupSchedules,
   cephClusters,
@@ -47,8 +48,12 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     clusterApi.list(cephDisks, anyState, signal).catch(() => undefined),
   ]);
   const kept = repositories.items.filter(({ spec }) => spec.suspend !== true);
-  const clocks = await Promise.all(foundMembers.items.map((member) => askForTime(member, connection)));
+  const [lacksQuorum, ...clocks] = await Promise.all([
+    isWithoutQuorum(connection),
+    ...foundMembers.items.map((member) => askForTime(member, connection)),
+  ]);
   return {
+    lacksQuorum,
     cluster: foundClusters.items.find(({ metadata }) => metadata.name === clusterName),
     members: foundMembers.items,
     instances: foundInstances.items,
@@ -65,6 +70,17 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
       clocks.flatMap(({ name, problem }) => (problem === undefined ? [] : [[name, problem]])),
     ),
   };
+}
+
+/** No object says so, since none can be written then. But a read that has to be fresh is refused. */
+async function isWithoutQuorum({ clusterApi, signal }: ClusterConnection): Promise<boolean> {
+  try {
+    await clusterApi.list(clusters, {}, signal);
+    return false;
+  } catch (error) {
+    if (isApiError(error, 'ServiceUnavailable', 'Timeout')) return true;
+    throw error;
+  }
 }
 
 interface Clock {

@@ -130,6 +130,14 @@ describe('cli/doctor', () => {
       ],
     ],
     [
+      'a lost quorum, of which no object knows',
+      { lacksQuorum: true, unreachable: new Map([['n2', 'refused']]) },
+      [
+        /^bad database: .* no majority of the voters \(n1, n2, n3\)/,
+        /^bad member n2: does not answer: refused$/,
+      ],
+    ],
+    [
       'a full disk',
       { members: [n1, n2, { ...n3, status: { ...n3.status, conditions: [full] } }] },
       [/^bad member n3: no room$/],
