@@ -3,7 +3,8 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { controllersGroup } from '../../api/names.ts';
 import { isHeirOf } from '../../api/placement/is-heir-of.ts';
 import { checkRight } from '../authz/authorizer.ts';
-import { instancePrefix } from '../quota/prefixes.ts';
+import { instancePrefix, snapshotPrefix } from '../quota/prefixes.ts';
+import type { Quota, Quotas } from '../quota/quotas.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
@@ -22,7 +23,10 @@ function isCluster({ user }: AdmissionRequest): boolean {
   return user.groups.includes(controllersGroup) || user.name === 'system:apiserver';
 }
 
-function checkHeir({ kind, object, place, user }: AdmissionRequest, { authorizer, store }: WriteDeps): void {
+function checkHeir(
+  { kind, object, place, user }: AdmissionRequest,
+  { authorizer, quotas, store }: WriteDeps,
+): void {
   const name = (object as unknown as Instance).spec.renamedFrom; // validated before
   if (name === undefined) return;
   const { namespace = '' } = place;
@@ -33,6 +37,11 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, { authorizer
     namespace,
     name,
   });
+  const overrun = findOverrun(quotas, namespace);
+  if (overrun !== undefined) {
+    const problem = `a rename makes its snapshots anew, and there are more than quota ${overrun.name} allows; delete some first`;
+    throw forbiddenWrite(kind, place.name, problem);
+  }
   const former = store.get(`${instancePrefix}${namespace}/${name}`);
   if (former !== undefined && isProtectedFromDeletion(decode(former), store)) {
     throw forbiddenWrite(
@@ -49,6 +58,20 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, { authorizer
       `instance ${name} is stopped with its memory, which fits no other name; start it, and unset its spec.statefulStop first`,
     );
   }
+}
+
+/** No quota refuses the snapshots of a rename. Whoever holds the former ones by a finalizer would get more with each. */
+function findOverrun(quotas: Quotas, namespace: string): Quota | undefined {
+  return quotas
+    .of(namespace)
+    .find(({ limits }) =>
+      limits.some(
+        ({ measure, hard }) =>
+          measure.kind === 'count' &&
+          measure.prefix === snapshotPrefix &&
+          quotas.usage.countOf(snapshotPrefix, namespace) > hard,
+      ),
+    );
 }
 
 /** Who renames an instance in a manifest has the new one applied and the former one pruned within the same moment. */
