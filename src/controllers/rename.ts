@@ -1,3 +1,4 @@
+import { isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource, snapshots } from '../api/generated/resources.ts';
 import { controllerComponent, defaultNamespace } from '../api/names.ts';
@@ -25,7 +26,12 @@ export function createRenameController(
     const step = planRename(former, heir);
     if (step === undefined) return;
     if (step === 'finish' && heir !== undefined) {
-      await finish(clusterApi, former, heir.metadata.name, signal);
+      await finish(clusterApi, former, heir.metadata.name, signal).catch((error: unknown) => {
+        // Somebody has to make way, and will not look into the log of the leader.
+        if (isApiError(error, 'AlreadyExists', 'Forbidden'))
+          events.record(former, 'Warning', 'RenameBlocked', error.message);
+        throw error;
+      });
       events.record(heir, 'Normal', 'Renamed', `has taken over the disk of ${former.metadata.name}`);
       return;
     }
@@ -77,11 +83,14 @@ async function finish(
   const { namespace = defaultNamespace, uid = '' } = metadata;
   const list = async (of: string) =>
     (await clusterApi.list(snapshots, { namespace, fieldSelector: `spec.of.name=${of}` }, signal)).items;
-  const done = new Set((await list(heir)).map(({ spec }) => spec.renamedFrom?.uid));
+  const passed = await list(heir);
+  const done = new Set(passed.map(({ spec }) => spec.renamedFrom?.uid));
+  const used = new Set(passed.map((one) => one.metadata.name));
   for (const snapshot of await list(metadata.name)) {
-    const renamed = findSource(snapshot)?.uid === uid ? renameSnapshot(snapshot, heir) : undefined;
-    if (renamed !== undefined && !done.has(renamed.spec.renamedFrom?.uid))
-      await clusterApi.create(snapshots, renamed, signal);
+    const renamed = findSource(snapshot)?.uid === uid ? renameSnapshot(snapshot, heir, used) : undefined;
+    if (renamed === undefined || done.has(renamed.spec.renamedFrom?.uid)) continue;
+    await clusterApi.create(snapshots, renamed, signal);
+    used.add(renamed.metadata.name);
   }
   await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid }, signal);
 }

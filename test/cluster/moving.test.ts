@@ -101,6 +101,9 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     });
     await cluster().apply(buildInstance('slip', { renamedFrom: 'store' }));
     await waitUntilReady(cluster(), ['slip']);
+    await eventually('the reason', 30_000, async () =>
+      assert.match(await cluster().kubectl(['get', 'events']), /RenameBlocked.*"slip.before" already exists/),
+    );
     await cluster().kubectl(['delete', 'instance/slip']);
     await waitUntilSettled(cluster(), 'store', 'n1');
     await inside('store', '[ -s /diary ]');

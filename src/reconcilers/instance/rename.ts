@@ -12,6 +12,7 @@ export interface TakeOverDeps {
 }
 
 const recheckMs = 1_000;
+const mostNameLength = 253;
 
 /** An instance that takes over the disk of another one goes where that disk is, whatever its placement says. */
 export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
@@ -61,20 +62,26 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
   return isHeirOf(heir, former) ? undefined : 'revoke';
 }
 
-/** The object for a snapshot that has gone to the heir with the disk; undefined when it was never taken. */
+/**
+ * The object for a snapshot that has gone to the heir with the disk; undefined when it was never taken. `used` are the names
+ * of those that the heir has: `web.a` and `a` cannot both become `shop.a`.
+ */
 export function renameSnapshot(
   { apiVersion, kind, metadata, spec, status }: Snapshot,
   heir: string,
+  used: ReadonlySet<string> = new Set(),
 ): Snapshot | undefined {
   const { name, namespace = '', uid = '', labels, deletionTimestamp } = metadata;
   const takenAt = status?.takenAt ?? spec.renamedFrom?.takenAt;
   if (takenAt === undefined) return undefined;
   const prefix = `${spec.of.name}.`;
   const short = name.startsWith(prefix) ? name.slice(prefix.length) : name;
+  const usual = `${heir}.${short}`;
+  const free = used.has(usual) || usual.length > mostNameLength ? `${heir}.${uid}` : usual;
   return {
     apiVersion,
     kind,
-    metadata: { namespace, name: `${heir}.${short}`, ...(labels === undefined ? {} : { labels }) },
+    metadata: { namespace, name: free, ...(labels === undefined ? {} : { labels }) },
     spec: {
       of: { kind: 'Instance', name: heir },
       renamedFrom: spec.renamedFrom ?? { name, uid, takenAt },

@@ -89,6 +89,12 @@ describe('reconcilers/instance/rename', () => {
     assert.equal(renameSnapshot({ ...snapshot, status: {} }, 'shop'), undefined);
   });
 
+  it('calls a snapshot by its uid where its name is taken, or would be too long', () => {
+    const long = { ...snapshot, metadata: { ...snapshot.metadata, name: 'a'.repeat(250) } };
+    assert.equal(renameSnapshot(snapshot, 'shop', new Set(['shop.before']))?.metadata.name, 'shop.s');
+    assert.equal(renameSnapshot(long, 'shop')?.metadata.name, 'shop.s');
+  });
+
   it('has a snapshot follow its own instance, and no other of that name', async () => {
     for (const [uid, want] of [
       ['old', 'b'],
