@@ -2,7 +2,8 @@ import type { Image } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { backupLabel } from '../api/cluster/backup.ts';
-import { defaultNamespace, systemNamespace } from '../api/names.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import { defaultNamespace, instanceFinalizer, systemNamespace, volumeFinalizer } from '../api/names.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
 import type { BackupItem, Subject } from './backup-index.ts';
 
@@ -24,10 +25,10 @@ export function listWanted({ instances, volumes, images }: Objects): readonly Wa
     (image.spec.source.remote ?? image.spec.source.url) === undefined || used.has(keyOf(image));
   return [
     ...instances
-      .filter(({ status }) => status?.imageDigest !== undefined)
+      .filter((one) => one.status?.imageDigest !== undefined && !isRemnant(one))
       .map((one) => ({ ...describe('Instance', one), type: one.spec.type })),
     ...volumes
-      .filter(({ status }) => status?.path !== undefined)
+      .filter((one) => one.status?.path !== undefined && !isRemnant(one))
       .map((one) => describe('StorageVolume', one)),
     ...images
       .filter(
@@ -38,6 +39,15 @@ export function listWanted({ instances, volumes, images }: Objects): readonly Wa
       .filter(isNowhereElse)
       .map((one) => ({ ...describe('Image', one), type: one.spec.type })),
   ];
+}
+
+/** Of an instance or a volume: its member has deleted the disk, and somebody else's finalizer keeps the object. */
+export function isRemnant({
+  kind,
+  metadata: { deletionTimestamp, finalizers = [] },
+}: KubernetesObject): boolean {
+  const own = { Instance: instanceFinalizer, StorageVolume: volumeFinalizer }[kind];
+  return deletionTimestamp !== undefined && own !== undefined && !finalizers.includes(own);
 }
 
 function describe(kind: Subject['kind'], { metadata }: Image | Instance | StorageVolume): Subject {

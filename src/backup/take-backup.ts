@@ -9,7 +9,7 @@ import { nameSubject, type BackupIndex, type BackupItem, type BackupLabel } from
 import { listBackups, listExpired, listSiblings } from './catalog.ts';
 import type { BackupKey } from './encryption.ts';
 import { explainAbsence } from './explain-absence.ts';
-import { listWanted, type Wanted } from './list-wanted.ts';
+import { isRemnant, listWanted, type Wanted } from './list-wanted.ts';
 import { openImage, openSnapshot, takeSnapshot, type Content, type ContentDeps } from './open-content.ts';
 import type { Chunks, Shelf } from './shelf.ts';
 import { getSubject } from './subject-access.ts';
@@ -150,7 +150,8 @@ async function explainLack(
   { one, failure, atStart }: Lack,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  if ((await getSubject(clusterApi, one, signal))?.metadata.uid === one.uid) return failure;
+  const stored = await getSubject(clusterApi, one, signal);
+  if (stored?.metadata.uid === one.uid && !isRemnant(stored)) return failure;
   if (one.kind !== 'Instance') return undefined;
   const { items } = await clusterApi.list(instances, { namespace: one.namespace }, signal);
   return explainAbsence(one, items, atStart);

@@ -25,6 +25,8 @@ const lookEveryMs = 300;
 const quietMs = 5_000;
 // For a member that has just joined to make its pools and networks.
 const patienceMs = 120_000;
+// The member tries for ever, and the other disks wait for their turn.
+const mostFailures = 3;
 const longestUnpackingMs = 12 * 3_600_000;
 // In case this program does not live to delete it.
 const imageLifeMs = 48 * 3_600_000;
@@ -60,21 +62,28 @@ async function waitForDisk(
   reasons: readonly string[],
 ): Promise<boolean> {
   const startMs = performance.now();
-  let [busyMs, told] = [startMs, ''];
+  let [busyMs, told, last, failures] = [startMs, '', '', 0];
   for (;;) {
     await sleep(lookEveryMs);
     const { metadata, status } = (await getSubject(clusterApi, item, signal)) ?? {};
     if (metadata?.uid !== item.uid) throw new Error('it was deleted meanwhile');
     if (status?.recovery === undefined) return true;
-    const said = findCondition(status, item.kind === 'Instance' ? 'Prepared' : 'Ready');
-    const { reason = '', message = '' } = said ?? {};
+    // An instance that its member still knows is Prepared also when its disk could not be made.
+    const type = item.kind === 'Instance' && !isTrue(status, 'Prepared') ? 'Prepared' : 'Ready';
+    const { reason = '', message = '' } = findCondition(status, type) ?? {};
     if (reasons.includes(reason)) return false;
+    if (reason === 'Failed' && last !== reason) failures += 1;
+    last = reason;
     if (reason !== told && performance.now() - startMs > quietMs) {
       told = reason;
       console.error(`${nameSubject(item)}: ${message}`);
     }
     if (['Making', 'Preparing'].includes(reason)) busyMs = performance.now();
-    if (performance.now() - busyMs > patienceMs || busyMs - startMs > longestUnpackingMs)
+    if (
+      failures >= mostFailures ||
+      performance.now() - busyMs > patienceMs ||
+      busyMs - startMs > longestUnpackingMs
+    )
       throw new Error(
         `member ${status.member ?? ''} does not get on with it: ${message || 'it says nothing'}`,
       );

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Readable } from 'node:stream';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
+import { instanceFinalizer } from '../../../src/api/names.ts';
 import { labelFormat } from '../../../src/backup/backup-index.ts';
 import { openDirectoryShelf } from '../../../src/backup/directory-shelf.ts';
 import { takeBackup } from '../../../src/backup/take-backup.ts';
@@ -69,6 +70,17 @@ describe('backup: an instance that goes before its turn', () => {
       const { state, reason } = await backUp(moment, after);
       assert.equal(state, isMissed ? 'Partial' : 'Complete');
       assert.equal(reason?.includes('renamed to shop') ?? false, isMissed);
+    });
+  }
+
+  for (const [finalizer, want] of Object.entries({
+    'example.org/keep': 'Complete',
+    [instanceFinalizer]: 'Partial',
+  })) {
+    it(`leaves the backup ${want} when it is deleted, and held by ${finalizer}`, async () => {
+      const web = build('web');
+      const metadata = { ...web.metadata, deletionTimestamp: label.startedAt, finalizers: [finalizer] };
+      assert.equal((await backUp('tell', [{ ...web, metadata }])).state, want);
     });
   }
 

@@ -78,6 +78,11 @@ describe('backup: what it has to hold', () => {
       instances: [
         buildInstance('made', { spec: { image: 'used' }, status: { imageDigest: 'none' } }),
         buildInstance('pending'),
+        buildInstance('remnant', {
+          deletionTimestamp: '2026-01-01T00:00:00Z',
+          finalizers: ['example.org/keep'],
+          status: { imageDigest: 'none' },
+        }),
       ],
       volumes: [buildVolume('data'), buildVolume('unmade', { path: undefined })],
       images: [
