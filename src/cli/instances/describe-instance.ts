@@ -1,18 +1,16 @@
 import { findCondition } from '../../api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import { sayBytes } from '../../api/formats/quantity.ts';
-import type { Instance, InstanceResources } from '../../api/generated/instance.ts';
+import type { Instance } from '../../api/generated/instance.ts';
 import { describeHealed } from '../../api/healing/describe-healed.ts';
+import type { ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import { findDeferred, judgeProgress } from '../../api/instance/instance-progress.ts';
 import type { DiskSpace } from '../../api/storage/disk-space.ts';
 import { plainLine } from '../../base/plain-line.ts';
+import { describeVolumes } from './attached-volumes.ts';
 
-/** The same as `lxc info` in its order, and what is missing when something is. The resources are those with the profiles'. */
-export function describeInstance(
-  instance: Instance,
-  resources: InstanceResources = {},
-  space?: DiskSpace,
-): string {
+/** The same as `lxc info` in its order, and what is missing when something is. */
+export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
   const { metadata, spec, status } = instance;
   const progress = judgeProgress(instance);
   const lines: readonly (readonly [string, string | undefined])[] = [
@@ -28,8 +26,9 @@ export function describeInstance(
     ['Created', metadata.creationTimestamp],
     ['Started', status?.startedAt],
     ...(status?.addresses ?? []).map((one) => ['Address', `${one.address} (${one.interface})`] as const),
-    ...Object.entries(resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
+    ...Object.entries(expanded.resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
     ['Disk', space && `${sayBytes(space.usedBytes)} of ${sayBytes(space.sizeBytes)} used`],
+    ...describeVolumes(expanded).map((volume) => ['Volume', volume] as const),
     ['Changed', findDeferred(instance)],
     ...describeHealing(instance),
     ['Description', spec.description],

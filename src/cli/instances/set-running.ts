@@ -1,9 +1,11 @@
+import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { judgeFrozen, judgeRunning, judgeStopBegun } from '../../api/instance/instance-progress.ts';
+import { UsageError } from '../usage-error.ts';
 import { waitForInstance } from './wait-for-instance.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
@@ -55,6 +57,7 @@ async function restart(
   interrupted: AbortSignal,
   flags: StateFlags,
 ): Promise<void> {
+  requireResolved(instance);
   const { clusterApi, signal } = connection;
   const interruptible = { clusterApi, signal: AbortSignal.any([signal, interrupted]) };
   try {
@@ -64,6 +67,13 @@ async function restart(
     await wantAgain(connection, instance);
   }
   if (flags.wait !== false) await waitUntilRunning(interruptible, instance, true);
+}
+
+/** It runs with what it had before the change that was refused, and only until it is stopped. */
+function requireResolved({ metadata: { name, generation }, status }: Instance): void {
+  const said = findCondition(status, 'Resolved');
+  if (said?.status !== 'False' || said.observedGeneration !== generation) return;
+  throw new UsageError(`${name} is left as it is, since it may not start again: ${said.message}`);
 }
 
 async function wantAgain(connection: Connection, instance: Instance): Promise<void> {

@@ -34,6 +34,7 @@ function addExecFlags(command: Command): Command {
     .addOption(
       new Option('--mode <mode>', 'the same in one word').choices(['auto', 'interactive', 'non-interactive']),
     )
+    .option('-i', 'changes nothing, as it gets your input anyway; for those who type -it')
     .option('--no-stdin', 'give it no input')
     .option('--user <uid>', 'as the user of this number')
     .option('--group <gid>', 'as the group of this number')

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { gitRepositoryLabel } from '../../../src/api/cluster/git.ts';
 import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { buildCondition } from '../../support/build-objects.ts';
 import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
 
 describe('cli: commands that do more, or less, than they seem to', function () {
@@ -45,5 +46,61 @@ describe('cli: commands that do more, or less, than they seem to', function () {
       );
     assert.deepEqual((await api.send('GET', `${instances}/shop`)).body.metadata.labels, { app: 'web' });
     assert.match((await muster('delete web --no-wait -n blue')).stderr, /^warning: .* made anew/);
+  });
+
+  async function make(kind: string, name: string, spec: object, status: object = {}): Promise<string> {
+    const all = instances.replace('instances', `${kind.toLowerCase()}s`);
+    const metadata = { name, finalizers: ['example.org/keep'] };
+    await api.send('POST', all, { apiVersion: 'muster.dev/v1alpha1', kind, metadata, spec });
+    const merge = { 'content-type': 'application/merge-patch+json' };
+    assert.equal((await api.send('PATCH', `${all}/${name}/status`, { status }, merge)).code, 200);
+    return `${all}/${name}`;
+  }
+
+  const withVolume = (volume: string) => ({
+    image: 'i',
+    devices: { store: { type: 'disk', disk: { path: '/srv', volume } } },
+  });
+
+  it('shows no wish among the settings that has been carried out', async () => {
+    const spec = { image: 'i', rebuild: 'once', restore: { snapshot: 'good' } };
+    await make('Instance', 'done', spec, { rebuilt: spec.rebuild, restored: spec.restore });
+    await make('Instance', 'due', spec);
+    assert.equal((await muster('config show done -n blue')).stdout, 'image: i\n');
+    assert.match((await muster('config show due -n blue')).stdout, /rebuild: once\nrestore:/);
+  });
+
+  it('stops nothing for a restart that may not start again', async () => {
+    const refusal = buildCondition('Resolved', {
+      status: 'False',
+      message: 'no port 80',
+      observedGeneration: 1,
+    });
+    const path = await make(
+      'Instance',
+      'denied',
+      { image: 'i' },
+      { state: 'Running', conditions: [refusal] },
+    );
+    assert.match((await muster('restart denied -n blue')).stderr, /may not start again: no port 80/);
+    assert.equal((await api.send('GET', path)).body.metadata.generation, 1);
+  });
+
+  it('names the volumes that a copy and an export do not take', async () => {
+    await make('Instance', 'db', withVolume('data'));
+    assert.match((await muster('info db -n blue')).stdout, /^Volume: data at \/srv$/m);
+    assert.match((await muster('copy db trial -n blue')).stderr, /data at \/srv is not copied: trial uses/);
+    assert.match((await muster('export db -n blue')).stderr, /data at \/srv is left out/);
+  });
+
+  it('shows that a volume was deleted, and does not let a detach take its files', async () => {
+    await make('Instance', 'last', withVolume('doomed'));
+    await api.send('DELETE', await make('StorageVolume', 'doomed', { pool: 'local' }));
+    assert.match((await muster('volume list -n blue')).stdout, /doomed .*Deleting/);
+    assert.match((await muster('volume info local doomed -n blue')).stdout, /^Deleted: /m);
+    assert.match(
+      (await muster('volume detach local doomed last -n blue')).stderr,
+      /"muster device remove last store"/,
+    );
   });
 });

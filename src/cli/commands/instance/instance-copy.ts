@@ -8,6 +8,7 @@ import { systemClock } from '../../../base/clock.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { requireRemoteImage } from '../../images/fetch-image.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
+import { tellOfVolumes } from '../../instances/attached-volumes.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { judgeProgress } from '../../../api/instance/instance-progress.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
@@ -41,6 +42,7 @@ export async function copyInstance(
   if ((await clusterApi.get(instances, { namespace, name }, signal)) !== undefined)
     throw new UsageError(`instance "${name}" exists already`);
   const place = await choosePlace(connection, instance, flags);
+  await tellOfVolumes(connection, instance, `is not copied: ${name} uses the same one`);
   const snapshot =
     word === undefined
       ? await takeOne(connection, instance, `copy-${randomBytes(3).toString('hex')}`, '1d')

@@ -20,6 +20,7 @@ import {
   type ExportedDisk,
   type ExportIndex,
 } from '../../../api/formats/export-index.ts';
+import { tellOfVolumes } from '../../instances/attached-volumes.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { listSnapshots } from '../../instances/snapshot-access.ts';
 import { removeSnapshot, takeOne } from './instance-snapshots.ts';
@@ -36,6 +37,7 @@ export async function exportInstance(
   { instanceOnly = false }: ExportFlags,
 ): Promise<void> {
   const instance = await getInstance(connection, name);
+  await tellOfVolumes(connection, instance, 'is left out; "muster volume export" saves it');
   const known = instanceOnly ? [] : await listSnapshots(connection, instance);
   const now = await takeOne(connection, instance, `export-${randomBytes(3).toString('hex')}`, '1d');
   const subject = { instance: { name, spec: instance.spec } };

@@ -1,14 +1,13 @@
 import type { Instance } from '../../../api/generated/instance.ts';
-import { instances, profiles } from '../../../api/generated/resources.ts';
-import { expandInstance } from '../../../api/instance/expand-instance.ts';
+import { instances } from '../../../api/generated/resources.ts';
 import { resourcePath } from '../../../api/resource.ts';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import { requestOnce } from '../../../runtime/request.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
+import { readExpanded } from '../../instances/attached-volumes.ts';
 import { describeInstance } from '../../instances/describe-instance.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { instanceColumns } from '../../instances/instance-columns.ts';
-import { listIfAllowed } from '../../instances/require-existing.ts';
 import { describeSnapshots, listSnapshots } from '../../instances/snapshot-access.ts';
 import { formatObject } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
@@ -25,15 +24,11 @@ export async function printInstance(
     process.stdout.write(formatObject(instance, instanceColumns(undefined, false), output));
     return;
   }
-  const known = await listIfAllowed(connection, profiles, connection.namespace);
-  const expansion = expandInstance(instance, (profile) =>
-    known?.find(({ metadata }) => metadata.name === profile),
-  );
-  const resources = expansion.kind === 'expanded' ? expansion.instance.resources : instance.spec.resources;
+  const expanded = await readExpanded(connection, instance);
   // An earlier release has none, and somebody may not be allowed to see them.
   const snapshots = await listSnapshots(connection, instance).catch(() => []);
   const space = await findSpace(connection, instance);
-  process.stdout.write(describeInstance(instance, resources, space) + describeSnapshots(snapshots));
+  process.stdout.write(describeInstance(instance, expanded, space) + describeSnapshots(snapshots));
 }
 
 /** Its member may be away, and the rest is worth showing all the same. */

@@ -14,6 +14,7 @@ import {
 import { systemClock } from '../../../base/clock.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { waitForImage } from '../../images/fetch-image.ts';
+import { tellOfVolumes } from '../../instances/attached-volumes.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { judgeProgress } from '../../../api/instance/instance-progress.ts';
 import { getSnapshot, listSnapshots, explainSnapshot } from '../../instances/snapshot-access.ts';
@@ -62,8 +63,10 @@ export async function restoreSnapshot(
   snapshot: string,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const found = await getSnapshot(connection, await getInstance(connection, name), snapshot);
+  const instance = await getInstance(connection, name);
+  const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
+  await tellOfVolumes(connection, instance, 'stays as it is; "muster volume restore" takes it back');
   // The time makes it another wish than the last one for the same snapshot.
   const restore = { snapshot: found.metadata.name, request: new Date(systemClock.now()).toISOString() };
   const changed = await clusterApi.mergePatch(

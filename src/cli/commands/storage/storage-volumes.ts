@@ -36,7 +36,11 @@ const columns: readonly Column<StorageVolume>[] = [
   { title: 'SIZE', cell: ({ spec }) => spec.size },
   { title: 'MEMBER', cell: ({ status }) => status?.member },
   { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
-  { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+  {
+    title: 'READY',
+    cell: ({ metadata, status }) =>
+      metadata.deletionTimestamp === undefined ? findCondition(status, 'Ready')?.status : 'Deleting',
+  },
   { title: 'CONTENT', cell: ({ spec }) => spec.contentType ?? 'filesystem' },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
@@ -58,12 +62,14 @@ export async function printVolume(
   flags: TargetFlags,
 ): Promise<void> {
   const volume = await getVolume(connection, pool, name, flags);
-  const { spec, status } = volume;
+  const { metadata, spec, status } = volume;
   const ready = findCondition(status, 'Ready');
   const lines = Object.entries({
     Name: nameInPool(volume),
     Pool: spec.pool,
     Member: status?.member,
+    Deleted:
+      metadata.deletionTimestamp && `${metadata.deletionTimestamp}; it goes as soon as nothing uses it`,
     Waiting: ready?.status === 'False' ? ready.message : undefined,
     Content: spec.contentType ?? 'filesystem',
     Size: spec.size,
@@ -210,6 +216,12 @@ export async function detachVolume(
     .filter(([name, { disk }]) => disk?.volume === metadata.name && (device ?? name) === name)
     .map(([name]) => name);
   if (found.length === 0) throw new UsageError(`${instance} itself has no device with volume ${volume}`);
+  if (metadata.deletionTimestamp !== undefined) {
+    throw new UsageError(
+      `volume "${volume}" was deleted, and its files go with its last user; save what you need, ` +
+        `and then say "muster device remove ${instance} ${found[0] ?? ''}"`,
+    );
+  }
   for (const name of found) await changeDevice(connection, instance, name, null);
 }
 
