@@ -16,6 +16,7 @@ const sameKeywords = [
   'pattern',
   'required',
   'uniqueItems',
+  'x-muster-served', // ajv passes over it, and hands it back with an error
 ] as const;
 
 /**

@@ -71,7 +71,11 @@ function translate(error: ErrorObject, path: string): StatusCause {
     case 'type':
       return translateType(error, path);
     case 'enum':
-      return fieldCause.notSupported(field, value, supportedValues(params['allowedValues']));
+      return fieldCause.notSupported(
+        field,
+        value,
+        supportedValues(error.parentSchema?.['x-muster-served'] ?? params['allowedValues']),
+      );
     case 'format':
       return fieldCause.typeInvalid(
         field,

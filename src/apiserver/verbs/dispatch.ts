@@ -167,10 +167,11 @@ function isAbsent({ kind }: ResourceContext): Error {
 
 function isView({ info, kind }: ResourceContext, source: ResourceKind): Error {
   const { kind: shown, singular } = source.served;
-  const way =
-    info.verb === 'create'
-      ? `made by its YAML: kubectl explain ${singular}`
-      : `changed: kubectl edit ${singular}`;
+  const ways: Partial<Record<ResourceVerb, string>> = {
+    create: 'made by its YAML: kubectl explain',
+    delete: 'deleted: kubectl delete',
+  };
+  const way = `${ways[info.verb] ?? 'changed: kubectl edit'} ${singular}`;
   const message = `a ${kind.served.kind} only shows the ${shown} of its name, which can be ${way}`;
   return apiError('MethodNotAllowed', message, resourceDetails(kind.served));
 }

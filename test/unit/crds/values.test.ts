@@ -315,4 +315,10 @@ describe('crds: values', () => {
       },
     ]);
   });
+
+  it('offers only what is served for a value that was mistyped', () => {
+    const { kind } = readDefinitions().find((one) => one.kind.kind === 'StoragePool') ?? assert.fail();
+    const [cause] = compileKindSchema(kind).validate({ metadata: { name: 'tank' }, spec: { driver: 'zsf' } });
+    assert.match(cause?.message ?? '', /supported values: "dir", .*"cephfs"$/);
+  });
 });
