@@ -48,6 +48,8 @@ describe('the web page: signing in, and rights', function () {
     second.expect(/status of 401/);
     await second.page.goto(link);
     await second.see(second.find('alert'), /used|once/);
+    // Its watches go on until the next page has come.
+    first.expect(/status of 40[13]/);
     await first.press('Account of admin');
     await first.click(first.find('menuitem', 'Sign out'));
     await first.find('heading', 'Sign in').waitFor();

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 
 import { clusters, instances, networks, profiles } from '../../src/api/generated/resources.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import type { Visit } from '../support/browser/visit.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
@@ -224,8 +226,14 @@ describe('the web page: forms and YAML', function () {
     await visit.press('New chair');
     await visit.fill('Name', 'stool');
     await visit.page.getByLabel('Colour').selectOption('blue');
+    // As over a slow line: no dry run may follow, and be refused for the chair that is there by then.
+    await visit.page.route(/\/chairs\?(?!.*(?:dryRun|resourceVersion))/, async (route) => {
+      await cluster().apply(route.request().postDataJSON() as KubernetesObject); // what the form has made
+      await setTimeout(1_500);
+      await route.fulfill({ status: 201, body: await cluster().kubectl(['get', 'chair/stool', '-ojson']) });
+    });
     await visit.fill('Legs', '3');
-    await visit.press('Create');
+    await visit.page.keyboard.press('Enter');
     await visit.see(visit.find('region', 'About'), /colour\s*blue/);
     await visit.click(visit.find('link', 'Chairs'));
     await visit.see(visit.row('stool'), /stool\s*3/);

@@ -135,8 +135,10 @@ describe('the web page: instances', function () {
     await visit.press('Stop');
     await visit.press('Undo');
     await visit.see(visit.find('status', 'Messages'), 'taken back');
+    await eventually('both stops taken back', 30_000, async () => {
+      for (const name of names) assert.equal((await cluster().get(instances, name)).spec.running, undefined);
+    });
     await waitUntilReady(cluster(), names);
-    for (const name of names) assert.equal((await cluster().get(instances, name)).spec.running, undefined);
     await visit.choose('2 instances', 'Delete');
     await visit.find('button', 'Delete').click({ force: true });
     await visit.see(visit.find('status', 'Messages'), 'Type delete 2 first');
@@ -279,6 +281,7 @@ describe('the web page: instances', function () {
     await visit.find('heading', 'db-copy').waitFor();
     await waitForState(cluster(), 'db-copy', 'Stopped');
     await visit.press('Start');
+    await waitForState(cluster(), 'db-copy', 'Running');
     await waitUntilReady(cluster(), ['db-copy']);
     const to = (await cluster().get(instances, 'db-copy')).status?.member === 'n1' ? 'n2' : 'n1';
     await visit.choose('db-copy', 'Move');

@@ -250,7 +250,8 @@ function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
 function Scalar({ label, path, schema, value, help, onChange }: FieldProps) {
   const id = useId();
   const [error, news, inherited] = [help.errorAt(path), help.newsAt(path), help.inheritedAt(path)];
-  const choices = schema.enum ?? (schema.type === 'boolean' ? [true, false] : undefined);
+  const choices =
+    schema['x-muster-served'] ?? schema.enum ?? (schema.type === 'boolean' ? [true, false] : undefined);
   const text = formatValue(value);
   const common = {
     id,

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import { isApiError, type StatusCause } from '../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
@@ -51,7 +51,7 @@ export function Workbench({
   onDiscard,
 }: WorkbenchProps) {
   const yaml = useYaml(edited, onEdit);
-  const refusal = useDryRun(edited, dryRun);
+  const { refusal, endDryRun } = useDryRun(edited, dryRun);
   const isSending = useSignal(false);
   const causes: readonly StatusCause[] =
     (isApiError(refusal.value) && refusal.value.status.details?.causes) || [];
@@ -64,6 +64,8 @@ export function Workbench({
     yaml.fault?.error ?? (refusal.value === undefined ? undefined : capitalize(describeError(refusal.value)));
   const send = async (): Promise<void> => {
     isSending.value = true;
+    // One that came after the write would be refused because of it.
+    await endDryRun();
     await submit.run().catch((error: unknown) => (refusal.value = error));
     isSending.value = false;
   };
@@ -155,13 +157,21 @@ function useDryRun(edited: KubernetesObject, dryRun: WorkbenchProps['dryRun']) {
   const refusal = useSignal<unknown>(undefined);
   const latest = useRef(edited);
   latest.current = edited;
-  useEffect(() => {
+  const due = useRef<{ timer?: number; asked?: Promise<unknown> }>({}).current;
+  // Not after the next paint: Enter may come before that, and has to find the timer.
+  useLayoutEffect(() => {
     const tellOf = (error: unknown): void => {
       if (latest.current === edited) refusal.value = error;
     };
     if (dryRun === undefined) tellOf(undefined);
-    const timer = setTimeout(() => void dryRun?.().then(() => tellOf(undefined), tellOf), restMs);
-    return () => clearTimeout(timer);
+    due.timer = setTimeout(() => {
+      due.asked = Promise.all([due.asked, dryRun?.().then(() => tellOf(undefined), tellOf)]);
+    }, restMs);
+    return () => clearTimeout(due.timer);
   }, [edited, dryRun === undefined]);
-  return refusal;
+  const endDryRun = async (): Promise<void> => {
+    clearTimeout(due.timer);
+    await due.asked;
+  };
+  return { refusal, endDryRun };
 }

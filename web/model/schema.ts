@@ -10,6 +10,8 @@ export interface Schema {
   readonly additionalProperties?: Schema | boolean;
   readonly items?: Schema;
   readonly required?: readonly string[];
+  /** Those of `enum` that are not refused. */
+  readonly 'x-muster-served'?: readonly unknown[];
   readonly maxLength?: number;
   readonly 'x-kubernetes-int-or-string'?: boolean;
   readonly 'x-kubernetes-group-version-kind'?: readonly { readonly kind: string }[];
@@ -56,8 +58,13 @@ export function listOffered(
   // A device has its settings under the name of its type.
   const own = typeof type === 'string' ? type.replace(/^unix-.*/, 'unixDevice') : undefined;
   const isDevice = path[0] === 'spec' && path.at(-2) === 'devices' && schemaAt(schema, ['nic']) !== undefined;
+  // And a pool under that of its driver.
+  const otherDrivers =
+    schemaAt(schema, ['driver'])?.enum?.filter((one) => one !== valueAt(value, ['driver'])) ?? [];
   const isLeftOut = (key: string, { type: shape, description = '' }: Schema): boolean =>
-    /^(?:Not served|Set by)\b/.test(description) || (isDevice && shape === 'object' && key !== own);
+    /^(?:Not served|Set by)\b/.test(description) ||
+    otherDrivers.includes(key) ||
+    (isDevice && shape === 'object' && key !== own);
   return fields.filter(([key, inner]) => valueAt(value, [key]) !== undefined || !isLeftOut(key, inner));
 }
 

@@ -31,9 +31,17 @@ export class Visit {
       this.#complaints.push(`the browser has opened a box: ${dialog.message()}`);
       void dialog.accept();
     });
+    // The page tries such a write again when a status was written in between.
+    const conditional = new Set<string>();
+    page.on('request', (request) => {
+      if (request.method() === 'PATCH' && request.postData()?.includes('"resourceVersion"') === true)
+        conditional.add(request.url());
+    });
     // A breach of the content policy is told here too.
     page.on('console', (message) => {
-      if (message.type() === 'error') this.#complaints.push(`${message.text()} at ${message.location().url}`);
+      const { url } = message.location();
+      const isRetried = message.text().includes('status of 409') && conditional.has(url);
+      if (message.type() === 'error' && !isRetried) this.#complaints.push(`${message.text()} at ${url}`);
     });
   }
 
@@ -103,7 +111,8 @@ export class Visit {
   async palette(text: string): Promise<void> {
     await this.page.keyboard.press('Control+k');
     await this.page.keyboard.type(text);
-    await this.find('option', undefined, this.find('listbox', 'Found')).first().waitFor();
+    const best = this.find('option', undefined, this.find('listbox', 'Found')).first();
+    await best.and(this.page.getByRole('option', { disabled: false })).waitFor();
     await this.check();
     await this.page.keyboard.press('Enter');
   }

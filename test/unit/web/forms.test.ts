@@ -31,6 +31,7 @@ describe('web/model/schema: what a form offers', () => {
   const device = { properties: { type: { type: 'string' }, disk: part, nic: part, unixDevice: part } };
   const quota = { properties: { hard: part, scopes: { description: 'Not served: it counts all.' } } };
   const held = { properties: { image: part, hold: { description: 'Set by a Transfer: it does not run.' } } };
+  const pool = { properties: { driver: { enum: ['lvm', 'zfs'] }, config: part, lvm: part, zfs: part } };
   const ofDevice = ['spec', 'devices', 'data'];
   const cases: readonly (readonly [Schema, readonly string[], object, string])[] = [
     [device, ofDevice, { type: 'none' }, 'type'],
@@ -38,6 +39,7 @@ describe('web/model/schema: what a form offers', () => {
     [device, ofDevice, { type: 'unix-char' }, 'type unixDevice'],
     [device, ofDevice, { type: 'nic', disk: { path: '/' } }, 'type disk nic'],
     [device, ['spec'], { type: 'disk' }, 'type disk nic unixDevice'],
+    [pool, ['spec'], { driver: 'zfs' }, 'driver config zfs'],
     [held, ['spec'], {}, 'image'],
     [held, ['spec'], { hold: 'adopt' }, 'image hold'],
     [quota, ['spec'], {}, 'hard'],
