@@ -3,11 +3,18 @@ import { rm } from 'node:fs/promises';
 import { describeError } from '../src/base/describe-error.ts';
 import { createDemoLab, demoDirectory } from './demo/demo-lab.ts';
 import { kubeconfigPath } from './demo/kubeconfig.ts';
+import type { Lab } from './lab/lab.ts';
+import { stopMember } from './lab/member-process.ts';
 import { readFlags } from './read-flags.ts';
 
 async function main(): Promise<void> {
-  const values = readFlags({ purge: { type: 'boolean' } });
+  const values = readFlags({ purge: { type: 'boolean' }, member: { type: 'string' } });
   const lab = createDemoLab();
+  if (values.member !== undefined) {
+    if (values.purge === true)
+      throw new Error('--purge removes the whole cluster: leave it out, or --member');
+    return stopOne(lab, values.member);
+  }
   console.log('Stopping instances and members');
   if (values.purge === true) {
     await lab.purge();
@@ -19,6 +26,17 @@ async function main(): Promise<void> {
   // Without the members a kubeconfig only makes clients wait.
   await rm(kubeconfigPath, { force: true });
   console.log('Stopped. The data is in .muster/; "npm start" resumes, "npm run stop -- --purge" removes it.');
+}
+
+async function stopOne(lab: Lab, name: string): Promise<void> {
+  const members = await lab.listMembers();
+  const member = members.find((one) => one.name === name);
+  if (member === undefined) {
+    const known = members.map((one) => one.name).join(', ') || 'none';
+    throw new Error(`the demo has no member "${name}"; it has ${known}`);
+  }
+  await stopMember(member);
+  console.log(`The daemon of ${name} is stopped, and its instances go on. "npm start" brings it back.`);
 }
 
 try {
