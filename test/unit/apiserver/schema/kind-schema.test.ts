@@ -148,7 +148,7 @@ describe('apiserver/schema/kind-schema', () => {
     },
     {
       given: { tier: 'wood' },
-      want: 'spec.tier: Unsupported value: "wood": supported values: "gold", "silver", "iron"',
+      want: 'spec.tier: Unsupported value: "wood": supported values: "gold", "silver"',
     },
     {
       given: { tier: 'iron' },
