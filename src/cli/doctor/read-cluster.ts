@@ -78,7 +78,7 @@ async function isWithoutQuorum({ clusterApi, signal }: ClusterConnection): Promi
     await clusterApi.list(clusters, {}, signal);
     return false;
   } catch (error) {
-    if (isApiError(error, 'ServiceUnavailable', 'Timeout')) return true;
+    if (isApiError(error, 'ServiceUnavailable') && error.message.includes('[NoQuorum]')) return true;
     throw error;
   }
 }

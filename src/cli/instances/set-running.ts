@@ -57,7 +57,7 @@ async function restart(
   interrupted: AbortSignal,
   flags: StateFlags,
 ): Promise<void> {
-  requireResolved(instance);
+  if (flags.force !== true) requireResolved(instance);
   const { clusterApi, signal } = connection;
   const interruptible = { clusterApi, signal: AbortSignal.any([signal, interrupted]) };
   try {
@@ -73,7 +73,9 @@ async function restart(
 function requireResolved({ metadata: { name, generation }, status }: Instance): void {
   const said = findCondition(status, 'Resolved');
   if (said?.status !== 'False' || said.observedGeneration !== generation) return;
-  throw new UsageError(`${name} is left as it is, since it may not start again: ${said.message}`);
+  throw new UsageError(
+    `${name} is left as it is, since it may not start again: ${said.message}; --force kills it, and tries`,
+  );
 }
 
 async function wantAgain(connection: Connection, instance: Instance): Promise<void> {
