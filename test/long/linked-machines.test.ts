@@ -15,8 +15,8 @@ import { assertNeverTwice, letIn, readReceivedBytes, untilStates } from '../supp
 describe('long: a virtual machine goes to a linked cluster', function () {
   this.timeout(2 * bootMs);
   const open = useLinkedClusters({
-    a: { name: 'xvma', subnet: 186, members: 1, prepare: importMachineImage },
-    b: { name: 'xvmb', subnet: 187, members: 1 },
+    a: { name: 'xvma', subnet: 100, members: 1, prepare: importMachineImage },
+    b: { name: 'xvmb', subnet: 101, members: 1 },
   });
   const [inA, inB] = [driveMachine(() => open().a, 'vm'), driveMachine(() => open().b, 'vm')];
 
@@ -56,8 +56,8 @@ describe('long: a virtual machine goes to a linked cluster', function () {
 describe('long: a virtual machine moves live to a linked cluster', function () {
   this.timeout(2 * bootMs);
   const open = useLinkedClusters({
-    a: { name: 'xlva', subnet: 164, members: 1, prepare: importMachineImage },
-    b: { name: 'xlvb', subnet: 165, members: 1 },
+    a: { name: 'xlva', subnet: 102, members: 1, prepare: importMachineImage },
+    b: { name: 'xlvb', subnet: 103, members: 1 },
   });
   const held: { cluster?: TestCluster; assertWhole?: () => Promise<void> } = {};
   const here = (): TestCluster => held.cluster ?? open().a;
