@@ -32,6 +32,7 @@ export function runMocha({ level, files }: Run): Promise<Outcome> {
   const options = ['--timeout', String(level.timeoutMs), '--reporter', 'test/support/reporter.ts'];
   const child = spawn(process.execPath, [...coverageOf(level), mocha, ...options, ...files], {
     cwd: root,
+    env: { ...process.env, ...cacheOf(level) },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const { promise, resolve } = Promise.withResolvers<Outcome>();
@@ -76,6 +77,13 @@ export function findFailures(output: string): string {
   const lines = stripVTControlCharacters(output).trimEnd().split('\n');
   const start = lines.findLastIndex((line) => /^\s+\d+ failing$/.test(line));
   return (start === -1 ? lines.slice(-mostLines) : lines.slice(start, start + mostLines)).join('\n');
+}
+
+/** Thousands of processes compile the same files. Not where lines are counted, which the cache blurs, nor on the foreign hosts of long tests. */
+function cacheOf({ covered, isLong = false }: Level): NodeJS.ProcessEnv {
+  return covered !== undefined || isLong
+    ? {}
+    : { NODE_COMPILE_CACHE: path.join(root, 'build', 'compile-cache') };
 }
 
 function coverageOf({ covered = [] }: Level): string[] {
