@@ -27,7 +27,7 @@ describe('long: what LXD tests of storage', function () {
   });
 
   it('refuses bad names, the keys of another driver, arrays and buckets', async () => {
-    await refused('storage create a_b dir', /metadata.name/);
+    await refused('storage create a_b dir', /for its name, take lower-case letters/);
     await refused('storage create odd dir lvm.thinpool_name=x', /only for a pool with the driver lvm/);
     await refused('storage create odd btrfs zfs.pool_name=x', /only for a pool with the driver zfs/);
     await refused('storage create odd dir size=1GiB', /spec.size/);
