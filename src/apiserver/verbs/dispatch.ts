@@ -169,7 +169,8 @@ function isView({ info, kind }: ResourceContext, source: ResourceKind): Error {
   const { kind: shown, singular } = source.served;
   const ways: Partial<Record<ResourceVerb, string>> = {
     create: 'made by its YAML: kubectl explain',
-    delete: 'deleted: kubectl delete',
+    // People delete a Pod to restart it.
+    delete: `${shown === 'Instance' ? 'restarted by "muster restart", or deleted with its disk' : 'deleted'}: kubectl delete`,
   };
   const way = `${ways[info.verb] ?? 'changed: kubectl edit'} ${singular}`;
   const message = `a ${kind.served.kind} only shows the ${shown} of its name, which can be ${way}`;

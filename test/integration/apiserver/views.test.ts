@@ -149,7 +149,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.match(await refuse('label node n1 a=b'), /only shows the Member n1/);
     assert.match(
       await refuse('delete pod web'),
-      /only shows the Instance of its name.*kubectl delete instance/,
+      /only shows the Instance of its name.*"muster restart", or deleted with its disk: kubectl delete instance/,
     );
     assert.match(await refuse('run new --image=debian'), /only shows the Instance.*kubectl explain instance/);
     assert.equal((await api.send('GET', `${instances}/web`)).code, 200);
