@@ -79,7 +79,7 @@ export function findFailures(output: string): string {
   return (start === -1 ? lines.slice(-mostLines) : lines.slice(start, start + mostLines)).join('\n');
 }
 
-/** Thousands of processes compile the same files. Not where lines are counted, which the cache blurs, nor on the foreign hosts of long tests. */
+/** Many processes compile the same files. Not where lines are counted, which the cache blurs, nor on the foreign hosts of long tests. */
 function cacheOf({ covered, isLong = false }: Level): NodeJS.ProcessEnv {
   return covered !== undefined || isLong
     ? {}
