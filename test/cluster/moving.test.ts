@@ -111,6 +111,19 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await cluster().kubectl(['delete', 'snapshot/slip.before']);
   });
 
+  it('keeps both of two snapshots that a rename would give one name', async () => {
+    const { apiVersion, kind } = snapshots;
+    const of = { kind: 'Instance', name: 'one' };
+    await cluster().apply(buildInstance('one', { running: false }));
+    await waitUntilReady(cluster(), ['one']);
+    await muster('snapshot one alike');
+    await cluster().apply({ apiVersion, kind, metadata: { name: 'alike' }, spec: { of } });
+    await cluster().kubectl(['wait', 'snapshot/alike', '--for=condition=Ready']);
+    await muster('rename one two');
+    assert.equal((await cluster().list(snapshots)).filter(({ spec }) => spec.of.name === 'two').length, 2);
+    await muster('delete two');
+  });
+
   it('rebuilds it once for each wish', async () => {
     await assert.rejects(muster('rebuild store'), /stop it first/);
     await muster('rebuild store --force');

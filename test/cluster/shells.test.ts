@@ -49,7 +49,7 @@ describe('cluster: shells in an instance, through another member', function () {
 
   it('runs what is asked for, with its streams and exit code', async () => {
     assert.deepEqual(
-      await start('exec', 'far', '--', 'sh', '-c', 'hostname; cat; echo so >&2; exit 9').done('in'),
+      await start('exec', '-i', 'far', '--', 'sh', '-c', 'hostname; cat; echo so >&2; exit 9').done('in'),
       {
         ...{ stdout: 'far\nin', stderr: 'so\n', code: 9 },
       },

@@ -7,10 +7,12 @@ import { type TestClient, createTestClient } from '../../support/apiserver/api-c
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { buildCondition } from '../../support/build-objects.ts';
 import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
+import { eventually } from '../../support/eventually.ts';
 
 describe('cli: commands that do more, or less, than they seem to', function () {
   this.timeout(60_000);
   const instances = '/apis/muster.dev/v1alpha1/namespaces/blue/instances';
+  const merge = { 'content-type': 'application/merge-patch+json' };
   let server: TestApiServer;
   let api: TestClient;
   let folder: string;
@@ -52,9 +54,14 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     const all = instances.replace('instances', `${kind.toLowerCase()}s`);
     const metadata = { name, finalizers: ['example.org/keep'] };
     await api.send('POST', all, { apiVersion: 'muster.dev/v1alpha1', kind, metadata, spec });
-    const merge = { 'content-type': 'application/merge-patch+json' };
     assert.equal((await api.send('PATCH', `${all}/${name}/status`, { status }, merge)).code, 200);
     return `${all}/${name}`;
+  }
+
+  /** Ends a command that waits for a member, of which there is none here. */
+  async function remove(path: string): Promise<void> {
+    await api.send('PATCH', path, { metadata: { finalizers: null } }, merge);
+    await api.send('DELETE', path);
   }
 
   const withVolume = (volume: string) => ({
@@ -70,7 +77,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.match((await muster('config show due -n blue')).stdout, /rebuild: once\nrestore:/);
   });
 
-  it('stops nothing for a restart that may not start again', async () => {
+  it('stops nothing for a restart that may not start again, unless forced', async () => {
     const refusal = buildCondition('Resolved', {
       status: 'False',
       message: 'no port 80',
@@ -84,6 +91,12 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     );
     assert.match((await muster('restart denied -n blue')).stderr, /may not start again: no port 80/);
     assert.equal((await api.send('GET', path)).body.metadata.generation, 1);
+    const forced = muster('restart denied --force -n blue');
+    await eventually('the stop', 20_000, async () =>
+      assert.equal((await api.send('GET', path)).body.spec.running, false),
+    );
+    await remove(path);
+    await forced;
   });
 
   it('names the volumes that a copy and an export do not take', async () => {
@@ -91,6 +104,18 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.match((await muster('info db -n blue')).stdout, /^Volume: data at \/srv$/m);
     assert.match((await muster('copy db trial -n blue')).stderr, /data at \/srv is not copied: trial uses/);
     assert.match((await muster('export db -n blue')).stderr, /data at \/srv is left out/);
+  });
+
+  it('names the volumes that a restore leaves as they are', async () => {
+    const path = await make('Instance', 'mail', withVolume('spool'));
+    const taken = { conditions: [buildCondition('Ready', { status: 'True' })] };
+    await make('Snapshot', 'mail.good', { of: { kind: 'Instance', name: 'mail' } }, taken);
+    const restoring = muster('restore mail good -n blue');
+    await eventually('the wish', 20_000, async () =>
+      assert.ok((await api.send('GET', path)).body.spec.restore),
+    );
+    await remove(path);
+    assert.match((await restoring).stderr, /spool at \/srv stays as it is/);
   });
 
   it('shows that a volume was deleted, and does not let a detach take its files', async () => {
