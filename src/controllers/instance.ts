@@ -7,7 +7,7 @@ import { clusterName } from '../api/names.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { deletion, findQuietMs, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
-import { findRootDisk, reservationsOf } from '../reconcilers/instance/devices.ts';
+import { findRootDisk, networksOf, reservationsOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, held, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findWish } from '../reconcilers/instance/move-wish.ts';
 import { move, retryMove, withMove, type MoveDeps } from '../reconcilers/instance/move.ts';
@@ -130,6 +130,10 @@ function depsFor(instance: Instance, world: World, { clock }: ControllerTools): 
       const expansion = expandInstance(one, referred.profiles.get);
       return expansion.kind === 'expanded' && expansion.instance.migration?.stateful === true;
     },
+    awaitsNetwork: (one, member) =>
+      networksOf(references.devicesOf(one))
+        .flatMap((network) => informers.networks.get(network)?.status?.members ?? [])
+        .some(({ name, state }) => name === member && state === 'Pending'),
     listCarried: (one) => listCarriedVolumes(one, world),
     listShared: (one) =>
       listSharedVolumes(informers, one, references.devicesOf(one)).map(({ metadata }) => metadata.name),

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { runMusterd } from '../../scripts/lab/member-process.ts';
 import { runCommand, tryCommand } from '../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
-import { clusters, members, networkPorts, networks } from '../../src/api/generated/resources.ts';
+import { clusters, instances, members, networkPorts, networks } from '../../src/api/generated/resources.ts';
 import { ovnDatabases, type OvnDatabase } from '../../src/api/network/ovn.ts';
 import { parseKey } from '../../src/api/resource.ts';
 import {
@@ -167,6 +167,21 @@ describe('long: networks of type ovn on three members', function () {
       await Promise.all(all.map((index) => lab.start(lab.member(index))));
       await eventually('a change', 60_000, () => applyOvnNetwork(cluster(), 'closed'));
       assert.deepEqual(await pids(), before);
+    });
+
+    it('lets a move go on when the musterd of its target starts again', async () => {
+      const target = cluster().lab.member(3);
+      await launchGuests(cluster(), [{ key: 'rover', member: 1, nic: { network: 'fabric' } }]);
+      await cluster().kill(target);
+      await eventually('the wish', 30_000, () => patch('instance rover', { placement: { member: 'n3' } }));
+      await cluster().lab.start(target);
+      const { result, message } = await eventually(
+        'its end',
+        120_000,
+        async () => (await cluster().get(instances, 'rover')).status?.lastMove ?? assert.fail(),
+      );
+      await cluster().kubectl(['delete', 'instance/rover']);
+      assert.equal(result, 'Moved', message ?? '');
     });
   });
 

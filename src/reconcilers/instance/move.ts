@@ -22,6 +22,8 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly getMember: (name: string) => Member | undefined;
   readonly isResolvable: (instance: Instance) => boolean;
   readonly movesLive: (instance: Instance) => boolean;
+  /** Whether one of its networks is Pending on that member, as those of OVN are after each start of musterd. */
+  readonly awaitsNetwork: (instance: Instance, member: string) => boolean;
   /** The volumes that would go along now. */
   readonly listCarried: (instance: Instance) => readonly StorageVolume[];
   /** The names of those that follow it in shared pools. */
@@ -33,8 +35,8 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
 }
 
 interface Obstacle {
-  /** `offline` and `unavailable` are states of a member that pass; `unfit` is the business of the instance's owner. */
-  readonly kind: 'offline' | 'unavailable' | 'unfit';
+  /** An `outage` of a member passes by itself, `unavailable` by its operator; `unfit` is the business of the instance's owner. */
+  readonly kind: 'outage' | 'unavailable' | 'unfit';
   readonly message: string;
 }
 
@@ -101,7 +103,7 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   const { to, phase = 'Pending', reason } = current;
   // Once all is copied the source has done its part: it starts nothing without asking.
   const obstacle = phase === 'Copied' ? findTargetObstacle(draft, to, deps) : findObstacle(draft, to, deps);
-  if (obstacle?.kind === 'offline' && reason === 'Requested') {
+  if (obstacle?.kind === 'outage' && reason === 'Requested') {
     // The instance runs again, and what was copied is kept. A controller would rather choose another member.
     status.move = { ...current, phase: 'Pending', message: obstacle.message };
   } else if (obstacle !== undefined)
@@ -281,7 +283,7 @@ function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | string |
 
 function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps): Obstacle | undefined {
   const { member = '', imageDigest, renamedTo } = draft.status;
-  if (isUnheard(deps.getMember(member))) return { kind: 'offline', message: `member ${member} is offline` };
+  if (isUnheard(deps.getMember(member))) return { kind: 'outage', message: `member ${member} is offline` };
   if (deps.getMember(member) === undefined)
     return { kind: 'unavailable', message: `member ${member} is gone` };
   if (imageDigest === undefined) return { kind: 'unfit', message: 'it has no disk yet' };
@@ -307,15 +309,15 @@ function holdsUpStop(draft: Draft<Instance>, { getMember, movesLive }: MoveDeps)
 function findTargetObstacle(
   draft: Instance,
   name: string,
-  { getMember, findPlace }: MoveDeps,
+  { awaitsNetwork, getMember, findPlace }: MoveDeps,
 ): Obstacle | undefined {
   const member = getMember(name);
   if (member === undefined) return { kind: 'unfit', message: `member "${name}" does not exist` };
   const away = unavailability(member);
   if (away !== undefined)
-    return { kind: isUnheard(member) ? 'offline' : 'unavailable', message: `member ${name} ${away}` };
+    return { kind: isUnheard(member) ? 'outage' : 'unavailable', message: `member ${name} ${away}` };
   const { kind, message } = findPlace(draft, { reason: 'move', member: name });
-  return kind === 'found' ? undefined : { kind: 'unfit', message };
+  return kind === 'found' ? undefined : { kind: awaitsNetwork(draft, name) ? 'outage' : 'unfit', message };
 }
 
 function sayMove(draft: Draft<Instance>, deps: MoveDeps): Outcome | undefined {

@@ -46,6 +46,7 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
     isResolvable: () => true,
     movesLive: () => false,
     listCarried: () => [],
+    awaitsNetwork: () => false,
     listShared: () => [],
     findNewPool: () => undefined,
     getVolume: () => undefined,

@@ -14,7 +14,7 @@ import {
 
 const now = '2026-01-01T01:00:00Z';
 const known = [
-  ...['a', 'b', 'c', 'small'].map((name) => buildMember(name)),
+  ...['a', 'b', 'c', 'small', 'waking'].map((name) => buildMember(name)),
   buildMember('off', { status: { conditions: [buildCondition('Online', { status: 'False' })] } }),
   buildMember('d', { spec: { groups: ['far'] } }),
   buildMember('empty', { spec: { evacuated: true } }),
@@ -24,9 +24,10 @@ const deps: MoveDeps = {
   isResolvable: ({ status }) => status?.state !== 'Error',
   movesLive: ({ spec }) => spec.migration?.stateful === true,
   findPlace: (_instance, { member = 'd' }) =>
-    member === 'small'
-      ? { kind: 'none', reason: '', message: 'member small has no room' }
+    member === 'small' || member === 'waking'
+      ? { kind: 'none', reason: '', message: `member ${member} has no room` }
       : { kind: 'found', member, message: '' },
+  awaitsNetwork: (_instance, member) => member === 'waking',
   listCarried: () => [],
   listShared: () => [],
   findNewPool: () => undefined,
@@ -94,6 +95,12 @@ describe('reconcilers/instance/move', () => {
       'b',
       { ...at('Stopping', { from: 'off' }), member: 'off' },
       'off@1 Pending b',
+    ],
+    [
+      'waits for a target that sets a network up again',
+      'waking',
+      at('Copied', { to: 'waking' }),
+      'a@1 Pending waking',
     ],
     ['copies again after a wait', 'b', at('Pending'), 'a@1 Copying b'],
     [
