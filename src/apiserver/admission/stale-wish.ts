@@ -11,22 +11,36 @@ const wishes = [
 ];
 /** A time that is further ahead comes from a wrong clock, and must not hold up all later wishes. */
 const mostAheadMs = 60_000;
+/** The clock of a client against that of the member. */
+const mostBehindMs = 5_000;
 
 /** Any change of these fields erases a disk, and a manifest that was saved before the last such change would be one. */
 export const admitStaleWish: AdmissionRule = ({ kind: { served }, object, stored, place }, { clock }) => {
   if (served.group !== musterGroup || !plurals.has(served.plural)) return undefined;
   const causes = wishes.flatMap(({ name, asked, done }) => {
-    const [wanted, last] = [valueAt(object, asked), valueAt(stored, done)];
-    const isStale = readTimeMs(wanted) < readTimeMs(last) && readTimeMs(last) < clock.now() + mostAheadMs;
+    const wanted = valueAt(object, asked);
+    const { what, sinceMs } = findBeginning(
+      name,
+      valueAt(stored, done),
+      valueAt(stored, ['metadata', 'creationTimestamp']),
+    );
+    const isStale = readTimeMs(wanted) < sinceMs && sinceMs < clock.now() + mostAheadMs;
     if (!isStale || wanted === valueAt(stored, asked)) return [];
     const problem =
-      `it is older than the last ${name}, of ${String(last)}, and would erase what was written since; ` +
+      `it is older than ${what}, and would erase what was written since; ` +
       `leave spec.${name} out to keep the disk, or give the present time to ${name} it again`;
     return [fieldCause.invalid(asked.join('.'), wanted, problem)];
   });
   if (causes.length > 0) throw invalidObject(served, place.name, causes);
   return undefined;
 };
+
+/** What a rename, a copy or an import has made knows of no last one, but people keep the manifest of what it was before. */
+function findBeginning(name: string, last: unknown, created: unknown): { what: string; sinceMs: number } {
+  return Number.isNaN(readTimeMs(last))
+    ? { what: `this object, of ${String(created)}`, sinceMs: readTimeMs(created) - mostBehindMs }
+    : { what: `the last ${name}, of ${String(last)}`, sinceMs: readTimeMs(last) };
+}
 
 /** NaN for other texts, which have no order. By itself, `Date.parse` takes even "2". */
 function readTimeMs(text: unknown): number {

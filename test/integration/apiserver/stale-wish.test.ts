@@ -27,6 +27,8 @@ describe('apiserver: a wish that erases a disk, from a manifest that was saved e
   const cases = [
     ['refuses an earlier one', tuesday, monday, 422],
     ['refuses an earlier one in another zone', tuesday, '2024-01-02T01:00:00+02:00', 422],
+    ['refuses one from before the object, as after a rename', undefined, monday, 422],
+    ['takes a first one', undefined, '2999-01-01T00:00:00Z', 200],
     ['takes a later one', monday, tuesday, 200],
     ['takes the last one again', monday, monday, 200],
     ['takes texts that are no times', '2', '1', 200],
@@ -38,7 +40,12 @@ describe('apiserver: a wish that erases a disk, from a manifest that was saved e
         const all = `/apis/${apiVersion}/namespaces/default/${kind.toLowerCase()}s`;
         const name = `${wish}-${index}`;
         await admin.send('POST', all, { apiVersion, kind, metadata: { name }, spec });
-        await admin.send('PATCH', `${all}/${name}/status`, { status: { [done]: build(last) } }, merge);
+        await admin.send(
+          'PATCH',
+          `${all}/${name}/status`,
+          { status: { [done]: last && build(last) } },
+          merge,
+        );
         const { code, text } = await admin.send(
           'PATCH',
           `${all}/${name}`,
