@@ -7,7 +7,7 @@ export function findAbsentMount(devices: readonly DeviceSpec[], work: FileWork):
   // A tree around a mount may be read: that is how the files of one that cannot start are saved.
   const changesTree = work.action === 'delete' ? work.isRecursive : work.action === 'unpack';
   return devices
-    .filter((device) => device.type === 'directory')
+    .filter((device) => device.type === 'directory' || device.type === 'tmpfs')
     .find(({ path }) => isWithin(work.path, path) || (changesTree && isWithin(path, work.path)))?.path;
 }
 

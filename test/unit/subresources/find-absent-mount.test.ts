@@ -15,6 +15,10 @@ describe('subresources/find-absent-mount', () => {
     [{ action: 'unpack', path: '/etc' }, false],
     [{ action: 'delete', path: '/srv', isRecursive: true }, true],
   ];
+  it('finds a tmpfs', () => {
+    const scratch = { type: 'tmpfs', id: 's', path: '/scratch', sizeBytes: 1 } as const;
+    assert.equal(findAbsentMount([scratch], { action: 'get', path: '/scratch/x' }), '/scratch');
+  });
   for (const [work, isMissed] of cases) {
     it(`finds ${isMissed ? 'it' : 'none'} for ${work.action} ${work.path}`, () => {
       assert.equal(findAbsentMount([volume], work), isMissed ? volume.path : undefined);
