@@ -68,7 +68,7 @@ export async function forwardRequest(
     },
     deadline.signal,
   );
-  const stopLooking = lookOften(clock, () => {
+  let stopLooking = lookOften(clock, () => {
     if (isOffline(member)) outgoing.destroy(new Error(`member ${member} is offline`));
   });
   try {
@@ -95,6 +95,9 @@ export async function forwardRequest(
     const [answer, socket, head] = await answered;
     deadline.lift();
     stopLooking();
+    // The connection of an answer that has all come may be somebody else's by now.
+    const isWhole = (): boolean => socket === undefined && answer.complete;
+    stopLooking = cutWhenSilent(socket ?? answer.socket, clock, () => !isWhole() && isOffline(member));
     const upgrade = asUpgrade(response);
     if (socket !== undefined && upgrade !== undefined) {
       // The other member sees a right end, but not a login. What the client has sent last still has to arrive there.
@@ -108,7 +111,16 @@ export async function forwardRequest(
   }
 }
 
-/** Until the answer is called. */
+/** The kernel of a member that stands still keeps its connections open for ever. */
+function cutWhenSilent(socket: Socket, clock: Clock, isGivenUp: () => boolean): () => void {
+  let heardBytes = 0;
+  return lookOften(clock, () => {
+    if (isGivenUp() && socket.bytesRead === heardBytes) socket.destroy();
+    heardBytes = socket.bytesRead;
+  });
+}
+
+/** Returns what ends it. */
 function lookOften(clock: Clock, look: () => void): () => void {
   let cancel = clock.after(offlineLookMs, function again() {
     cancel = clock.after(offlineLookMs, again);

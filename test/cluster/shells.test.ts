@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -54,6 +55,20 @@ describe('cluster: shells in an instance, through another member', function () {
         ...{ stdout: 'far\nin', stderr: 'so\n', code: 9 },
       },
     );
+  });
+
+  it('ends without a word when nobody reads on, as behind "| head"', async () => {
+    const { child } = start('exec', 'far', '--', 'yes');
+    child.stdout.once('data', () => child.stdout.destroy());
+    assert.deepEqual(await Promise.all([text(child.stderr), once(child, 'exit')]), ['', [141, null]]);
+    await eventually('its end', 30_000, async () => assert.equal(await count('yes'), 0));
+  });
+
+  it('ends with the program, also where input is left', async () => {
+    const { child } = start('exec', 'far', '--', 'sleep', '1');
+    child.stdin.on('error', () => undefined).write(Buffer.alloc(64 * 1024 * 1024));
+    // After 30 s the WebSocket would give up by itself.
+    assert.deepEqual(await once(child, 'exit', { signal: AbortSignal.timeout(29_000) }), [0, null]);
   });
 
   it('lets a kept shell work on while nobody is there, and ends it when it is closed in order', async () => {
@@ -139,7 +154,15 @@ describe('cluster: shells in an instance, through another member', function () {
 
   it('keeps nobody waiting for a member that stands still', async () => {
     const { pid } = (await findMember(cluster().lab.member(2))) ?? assert.fail();
+    await start('exec', 'far', '--', 'truncate', '-s', '200M', '/large').done();
+    const session = start('exec', 'far', '--', 'sleep', '4320');
+    const download = start('file', 'pull', 'far/large', '-');
+    await Promise.all([
+      eventually('the program', 30_000, async () => assert.equal(await count('sleep 4320'), 1)),
+      once(download.child.stdout, 'readable'),
+    ]);
     process.kill(pid, 'SIGSTOP');
+    const ends = Promise.all([session, download].map(async ({ done }) => (await done()).code));
     try {
       const answers = await Promise.all([
         start('file', 'push', '-', 'far/word').done('said'),
@@ -149,6 +172,7 @@ describe('cluster: shells in an instance, through another member', function () {
       for (const { stderr } of answers)
         assert.match(stderr, /member n2, which has the instance, (does not answer|is offline)/);
       assert.match((await start('exec', 'far', '--', 'true').done()).stderr, /n2.* is offline/);
+      assert.deepEqual(await ends, [1, 1]);
     } finally {
       process.kill(pid, 'SIGCONT');
     }

@@ -91,7 +91,11 @@ function feed(socket: WebSocket, program: ServedProgram, { query, clock }: Chann
     } else if (channel === channels.signal) program.signal(content[0] ?? 0);
     else if (channel === channels.close && content[0] === channels.stdin) end();
   });
-  return () => stopAsking();
+  return () => {
+    stopAsking();
+    // The client's answer to our close comes behind all the input that nobody wants any more.
+    socket.removeAllListeners('message').resume();
+  };
 }
 
 function send(socket: WebSocket, channel: number, content: Buffer): Promise<void> {

@@ -21,6 +21,7 @@ export async function runAttached(
   { hasTerminal, hasInput, canDetach }: AttachOptions,
 ): Promise<number> {
   const { stdin, stdout, stderr } = process;
+  for (const stream of [stdout, stderr]) stream.on('error', endAtBrokenPipe);
   using undo = new DisposableStack();
   // What is typed while the program starts is for it.
   if (hasTerminal && stdin.isTTY) {
@@ -38,6 +39,12 @@ export async function runAttached(
     undo.defer(() => process.off(name, pass));
   }
   return await Promise.race([program.ended, detached.promise]);
+}
+
+/** As other programs end behind `| head`; Node ignores SIGPIPE. The member ends the program with the connection. */
+function endAtBrokenPipe(error: NodeJS.ErrnoException): never {
+  if (error.code === 'EPIPE') process.exit(128 + constants.signals.SIGPIPE);
+  throw error;
 }
 
 function followSize(program: RemoteProgram): () => void {
