@@ -8,6 +8,7 @@ import { findDeferred, judgeProgress } from '../../api/instance/instance-progres
 import type { DiskSpace } from '../../api/storage/disk-space.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { describeVolumes } from './attached-volumes.ts';
+import { findDueWishes } from './due-wishes.ts';
 
 /** The same as `lxc info` in its order, and what is missing when something is. */
 export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
@@ -29,6 +30,13 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
     ...Object.entries(expanded.resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
     ['Disk', space && `${sayBytes(space.usedBytes)} of ${sayBytes(space.sizeBytes)} used`],
     ...describeVolumes(expanded).map((volume) => ['Volume', volume] as const),
+    ...Object.keys(findDueWishes(instance)).map(
+      (wish) =>
+        [
+          'Due',
+          `a ${wish} will replace its disk, unless spec.${wish} is taken out before it begins`,
+        ] as const,
+    ),
     ['Changed', findDeferred(instance)],
     ...describeHealing(instance),
     ['Description', spec.description],

@@ -77,6 +77,11 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.match((await muster('config show due -n blue')).stdout, /rebuild: once\nrestore:/);
   });
 
+  it('tells of the wishes that will still erase a disk, and how to take them back', async () => {
+    assert.doesNotMatch((await muster('info done -n blue')).stdout, /^Due/m);
+    assert.match((await muster('info due -n blue')).stdout, /^Due: .*spec.rebuild.*\nDue: .*spec.restore/m);
+  });
+
   it('stops nothing for a restart that may not start again, unless forced', async () => {
     const refusal = buildCondition('Resolved', {
       status: 'False',

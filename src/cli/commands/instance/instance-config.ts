@@ -1,8 +1,8 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceSpec } from '../../../api/generated/instance.ts';
 import { profiles } from '../../../api/generated/resources.ts';
 import { formatYaml } from '../../yaml.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
+import { findDueWishes } from '../../instances/due-wishes.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { openConfigured } from '../../instances/configured.ts';
@@ -32,12 +32,11 @@ export async function showConfig(
 }
 
 /** People put these settings back later, or into another instance, whose disk those wishes would erase. */
-function withoutCarriedOut({ rebuild, restore, ...spec }: InstanceSpec, { status }: Instance): InstanceSpec {
-  return {
-    ...spec,
-    ...(rebuild === undefined || rebuild === status?.rebuilt ? {} : { rebuild }),
-    ...(restore === undefined || isDeepStrictEqual(restore, status?.restored) ? {} : { restore }),
-  };
+function withoutCarriedOut(
+  { rebuild: _rebuild, restore: _restore, ...spec }: InstanceSpec,
+  instance: Instance,
+): InstanceSpec {
+  return { ...spec, ...findDueWishes(instance) };
 }
 
 export async function printConfig(
