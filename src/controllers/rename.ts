@@ -25,13 +25,14 @@ export function createRenameController(
   async function advance(former: Instance, heir: Instance | undefined, signal: AbortSignal): Promise<void> {
     const step = planRename(former, heir);
     if (step === undefined) return;
+    // Somebody has to make way, and will not look into the log of the leader.
+    const tellRefusal = (error: unknown): never => {
+      if (isApiError(error, 'AlreadyExists', 'Forbidden'))
+        events.record(former, 'Warning', 'RenameBlocked', error.message);
+      throw error;
+    };
     if (step === 'finish' && heir !== undefined) {
-      await finish(clusterApi, former, heir.metadata.name, signal).catch((error: unknown) => {
-        // Somebody has to make way, and will not look into the log of the leader.
-        if (isApiError(error, 'AlreadyExists', 'Forbidden'))
-          events.record(former, 'Warning', 'RenameBlocked', error.message);
-        throw error;
-      });
+      await finish(clusterApi, former, heir.metadata.name, signal).catch(tellRefusal);
       events.record(heir, 'Normal', 'Renamed', `has taken over the disk of ${former.metadata.name}`);
       return;
     }
@@ -40,7 +41,8 @@ export function createRenameController(
         ? { name: heir.metadata.name, uid: heir.metadata.uid ?? '' }
         : undefined;
     const draft = { ...former, status: { ...former.status, renamedTo } };
-    await commit(clusterApi, { resource, stored: former, draft, fieldManager: controllerComponent }, signal);
+    const change = { resource, stored: former, draft, fieldManager: controllerComponent };
+    await commit(clusterApi, change, signal).catch(tellRefusal);
   }
 
   const queue = createWorkQueue({

@@ -111,6 +111,19 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await cluster().kubectl(['delete', 'snapshot/slip.before']);
   });
 
+  it('leaves a protected one its disk, though its heir was made before it', async () => {
+    await cluster().apply(buildInstance('early', { renamedFrom: 'kept' }));
+    await cluster().apply(buildInstance('kept', { security: { protectedFromDeletion: true } }));
+    await eventually('the reason', 60_000, async () =>
+      assert.match(await cluster().kubectl(['get', 'events']), /RenameBlocked.*would delete instance kept/),
+    );
+    await waitUntilReady(cluster(), ['kept']);
+    await cluster().kubectl(['patch', 'instance/kept', '--type=merge', '-p', '{"spec":{"security":null}}']);
+    await waitUntilReady(cluster(), ['early']);
+    await cluster().kubectl(['wait', 'instance/kept', '--for=delete']);
+    await cluster().kubectl(['delete', 'instance/early']);
+  });
+
   it('keeps both of two snapshots that a rename would give one name', async () => {
     const { apiVersion, kind } = snapshots;
     const of = { kind: 'Instance', name: 'one' };

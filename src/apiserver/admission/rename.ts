@@ -14,6 +14,7 @@ import { isProtectedFromDeletion } from './protection.ts';
 export const admitRename: AdmissionRule = (request, deps) => {
   if (request.kind.prefix !== instancePrefix) return undefined;
   if (request.operation === 'create') checkHeir(request, deps);
+  if (request.subresource === 'status') checkPromise(request, deps);
   if (request.operation === 'delete' && !isCluster(request)) checkFormer(request, deps);
   return undefined;
 };
@@ -23,41 +24,41 @@ function isCluster({ user }: AdmissionRequest): boolean {
   return user.groups.includes(controllersGroup) || user.name === 'system:apiserver';
 }
 
-function checkHeir(
-  { kind, object, place, user }: AdmissionRequest,
-  { authorizer, quotas, store }: WriteDeps,
-): void {
+function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteDeps): void {
   const name = (object as unknown as Instance).spec.renamedFrom; // validated before
   if (name === undefined) return;
   const { namespace = '' } = place;
-  checkRight(authorizer, user, {
+  checkRight(deps.authorizer, user, {
     verb: 'delete',
     group: kind.served.group,
     resource: kind.served.plural,
     namespace,
     name,
   });
+  const former = deps.store.get(`${instancePrefix}${namespace}/${name}`);
+  const problem = former && findObstacle(decode(former), deps);
+  if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
+}
+
+/** An heir may be made long before its turn, even before the former one. The rename begins with the controller's promise. */
+function checkPromise({ kind, object, place, stored }: AdmissionRequest, deps: WriteDeps): void {
+  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before
+  if (before.status?.renamedTo !== undefined || after.status?.renamedTo === undefined) return;
+  const problem = findObstacle(before, deps);
+  if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
+}
+
+function findObstacle(former: Instance, { quotas, store }: WriteDeps): string | undefined {
+  const { name, namespace = '' } = former.metadata;
   const overrun = findOverrun(quotas, namespace);
-  if (overrun !== undefined) {
-    const problem = `a rename makes its snapshots anew, and there are more than quota ${overrun.name} allows; delete some first`;
-    throw forbiddenWrite(kind, place.name, problem);
-  }
-  const former = store.get(`${instancePrefix}${namespace}/${name}`);
-  if (former !== undefined && isProtectedFromDeletion(decode(former), store)) {
-    throw forbiddenWrite(
-      kind,
-      place.name,
-      `a rename would delete instance ${name}; set its spec.security.protectedFromDeletion to false first`,
-    );
-  }
+  if (overrun !== undefined)
+    return `a rename makes its snapshots anew, and there are more than quota ${overrun.name} allows; delete some first`;
+  if (isProtectedFromDeletion(former, store))
+    return `a rename would delete instance ${name}; set its spec.security.protectedFromDeletion to false first`;
   // It would not be shut down, and its heir would boot without what it had not written yet.
-  if (former !== undefined && isStopStateful(decode(former))) {
-    throw forbiddenWrite(
-      kind,
-      place.name,
-      `instance ${name} is stopped with its memory, which fits no other name; start it, and unset its spec.statefulStop first`,
-    );
-  }
+  return isStopStateful(former)
+    ? `instance ${name} is stopped with its memory, which fits no other name; start it, and unset its spec.statefulStop first`
+    : undefined;
 }
 
 /** No quota refuses the snapshots of a rename. Whoever holds the former ones by a finalizer would get more with each. */

@@ -25,7 +25,7 @@ export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
     }
     const { member, renamedTo } = former.status ?? {};
     if (renamedTo === undefined || renamedTo.uid !== metadata.uid) {
-      const message = `waits until ${renamedFrom} has a disk and is neither moving nor being renamed`;
+      const message = `waits until ${renamedFrom} has a disk and is neither moving nor being renamed; its Events tell of other obstacles`;
       return { kind: 'waiting', reason: 'Renaming', message, recheckMs };
     }
     if (status.member !== member)

@@ -101,13 +101,17 @@ describe('apiserver: a tenant at its limits', function () {
       succeed(await create(controller, 'Snapshot', 'web.a', ofWeb, { labels: { [backupLabel]: 'nightly' } }));
     });
     it('lets no tenant gather snapshots by one rename after another', async () => {
-      const { create } = await openNamespace();
+      const { create, path } = await openNamespace();
       succeed(await create(admin, 'ResourceQuota', 'team', { hard: { 'count/snapshots.muster.dev': '1' } }));
       succeed(await create(tenant, 'Snapshot', 'web.a', ofWeb));
       succeed(await create(tenant, 'Instance', 'shop', { image: 'i', renamedFrom: 'web' }));
       succeed(await create(controller, 'Snapshot', 'web.b', { ...ofWeb, renamedFrom }));
       const again = await create(tenant, 'Instance', 'mall', { image: 'i', renamedFrom: 'shop' });
       assert.match(again.text, /more than quota team allows/);
+      // Nor by heirs that were made while there was room.
+      const status = { renamedTo: { name: 'early', uid: renamedFrom.uid } };
+      const promise = await controller.send('PATCH', `${path('Instance')}/shop/status`, { status }, merge);
+      assert.match(promise.text, /more than quota team allows/);
     });
     it('has a case for each resource', () => {
       const names = cases.map(([name]) => name.replace(/^count\/.*/, 'count/PLURAL.GROUP'));

@@ -45,6 +45,11 @@ describe('apiserver: instances that are protected from deletion', () => {
     const heir = build('shop', { renamedFrom: 'web' });
     await send('POST', path, build('web', { security }), 201);
     assert.match(await send('POST', path, heir, 403), /a rename would delete instance web/);
+    const promise = { status: { renamedTo: { name: 'early', uid: crypto.randomUUID() } } };
+    assert.match(
+      await send('PATCH', `${path}/web/status`, promise, 403),
+      /a rename would delete instance web/,
+    );
     await send('POST', path, build('saved', { type: 'virtual-machine', statefulStop: true }), 201);
     assert.match(
       await send('POST', path, build('shop', { type: 'virtual-machine', renamedFrom: 'saved' }), 403),
