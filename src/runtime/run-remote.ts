@@ -7,6 +7,7 @@ import { ApiError } from '../api/api-error.ts';
 import { channelProtocols, channels, readExit } from '../api/formats/channels.ts';
 import { systemClock } from '../base/clock.ts';
 import { chooseAgent, requestHeaders, type ApiEndpoint } from './api-connection.ts';
+import { noticeSilence } from './notice-silence.ts';
 
 /** A program that runs behind the API, connected with streams of ours. */
 export interface RemoteProgram {
@@ -85,6 +86,15 @@ function follow(socket: WebSocket, { stdout, stderr }: RemoteStreams, doing: str
     else if (message[0] === channels.outcome) Object.assign(outcome, readOutcome(content));
   });
   return new Promise((resolve, reject) => {
+    socket.once('open', () => {
+      noticeSilence(socket, systemClock, (why) => {
+        outcome.error ??= unreachable(
+          `${doing}: the member stands still or is cut off, and the program may run on`,
+          why,
+        );
+        socket.terminate();
+      });
+    });
     socket.on('error', (error) => (outcome.error ??= error));
     socket.once('close', () => {
       if (outcome.exitCode !== undefined) resolve(outcome.exitCode);

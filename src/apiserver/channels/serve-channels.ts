@@ -70,14 +70,15 @@ function feed(socket: WebSocket, program: ServedProgram, { query, clock }: Chann
     if (!stdin.writableEnded) stdin.end();
   };
   if (!isTrue(query.get('stdin'))) end();
-  let stopAsking = (): void => undefined;
-  stdin.on('drain', () => {
-    stopAsking();
-    socket.resume();
+  // Also where the program reads slowly: the client's own pings then wait behind its input, and it would give us up.
+  let hasPaused = false;
+  const stopAsking = askMeanwhile(clock, () => {
+    if (hasPaused) socket.ping();
+    hasPaused = socket.isPaused;
   });
+  stdin.on('drain', () => socket.resume());
   const pause = (): void => {
-    stopAsking();
-    stopAsking = askMeanwhile(clock, () => socket.ping());
+    hasPaused = true;
     socket.pause();
   };
   socket.on('message', (data) => {

@@ -21,7 +21,7 @@ export async function runAttached(
   { hasTerminal, hasInput, canDetach }: AttachOptions,
 ): Promise<number> {
   const { stdin, stdout, stderr } = process;
-  for (const stream of [stdout, stderr]) stream.on('error', endAtBrokenPipe);
+  for (const stream of [stdout, stderr]) stream.on('error', endAtFailedWrite);
   using undo = new DisposableStack();
   // What is typed while the program starts is for it.
   if (hasTerminal && stdin.isTTY) {
@@ -42,9 +42,10 @@ export async function runAttached(
 }
 
 /** As other programs end behind `| head`; Node ignores SIGPIPE. The member ends the program with the connection. */
-function endAtBrokenPipe(error: NodeJS.ErrnoException): never {
+function endAtFailedWrite(error: NodeJS.ErrnoException): never {
   if (error.code === 'EPIPE') process.exit(128 + constants.signals.SIGPIPE);
-  throw error;
+  console.error(`muster: writing the output: ${error.message}`);
+  process.exit(1);
 }
 
 function followSize(program: RemoteProgram): () => void {
