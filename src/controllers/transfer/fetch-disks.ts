@@ -115,6 +115,7 @@ export const fetchHistory: Phase = async (passage) => {
     const [theirs, ours] = [await listOf(source, pair.original), await listOf(target, pair.copy)];
     const byName = new Map(ours.map((one) => [one.metadata.name, one]));
     const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
+    const names = new Set(theirs.map(({ metadata }) => metadata.name));
     // A move arrives with what the original has in the end. Otherwise only what can never become whole is deleted.
     const stale = listHistory(ours, pair.copy, passage.nowMs).find(
       ({ spec: { from }, status }) =>
@@ -125,7 +126,8 @@ export const fetchHistory: Phase = async (passage) => {
       return { waitsFor: `snapshot ${stale.metadata.name} to go ${target.where}` };
     }
     for (const original of listHistory(theirs, pair.original, passage.nowMs)) {
-      const wait = await fetchOne(passage, pair, original, byName);
+      const name = renameSnapshot(original.metadata.name, pair.original, pair.copy, names);
+      const wait = await fetchOne(passage, original, { name, of: pair.copy }, byName);
       if (wait?.isTrouble === true) await requireSameStandby(passage);
       if (wait !== undefined) return wait;
     }
@@ -139,8 +141,8 @@ function listOf(side: Side, { name }: SnapshotOf): Promise<readonly Snapshot[]> 
 
 async function fetchOne(
   passage: Passage,
-  pair: Pair,
   original: Snapshot,
+  { name, of }: { readonly name: string; readonly of: SnapshotOf },
   ours: ReadonlyMap<string, Snapshot>,
 ): Promise<Waiting | undefined> {
   const { spec, source, target } = passage;
@@ -148,7 +150,6 @@ async function fetchOne(
   if (!isMove && original.metadata.labels?.[overwrittenLabel] !== undefined) return undefined;
   if (original.status?.takenAt === undefined)
     return isMove ? waitFor(`snapshot ${original.metadata.name}`, source, original) : undefined;
-  const name = renameSnapshot(original.metadata.name, pair.original, pair.copy);
   const { description, expiresAt } = original.spec;
   const found =
     ours.get(name) ??
@@ -156,7 +157,7 @@ async function fetchOne(
     (await target.get(snapshots, name)) ??
     (await target.create(snapshots, {
       metadata: { name, ...carryMarks(original.metadata) },
-      spec: { of: pair.copy, description, expiresAt, from: pointAt(passage, original) },
+      spec: { of, description, expiresAt, from: pointAt(passage, original) },
     }));
   return judgeFetched(passage, original, found);
 }

@@ -29,9 +29,15 @@ export function listHistory(all: readonly Snapshot[], of: SnapshotOf, nowMs: num
   );
 }
 
-/** `web.before` of `web` becomes `shop.before` of `shop`. */
-export function renameSnapshot(name: string, original: SnapshotOf, copy: SnapshotOf): string {
+/** `web.before` of `web` becomes `shop.before` of `shop`. So does `before`, unless `all` of the original have both. */
+export function renameSnapshot(
+  name: string,
+  original: SnapshotOf,
+  copy: SnapshotOf,
+  all: ReadonlySet<string> = new Set(),
+): string {
   if (original.name === copy.name) return name;
   const prefix = nameOwnSnapshot(original, '');
-  return nameOwnSnapshot(copy, name.startsWith(prefix) ? name.slice(prefix.length) : name);
+  if (name.startsWith(prefix)) return nameOwnSnapshot(copy, name.slice(prefix.length));
+  return nameOwnSnapshot(copy, all.has(prefix + name) ? `${name}-${digestOf(name)}` : name);
 }

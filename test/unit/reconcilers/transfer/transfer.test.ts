@@ -204,6 +204,9 @@ describe('reconcilers/transfer', () => {
       ],
       ['any', 'shop.a', 'shop.any', 'volume-b.x'],
     );
+    const both = new Set(['a', 'web.a']);
+    assert.equal(renameSnapshot('web.a', of, shop, both), 'shop.a');
+    assert.equal(renameSnapshot('a', of, shop, both), `shop.a-${digestOf('a')}`);
     assert.notEqual(digestOf('a', 'bc'), digestOf('ab', 'c'));
   });
 });
