@@ -7,6 +7,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { getSystemErrorMap } from 'node:util';
 import { apiError, type StatusReason } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
+import { findUnresolved } from '../api/instance/instance-progress.ts';
 import { isHeldStill } from '../api/placement/move.ts';
 import { breakOff } from '../apiserver/http/exchange.ts';
 import { isTrue } from '../apiserver/http/request-info.ts';
@@ -49,12 +50,15 @@ export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriv
   }
 }
 
-function requireMounts(
-  { metadata: { name } }: Instance,
-  { state, spec }: InstanceObservation,
-  work: FileWork,
-): void {
-  const mount = state === 'Stopped' ? findAbsentMount(spec?.devices ?? [], work) : undefined;
+function requireMounts(instance: Instance, { state, spec }: InstanceObservation, work: FileWork): void {
+  if (state !== 'Stopped') return;
+  const { name } = instance.metadata;
+  const unresolved = work.action === 'put' || work.action === 'unpack' ? findUnresolved(instance) : undefined;
+  if (unresolved !== undefined) {
+    const message = `instance ${name} is stopped, and it is not known what will be mounted over ${work.path}: ${unresolved}`;
+    throw apiError('Conflict', message);
+  }
+  const mount = findAbsentMount(spec?.devices ?? [], work);
   if (mount === undefined) return;
   const message = `instance ${name} is stopped, and ${mount} is mounted only while it runs: "muster start ${name}" starts it`;
   throw apiError('Conflict', message);

@@ -158,6 +158,23 @@ describe('the web page: instances', function () {
     await cluster().kubectl(['delete', 'instance', 'idle']);
   });
 
+  flow('restarts none that may not start again', 'instances', async (visit) => {
+    const setProfiles = (profiles: readonly string[] | null) =>
+      cluster().kubectl([
+        'patch',
+        'instance/db',
+        '--type=merge',
+        '-p',
+        JSON.stringify({ spec: { profiles } }),
+      ]);
+    await setProfiles(['missing']);
+    await visit.see(visit.row('db'), /missing/);
+    await visit.find('button', 'Restart db').click({ force: true });
+    await visit.see(visit.find('status', 'Messages'), 'may not start again');
+    await setProfiles(null);
+    await waitUntilReady(cluster(), ['db']);
+  });
+
   flow('keeps a whole view in its address', 'instances', async (visit, begin) => {
     await visit.fill('Filter', 'label:app=shop');
     await visit.press('Group');

@@ -64,6 +64,14 @@ describe('cluster: shells in an instance, through another member', function () {
     await eventually('its end', 30_000, async () => assert.equal(await count('yes'), 0));
   });
 
+  it('says in one line that its output cannot be written', async () => {
+    const command = ['-c', '"$@" exec far -- echo word >/dev/full', 'sh', ...musterProgram()];
+    const child = spawn('sh', command, { env: cluster().kubectlEnv });
+    const [said] = await Promise.all([text(child.stderr), once(child, 'exit')]);
+    assert.match(said, /^muster: .*no space left.*\n$/);
+    assert.equal(child.exitCode, 1);
+  });
+
   it('ends with the program, also where input is left', async () => {
     const { child } = start('exec', 'far', '--', 'sleep', '1');
     child.stdin.on('error', () => undefined).write(Buffer.alloc(64 * 1024 * 1024));
@@ -150,6 +158,21 @@ describe('cluster: shells in an instance, through another member', function () {
     assert.match(stderr, /\/data is mounted only while it runs/);
     assert.equal(code, 1);
     await runMuster(cluster(), ['file', 'push', '-', 'still/word'], { input: 'said' });
+  });
+
+  it('writes none while its member does not know what will be mounted', async () => {
+    const devices = { later: { type: 'disk', disk: { path: '/srv', volume: 'later' } } };
+    await cluster().kubectl([
+      'patch',
+      'instance/still',
+      '--type=merge',
+      '-p',
+      JSON.stringify({ spec: { devices } }),
+    ]);
+    await cluster().kubectl(['wait', 'instance/still', '--for=condition=Resolved=false']);
+    const { stderr } = await start('file', 'push', '-p', '-', 'still/srv/word').done('said');
+    assert.match(stderr, /not known what will be mounted.*later/);
+    assert.equal((await start('file', 'pull', 'still/word', '-').done()).stdout, 'said');
   });
 
   it('keeps nobody waiting for a member that stands still', async () => {

@@ -65,6 +65,12 @@ export function findDeferred({ status }: Instance): string | undefined {
   return ['MoveNeeded', 'RestartNeeded'].includes(reason) ? message : undefined;
 }
 
+/** Why its present spec was refused. Its member then keeps what it had before, but may not start it again. */
+export function findUnresolved(instance: Instance): string | undefined {
+  const said = findCurrent(instance, 'Resolved');
+  return said?.status === 'False' ? said.message : undefined;
+}
+
 export function judgeFrozen(instance: Instance): Progress {
   const said = findCurrent(instance, 'Running');
   return said?.status === 'True' && said.reason === 'Frozen' ? { kind: 'done' } : judgeProgress(instance);

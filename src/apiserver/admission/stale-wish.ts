@@ -28,7 +28,7 @@ export const admitStaleWish: AdmissionRule = ({ kind: { served }, object, stored
     if (!isStale || wanted === valueAt(stored, asked)) return [];
     const problem =
       `it is older than ${what}, and would erase what was written since; ` +
-      `leave spec.${name} out to keep the disk, or give the present time to ${name} it again`;
+      `leave spec.${name} out to keep the disk, or give the present time to ${name} it again (if this is it, your clock is behind)`;
     return [fieldCause.invalid(asked.join('.'), wanted, problem)];
   });
   if (causes.length > 0) throw invalidObject(served, place.name, causes);

@@ -1,10 +1,14 @@
-import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
-import { judgeFrozen, judgeRunning, judgeStopBegun } from '../../api/instance/instance-progress.ts';
+import {
+  findUnresolved,
+  judgeFrozen,
+  judgeRunning,
+  judgeStopBegun,
+} from '../../api/instance/instance-progress.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitForInstance } from './wait-for-instance.ts';
 
@@ -69,12 +73,11 @@ async function restart(
   if (flags.wait !== false) await waitUntilRunning(interruptible, instance, true);
 }
 
-/** It runs with what it had before the change that was refused, and only until it is stopped. */
-function requireResolved({ metadata: { name, generation }, status }: Instance): void {
-  const said = findCondition(status, 'Resolved');
-  if (said?.status !== 'False' || said.observedGeneration !== generation) return;
+function requireResolved(instance: Instance): void {
+  const problem = findUnresolved(instance);
+  if (problem === undefined) return;
   throw new UsageError(
-    `${name} is left as it is, since it may not start again: ${said.message}; --force kills it, and tries`,
+    `${instance.metadata.name} is left as it is, since it may not start again: ${problem}; --force kills it, and tries`,
   );
 }
 

@@ -3,7 +3,7 @@ import { CircleStop, OctagonX, Pause, Play, RotateCw } from 'lucide';
 import { wantsRunning } from '../../../src/api/defaults.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
-import { judgeStopBegun } from '../../../src/api/instance/instance-progress.ts';
+import { findUnresolved, judgeStopBegun } from '../../../src/api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../../src/api/instance/run-patch.ts';
 import { mergePatch, waitFor } from '../../api/write.ts';
 import { commandFor } from '../../objects/actions.tsx';
@@ -17,6 +17,11 @@ const usual = { right: { verb: 'patch' }, isForMany: true };
 export function whyNotRunning({ status }: Instance): string | undefined {
   if (status?.state === 'Unknown') return `Its member ${status.member ?? ''} does not answer.`;
   return status?.state === 'Running' ? undefined : 'It does not run.';
+}
+
+function whyNoRestart(instance: Instance): string | undefined {
+  const problem = findUnresolved(instance);
+  return whyNotRunning(instance) ?? (problem && `It may not start again: ${problem}`);
 }
 
 function isWantedAwake({ spec }: Instance): boolean {
@@ -76,8 +81,7 @@ export const powerActions: readonly Action<Instance>[] = [
     icon: RotateCw,
     key: 'r',
     isProminent: true,
-
-    whyNot: whyNotRunning,
+    whyNot: whyNoRestart,
     run: (all) =>
       ask({
         title: `Restart ${nameAll(all)}?`,
