@@ -10,6 +10,7 @@ import { keyOf } from '../../api/resource.ts';
 import { locateCopy } from '../../api/healing/standby.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Draft } from '../draft.ts';
+import { isDeleting } from '../finalizers.ts';
 import { unavailability } from '../member/availability.ts';
 import { settled, type Outcome, type Step } from '../step.ts';
 import { isStopMode } from '../maintenance/find-tie.ts';
@@ -315,9 +316,14 @@ function findTargetObstacle(
   if (member === undefined) return { kind: 'unfit', message: `member "${name}" does not exist` };
   const away = unavailability(member);
   if (away !== undefined)
-    return { kind: isUnheard(member) ? 'outage' : 'unavailable', message: `member ${name} ${away}` };
+    return { kind: isTakenOut(member) ? 'unavailable' : 'outage', message: `member ${name} ${away}` };
   const { kind, message } = findPlace(draft, { reason: 'move', member: name });
   return kind === 'found' ? undefined : { kind: awaitsNetwork(draft, name) ? 'outage' : 'unfit', message };
+}
+
+/** Whatever else keeps a member from taking instances passes, as the quarantine after a healing does. */
+function isTakenOut(member: Member): boolean {
+  return !isUnheard(member) && (isDeleting(member.metadata) || member.spec.evacuated === true);
 }
 
 function sayMove(draft: Draft<Instance>, deps: MoveDeps): Outcome | undefined {

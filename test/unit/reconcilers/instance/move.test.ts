@@ -16,6 +16,10 @@ const now = '2026-01-01T01:00:00Z';
 const known = [
   ...['a', 'b', 'c', 'small', 'waking'].map((name) => buildMember(name)),
   buildMember('off', { status: { conditions: [buildCondition('Online', { status: 'False' })] } }),
+  buildMember('back', {
+    status: { conditions: [buildCondition('Online')], healing: { state: 'Quarantined', message: '' } },
+  }),
+  buildMember('behind', { status: { conditions: [buildCondition('Online')], state: 'Blocked' } }),
   buildMember('d', { spec: { groups: ['far'] } }),
   buildMember('empty', { spec: { evacuated: true } }),
 ];
@@ -102,6 +106,14 @@ describe('reconcilers/instance/move', () => {
       at('Copied', { to: 'waking' }),
       'a@1 Pending waking',
     ],
+    [
+      'waits for a target that is back from a healing',
+      'back',
+      at('Pending', { to: 'back' }),
+      'a@1 Pending back',
+    ],
+    ['waits for a target that is blocked', 'behind', at('Copied', { to: 'behind' }), 'a@1 Pending behind'],
+    ['gives up a target that is evacuated', 'empty', at('Copying', { to: 'empty' }), 'a@1 Failed'],
     ['copies again after a wait', 'b', at('Pending'), 'a@1 Copying b'],
     [
       'lets a controller choose anew',
