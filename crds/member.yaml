@@ -534,6 +534,16 @@ spec:
                     message:
                       description: What went wrong, or what it waits for.
                       type: string
+                strayVolumes:
+                  description: >-
+                    The ids of volumes whose files are on this host, and that the cluster does not know there. They are kept
+                    until "muster stray discard" names them. At most 100 are listed.
+                  type: array
+                  maxItems: 100
+                  x-kubernetes-list-type: set
+                  items:
+                    description: Its name in its pool.
+                    type: string
                 strays:
                   description: >-
                     Instances that are on this host and that the cluster does not know there, as after its database was
@@ -576,7 +586,7 @@ spec:
                   description: >-
                     Online is True while the leader hears from the member in time; NeedsReboot while its host has updates that wait for one; DiskPressure while the disk of its
                     database is nearly full; InstancesBounded while instances cannot take the memory and the processes
-                    that the host itself needs; Strays while its host has instances that the cluster does not know there.
+                    that the host itself needs; Strays while its host has instances or volumes that the cluster does not know there.
                     Each condition has one owner and says in its message what is missing and what would help.
                   type: array
                   x-kubernetes-list-type: map

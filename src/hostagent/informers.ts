@@ -20,8 +20,8 @@ import {
 } from '../api/generated/resources.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { KubernetesObject } from '../api/meta.ts';
+import { listDiscards } from '../api/healing/strays.ts';
 import { isUnheard } from '../api/healing/is-unheard.ts';
-import { discardAnnotation } from '../api/names.ts';
 import { readReplicaState } from '../api/link/replica.ts';
 import { formatKey, keyOf, type Resource, keyBeside } from '../api/resource.ts';
 import type { InformerOptions } from '../runtime/create-informer.ts';
@@ -32,6 +32,7 @@ import type { AgentTools } from './agent-tools.ts';
 import { concernsNetworks, listConcernedNetworks } from './instance/spec/network-ports.ts';
 import { concernsInstancesOn, concernsPartOf } from './member-part-agent.ts';
 import { concernsHost } from './member/member-agent.ts';
+import { keyOfVolumeId } from './volume/volume-id.ts';
 
 /** A new informer each time; the agent starts it. */
 export type InformerFactory = <T extends KubernetesObject>(
@@ -131,7 +132,7 @@ export function followRelations(
       ),
       // Somebody may have said what becomes of them.
       relatedKeys(members, ({ before, after }) =>
-        discardsOf(before) === discardsOf(after) ? [] : (after?.status?.strays ?? []).map(formatKey),
+        hasOtherDiscards(before, after) ? (after?.status?.strays ?? []).map(formatKey) : [],
       ),
       // The word of this host counts again.
       relatedKeys(members, ({ before, after }) =>
@@ -141,6 +142,9 @@ export function followRelations(
     // Who begins with a snapshot, or goes back to one, may have waited for it.
     volumeKeys: mergeKeys(
       ownKeys(volumes),
+      relatedKeys(members, ({ before, after }) =>
+        hasOtherDiscards(before, after) ? (after?.status?.strayVolumes ?? []).map(keyOfVolumeId) : [],
+      ),
       onChangeOf(snapshots, volumes, ({ after }) => after?.status?.takenAt !== undefined),
     ),
     networkKeys: mergeKeys(
@@ -156,6 +160,6 @@ export function followRelations(
   };
 }
 
-function discardsOf(member: Member | undefined): string | undefined {
-  return member?.metadata.annotations?.[discardAnnotation];
+function hasOtherDiscards(before: Member | undefined, after: Member | undefined): boolean {
+  return listDiscards(before).join() !== listDiscards(after).join();
 }

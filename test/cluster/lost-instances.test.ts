@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 
 import { runMusterd, stopMember } from '../../scripts/lab/member-process.ts';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
@@ -9,6 +10,7 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import type { MemberStatusStray } from '../../src/api/generated/member.ts';
 import { members } from '../../src/api/generated/resources.ts';
+import { discardAnnotation } from '../../src/api/names.ts';
 import { hostFolders } from '../../src/hostagent/host-places.ts';
 import { clusterTimeoutMs, useTestCluster, writeContexts } from '../support/cluster.ts';
 import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
@@ -23,7 +25,8 @@ describe('cluster: instances whose objects are lost', function () {
   const cluster = useTestCluster({ name: 'strays', subnet: 48, members: 3 });
   const member = (index: number): LabMember => cluster().lab.member(index);
   const file = (): string => path.join(cluster().directory, 'cluster.tar');
-  const held: { containers: Record<string, string> } = { containers: {} };
+  const listPool = () => readdir(path.join(member(2).dataDirectory, 'pools', 'local', 'instances'));
+  const held: { containers: Record<string, string>; volume?: string } = { containers: {} };
 
   async function muster(index: number, ...args: readonly string[]): Promise<string> {
     const env = { ...process.env, KUBECONFIG: path.join(member(index).dataDirectory, 'admin.kubeconfig') };
@@ -92,6 +95,10 @@ describe('cluster: instances whose objects are lost', function () {
   });
 
   it('keeps them after the restore of an older backup, on a host that has nothing else left', async () => {
+    await muster(3, 'volume', 'create', 'local', 'data', '--target', 'n2');
+    await muster(3, 'volume', 'attach', 'local', 'data', 'late', '/data');
+    await waitUntilReady(cluster(), ['late'], { member: 3 });
+    await muster(3, 'exec', 'late', '--', 'touch', '/data/word');
     for (const index of [2, 3]) await stopMember(member(index));
     await waitUntilDatabaseIsClosed(member(2));
     const { name, dataDirectory, address } = member(2);
@@ -108,14 +115,28 @@ describe('cluster: instances whose objects are lost', function () {
     assert.deepEqual(await readContainers(member(2)), held.containers);
   });
 
+  it('lists the lost volume, also beside a new one of its name, and keeps it while an instance runs with it', async () => {
+    await muster(2, 'volume', 'create', 'local', 'data', '--target', 'n2');
+    const [id] = /volume_default_data_\S+/.exec(await muster(2, 'stray', 'list')) ?? assert.fail();
+    await assert.rejects(muster(2, 'stray', 'adopt', id), /is a volume/);
+    await cluster().kubectl(['annotate', 'member/n2', `${discardAnnotation}=${id}`], { member: 2 });
+    await delay(2_000);
+    assert((await listPool()).includes(id));
+    held.volume = id;
+  });
+
   it('removes one with its disk when somebody says so, and leaves the other alone', async () => {
     await muster(2, 'stray', 'discard', 'late', '--yes');
     const { default_late: _gone, ...others } = held.containers;
     assert.deepEqual(await readContainers(member(2)), others);
-    const volumes = await readdir(path.join(member(2).dataDirectory, 'pools', 'local', 'instances'));
+    await eventually('no strays', 30_000, async () =>
+      assert.doesNotMatch(await muster(2, 'stray', 'list'), /default/),
+    );
+    const volumes = await listPool();
+    assert(volumes.every((id) => id !== held.volume));
     assert.deepEqual(
       volumes.map((volume) => volume.replace(/_[^_]*$/, '')),
-      ['default_early'],
+      ['default_early', 'volume_default_data'],
     );
   });
 });

@@ -4,7 +4,8 @@ import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { isApiError } from '../../src/api/api-error.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { InstanceSpec, InstanceStatus } from '../../src/api/generated/instance.ts';
-import { instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
+import { isUnheard } from '../../src/api/healing/is-unheard.ts';
+import { instances, members, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { defaultNamespace as namespace } from '../../src/api/names.ts';
 import type { Resource } from '../../src/api/resource.ts';
@@ -59,6 +60,7 @@ export class Guest {
 
   async delete(): Promise<void> {
     await this.change({});
+    await this.#noteAbsentees();
     await this.#delete(instances, this.name);
     for (const { name } of this.#snapshots) await this.#untilGone(snapshots, name);
     if (this.#plan.volumePool !== undefined) await this.#delete(storageVolumes, this.name);
@@ -138,6 +140,14 @@ export class Guest {
     await this.change({ restore: { snapshot: name } }, ({ restored }) => restored?.snapshot === name);
     this.#diaries.set('/root', diary);
     await this.#delete(snapshots, name);
+  }
+
+  async #noteAbsentees(): Promise<void> {
+    const { items } = await this.#stage.insist('members', (api, signal) => api.list(members, {}, signal));
+    this.#stage.absentees.set(
+      this.name,
+      items.filter(isUnheard).map(({ metadata }) => metadata.name),
+    );
   }
 
   #noteHealing({ healed }: InstanceStatus): void {

@@ -23,6 +23,8 @@ export interface Stage {
   readonly upgraded: Set<string>;
   /** Names of the instances that were healed. */
   readonly healed: Set<string>;
+  /** By the name of an instance, the members that were offline when it was deleted. */
+  readonly absentees: Map<string, readonly string[]>;
   /** Tries a member after the other, until it succeeds or `patienceMs` are over. */
   insist<T>(
     what: string,
@@ -54,6 +56,7 @@ export async function openStage(random: Random): Promise<Stage> {
       cluster,
       upgraded,
       healed: new Set(),
+      absentees: new Map(),
       journal: new Journal(),
       canary: `canary${randomUUID().replaceAll('-', '')}`,
     },

@@ -190,13 +190,19 @@ export interface MemberStatus {
   canUpdate?: boolean | undefined;
   update?: MemberStatusUpdate | undefined;
   /**
+   * The ids of volumes whose files are on this host, and that the cluster does not know there. They are kept until "muster stray discard" names them. At most 100 are listed.
+   *
+   * @maxItems 100
+   */
+  strayVolumes?: string[] | undefined;
+  /**
    * Instances that are on this host and that the cluster does not know there, as after its database was recovered from a copy that lagged. Nothing of them is removed until somebody says so: see "muster stray". At most 100 are listed; the condition Strays counts them.
    *
    * @maxItems 100
    */
   strays?: MemberStatusStray[] | undefined;
   /**
-   * Online is True while the leader hears from the member in time; NeedsReboot while its host has updates that wait for one; DiskPressure while the disk of its database is nearly full; InstancesBounded while instances cannot take the memory and the processes that the host itself needs; Strays while its host has instances that the cluster does not know there. Each condition has one owner and says in its message what is missing and what would help.
+   * Online is True while the leader hears from the member in time; NeedsReboot while its host has updates that wait for one; DiskPressure while the disk of its database is nearly full; InstancesBounded while instances cannot take the memory and the processes that the host itself needs; Strays while its host has instances or volumes that the cluster does not know there. Each condition has one owner and says in its message what is missing and what would help.
    */
   conditions?: Condition[] | undefined;
 }

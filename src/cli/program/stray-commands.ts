@@ -1,11 +1,13 @@
 import type { Command } from 'commander';
 import { doesInCluster } from './flags.ts';
 
-/** Instances that hosts have and the cluster does not know there. */
+/** Instances and volumes that hosts have and the cluster does not know there. */
 export function addStrayCommands(program: Command): void {
   const stray = program
     .command('stray')
-    .description('instances that hosts have and the cluster does not know there, as after a recovery');
+    .description(
+      'instances and volumes that hosts have and the cluster does not know there, as after a recovery',
+    );
   const load = () => import('../commands/cluster/strays.ts');
   stray
     .command('list')

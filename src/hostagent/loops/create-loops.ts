@@ -84,6 +84,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     members: informers.members,
     limitInstances: () => host.instances.limitTogether(),
     strays,
+    strayVolumes: ofVolumes.strays,
     readFacts: async (signal) => ({
       ...(await readHostFacts(host.commands, signal)),
       virtualMachines: await host.findAccelerator?.(),

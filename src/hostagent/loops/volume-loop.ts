@@ -1,11 +1,14 @@
 import { join } from 'node:path';
+import { listDiscards } from '../../api/healing/strays.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
+import { StrayVolumes } from '../volume/stray-volumes.ts';
 import { createVolumeAgent } from '../volume/volume-agent.ts';
 import { VolumeCopies } from '../volume/volume-copies.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
+import { listVolumeUsers } from '../volume/volume-users.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import { queueOf } from './loop.ts';
 
@@ -15,12 +18,19 @@ export function createVolumeLoop(
   disks: InstanceDisks,
   getInstanceRecords: () => InstanceRecords,
 ) {
-  const { host } = deps;
-  const { images, instances: placed, snapshots, volumes } = informers;
+  const { host, memberName } = deps;
+  const { images, instances: placed, members, snapshots, volumes } = informers;
   const records = createRecordStore<VolumeRecord>(join(host.places.records, 'volumes'));
   const shared = { ...deps, disks, records, wake: (key: string): void => queue.add(key) };
+  const strays = new StrayVolumes(members.get(memberName)?.status?.strayVolumes ?? []);
   const copies = new VolumeCopies({
     ...shared,
+    strays,
+    isDiscarded: (id) => listDiscards(members.get(memberName)).includes(id),
+    async isMounted(pool, id, signal) {
+      const path = await disks.find(pool, id, signal);
+      return path !== undefined && (await listVolumeUsers(host.instances, path, signal)).length > 0;
+    },
     knowsInstance: async (hostName) => (await getInstanceRecords().listOf(hostName)).length > 0,
   });
   const reconcile = createVolumeAgent({
@@ -33,5 +43,5 @@ export function createVolumeLoop(
     instances: host.instances,
   });
   const queue = queueOf(deps, 'volumes', 2, reconcile);
-  return { queue, records, copies };
+  return { queue, records, copies, strays };
 }

@@ -19,19 +19,16 @@ export function listStrays(strays: readonly MemberStatusStray[]): MemberStatusSt
 }
 
 /** Undefined where there is nothing to say and never was. */
-export function sayStrays(
-  strays: readonly MemberStatusStray[],
-  { status }: Pick<Member, 'status'>,
-): Saying | undefined {
+export function sayStrays(strays: readonly string[], { status }: Pick<Member, 'status'>): Saying | undefined {
   if (strays.length === 0) {
     const wasSaid = status?.conditions?.some(({ type }) => type === straysCondition) ?? false;
-    const message = 'The cluster knows every instance of this host';
+    const message = 'The cluster knows every instance and volume of this host';
     return wasSaid ? { status: 'False', reason: 'NoStrays', message } : undefined;
   }
-  const names = strays.slice(0, namedMax).map(({ namespace, name }) => `${namespace}/${name}`);
+  const names = strays.slice(0, namedMax);
   const more = strays.length > namedMax ? ` and ${strays.length - namedMax} more` : '';
   const message =
-    `This host has instances that the cluster does not know here: ${names.join(', ')}${more}. ` +
+    `This host has instances or volumes that the cluster does not know here: ${names.join(', ')}${more}. ` +
     'They are kept until somebody says what becomes of them: see "muster stray list"';
   return { status: 'True', reason: 'StraysFound', message };
 }

@@ -5,9 +5,11 @@ import { findCondition, type Saying } from '../../api/conditions.ts';
 import { members as resource } from '../../api/generated/resources.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { formatKey } from '../../api/resource.ts';
+import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { describeDatabaseDisk, diskCondition, type DatabaseDisk } from './database-disk.ts';
-import { listStrays, sayStrays, straysCondition } from './describe-strays.ts';
+import { listStrays, mostStrays, sayStrays, straysCondition } from './describe-strays.ts';
 import type { HostFacts } from './host-facts.ts';
 
 export interface MemberAgentDeps extends AgentTools {
@@ -19,6 +21,7 @@ export interface MemberAgentDeps extends AgentTools {
   /** Answers what instances could still take from the host. */
   readonly limitInstances: () => Promise<readonly string[]>;
   readonly strays: Pick<StrayList, 'list'>;
+  readonly strayVolumes: Pick<StrayVolumes, 'list'>;
   readonly readFacts: (signal: AbortSignal) => Promise<HostFacts>;
 }
 
@@ -70,11 +73,17 @@ function describeBound(problems: readonly string[]): Saying {
   return { status: 'False', reason: 'NotLimited', message };
 }
 
-function reportStrays({ strays, ...deps }: MemberAgentDeps, stored: Member, draft: Member): () => void {
+function reportStrays(
+  { strays, strayVolumes, ...deps }: MemberAgentDeps,
+  stored: Member,
+  draft: Member,
+): () => void {
   const found = strays.list();
   const status = (draft.status ??= {});
   status.strays = found.length === 0 ? undefined : listStrays(found);
-  const saying = sayStrays(found, stored);
+  const volumes = strayVolumes.list();
+  status.strayVolumes = volumes.length === 0 ? undefined : volumes.slice(0, mostStrays);
+  const saying = sayStrays([...found.map(formatKey), ...volumes], stored);
   return saying === undefined ? () => undefined : sayNews(deps, stored, draft, straysCondition, saying);
 }
 

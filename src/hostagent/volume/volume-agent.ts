@@ -58,32 +58,41 @@ const resyncMs = 10 * 60_000;
 export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
   return async (key, signal) => {
     const stored = deps.volumes.get(key);
-    if (stored === undefined) return deps.copies.tidy(key, signal);
-    const { deletionTimestamp, finalizers = [] } = stored.metadata;
-    const mayGo = deletionTimestamp !== undefined && !finalizers.includes(inUseFinalizer);
-    try {
-      const wait =
-        (await takeUpVolume(deps, stored, signal)) ??
-        (mayGo ? undefined : await promoteVolume(deps, stored, signal));
-      if (wait === undefined) return await (mayGo ? remove : keep)(deps, stored, signal);
-      await tell(deps, stored, wait, signal);
-      return { recheckMs: takeUpRecheckMs };
-    } catch (error) {
-      signal.throwIfAborted();
-      await tell(
-        deps,
-        stored,
-        {
-          status: 'False',
-          reason: 'Failed',
-          message: describeError(error),
-          isStalled: isHostError(error, 'NotSupported'),
-        },
-        signal,
-      );
-      throw error;
-    }
+    const own = stored && (await lookAfter(deps, stored, signal));
+    const ofCopies = await deps.copies.tidy(key, stored && volumeIdOf(stored), signal);
+    return (ofCopies?.recheckMs ?? Infinity) < (own?.recheckMs ?? Infinity) ? ofCopies : own;
   };
+}
+
+async function lookAfter(
+  deps: VolumeAgentDeps,
+  stored: StorageVolume,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { deletionTimestamp, finalizers = [] } = stored.metadata;
+  const mayGo = deletionTimestamp !== undefined && !finalizers.includes(inUseFinalizer);
+  try {
+    const wait =
+      (await takeUpVolume(deps, stored, signal)) ??
+      (mayGo ? undefined : await promoteVolume(deps, stored, signal));
+    if (wait === undefined) return await (mayGo ? remove : keep)(deps, stored, signal);
+    await tell(deps, stored, wait, signal);
+    return { recheckMs: takeUpRecheckMs };
+  } catch (error) {
+    signal.throwIfAborted();
+    await tell(
+      deps,
+      stored,
+      {
+        status: 'False',
+        reason: 'Failed',
+        message: describeError(error),
+        isStalled: isHostError(error, 'NotSupported'),
+      },
+      signal,
+    );
+    throw error;
+  }
 }
 
 async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortSignal): Promise<WorkResult> {

@@ -14,6 +14,7 @@ import type { RecordStore } from '../record-store.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
 import { judgeVolumeCopy } from './judge-volume-copy.ts';
+import type { StrayVolumes } from './stray-volumes.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { sizeVolume, volumeSizeOf } from './size-volume.ts';
@@ -24,6 +25,10 @@ interface VolumeCopiesDeps extends AgentTools {
   readonly openRemoteSource: OpenRemoteSource;
   /** Whether this host has a record of an instance of that name. */
   readonly knowsInstance: (hostName: string) => Promise<boolean>;
+  readonly strays: Pick<StrayVolumes, 'list' | 'set'>;
+  /** Whether a person wants that stray removed. */
+  readonly isDiscarded: (id: string) => boolean;
+  readonly isMounted: (pool: string, id: string, signal: AbortSignal) => Promise<boolean>;
   /** Has `tidy` called. */
   readonly wake: (key: string) => void;
 }
@@ -63,9 +68,11 @@ export class VolumeCopies {
     }
   }
 
-  /** Removes the copies of this name that nobody needs any more. */
-  async tidy(key: string, signal: AbortSignal): Promise<WorkResult | undefined> {
-    const ids = (await this.#deps.records.list()).filter((id) => keyOfVolumeId(id) === key);
+  /** Removes the copies of this name that nobody needs any more. `ownId` is the volume that is this member's, and no copy. */
+  async tidy(key: string, ownId: string | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
+    const { records, strays } = this.#deps;
+    const ids = (await records.list()).filter((id) => keyOfVolumeId(id) === key && id !== ownId);
+    for (const id of strays.list()) if (keyOfVolumeId(id) === key && !ids.includes(id)) strays.set(id, false);
     let result: WorkResult | undefined;
     for (const id of ids) {
       if (this.#busy.has(id)) continue;
@@ -132,7 +139,7 @@ export class VolumeCopies {
 
   /** False when it has to be looked at again. */
   async #settle(id: string, signal: AbortSignal): Promise<boolean> {
-    const { clusterApi, logger, memberName, records } = this.#deps;
+    const { clusterApi, memberName, records, strays } = this.#deps;
     const record = await records.get(id);
     if (record === undefined) return true;
     const named = parseKey(keyOfVolumeId(id));
@@ -145,17 +152,21 @@ export class VolumeCopies {
     if (await this.#deps.disks.isShared(pool))
       return volume?.status?.member !== memberName && this.#letGo(id, pool, signal);
     const verdict = judgeVolumeCopy(record, volume, carrier?.status?.move, memberName);
-    if (verdict === 'keep' || (await this.#belongsToStray(record, volume))) return false;
-    if (verdict === 'unknown') {
-      logger.warn(
-        { volume: id, pool },
-        'the cluster does not know that this member has this volume; it is kept',
-      );
-      return true;
+    if (verdict === 'keep' || (await this.#belongsToStray(record, volume))) {
+      strays.set(id, false);
+      return false;
     }
+    if (verdict === 'unknown') return this.#settleStray(id, record, signal);
     const isGone = await this.#discard(id, record, signal);
     if (isGone && name !== undefined) await this.#callOff(volume);
     return isGone;
+  }
+
+  async #settleStray(id: string, record: VolumeRecord, signal: AbortSignal): Promise<boolean> {
+    const { isDiscarded, isMounted, strays } = this.#deps;
+    strays.set(id, true);
+    if (!isDiscarded(id)) return true;
+    return !(await isMounted(record.pool, id, signal)) && this.#discard(id, record, signal);
   }
 
   /** These files are newer than the copy that a healing went on with. They go when a person discards the instance that wrote them. */
@@ -186,12 +197,14 @@ export class VolumeCopies {
 
   /** True once nothing is left of it. */
   async #discard(id: string, record: VolumeRecord, signal: AbortSignal): Promise<boolean> {
-    const { disks, records } = this.#deps;
+    const { disks, records, strays } = this.#deps;
     if (record.isDiscarded !== true) await records.put(id, { ...record, isDiscarded: true });
     const removal = await disks.remove(id, record.pool, signal);
     if (removal === 'Unreachable')
       throw new HostError('Unavailable', `removing the copy ${id}: pool ${record.pool} cannot be reached`);
-    if (removal === 'Done') await records.remove(id);
-    return removal === 'Done';
+    if (removal !== 'Done') return false;
+    await records.remove(id);
+    strays.set(id, false);
+    return true;
   }
 }

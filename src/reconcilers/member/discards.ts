@@ -1,5 +1,6 @@
 import type { Member } from '../../api/generated/member.ts';
 import { discardAnnotation } from '../../api/names.ts';
+import { listStrayIds } from '../../api/healing/strays.ts';
 import { settled, type Step } from '../step.ts';
 
 /**
@@ -10,7 +11,7 @@ export const discards: Step<Member, unknown> = {
   run({ metadata, status }) {
     const { [discardAnnotation]: wish, ...annotations } = metadata.annotations ?? {};
     if (wish === undefined) return settled;
-    const strays = new Set(status?.strays?.map(({ id }) => id));
+    const strays = new Set(listStrayIds({ status }));
     const left = wish.split(',').filter((id) => strays.has(id));
     metadata.annotations =
       left.length === 0 ? annotations : { ...annotations, [discardAnnotation]: left.join(',') };

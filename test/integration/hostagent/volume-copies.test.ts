@@ -12,6 +12,7 @@ import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
+import { StrayVolumes } from '../../../src/hostagent/volume/stray-volumes.ts';
 import { VolumeCopies } from '../../../src/hostagent/volume/volume-copies.ts';
 import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
 import type { VolumeRecord } from '../../../src/hostagent/volume/volume-record.ts';
@@ -59,6 +60,9 @@ describe('hostagent/volume/volume-copies', () => {
         wake: ignore,
       },
       clusterApi: new MemoryClusterApi([volume]),
+      strays: new StrayVolumes([]),
+      isDiscarded: () => false,
+      isMounted: () => assert.fail(),
       knowsInstance: (hostName) => Promise.resolve(strays.has(hostName)),
       openRemoteSource: () => ({
         source: () => Readable.from([Buffer.from('{"snapshots":[]}')]),

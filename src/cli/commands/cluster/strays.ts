@@ -3,6 +3,7 @@ import { isApiError } from '../../../api/api-error.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, members } from '../../../api/generated/resources.ts';
 import { isUnheard } from '../../../api/healing/is-unheard.ts';
+import { listStrayIds } from '../../../api/healing/strays.ts';
 import { discardAnnotation, restoreAnnotation } from '../../../api/names.ts';
 import { formatKey, type ObjectName } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
@@ -52,6 +53,10 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
   const { clusterApi, signal } = connection;
   const { manifest, member, namespace, name, reason } = stray;
   const what = `${namespace}/${name}`;
+  if (stray.state === 'Volume')
+    throw new UsageError(
+      `${what} is a volume, which cannot be adopted: it is ${stray.id} in its pool on ${member}`,
+    );
   if (reason === 'PlacedElsewhere') {
     throw new UsageError(
       `${what} is an instance of the cluster, on another member. To go on with what ${member} has, delete the instance first`,
@@ -112,16 +117,19 @@ export async function discardStrays(
   if (flags.yes !== true && !(await confirm(`Remove ${names}, with everything on their disks?`, '--yes'))) {
     throw new UsageError('nothing was removed');
   }
+  // A volume waits for the instance that runs with it.
+  chosen.sort((a, b) => Number(a.state === 'Volume') - Number(b.state === 'Volume'));
   for (const stray of chosen) await discard(connection, stray);
 }
 
 /** The host removes it, and the wish goes with it. */
-async function discard(connection: ClusterConnection, { id, member }: FoundStray): Promise<void> {
+async function discard(connection: ClusterConnection, { id, member, state }: FoundStray): Promise<void> {
   const { clusterApi, signal } = connection;
   await wishDiscarded(connection, member, id);
+  if (state === 'Volume') console.error(`${id} goes as soon as no instance on ${member} runs with it`);
   for (;;) {
     const holder = await getMember(clusterApi, member, signal);
-    if (holder.status?.strays?.some((stray) => stray.id === id) !== true) {
+    if (!listStrayIds(holder).includes(id)) {
       console.error(`${id} is removed from ${member}`);
       return;
     }
@@ -157,14 +165,23 @@ async function readStrays({ clusterApi, signal }: ClusterConnection): Promise<re
   return collectStrays((await clusterApi.list(members, {}, signal)).items);
 }
 
-interface FoundStray extends MemberStatusStray {
+interface FoundStray extends Omit<MemberStatusStray, 'state'> {
+  readonly state: MemberStatusStray['state'] | 'Volume';
   readonly member: string;
 }
 
 function collectStrays(members: readonly Member[]): readonly FoundStray[] {
   return members.flatMap(({ metadata, status }) =>
-    (status?.strays ?? []).map((stray) => ({ ...stray, member: metadata.name })),
+    [...(status?.strays ?? []), ...(status?.strayVolumes ?? []).map(describeVolume)].map((stray) => ({
+      ...stray,
+      member: metadata.name,
+    })),
   );
+}
+
+function describeVolume(id: string): Omit<FoundStray, 'member'> {
+  const [, namespace = '', name = ''] = id.split('_');
+  return { id, namespace, name, state: 'Volume', reason: 'Unknown' };
 }
 
 /** By its id, or by a name, with or without the namespace, that no other one has. */

@@ -1,9 +1,9 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { MemberStatusStray } from '../../../api/generated/member.ts';
 import { instances as resource } from '../../../api/generated/resources.ts';
-import { discardAnnotation } from '../../../api/names.ts';
 import type { ObjectName } from '../../../api/resource.ts';
 import type { WorkResult } from '../../../runtime/work-queue.ts';
+import { listDiscards } from '../../../api/healing/strays.ts';
 import { judgeCopy } from '../../move/judge-copy.ts';
 import { mayBeTwin } from '../../move/may-be-twin.ts';
 import { removeCopy } from '../../move/spare-disk.ts';
@@ -113,8 +113,7 @@ async function findStrays(
 
 function factsOf({ informers, memberName }: InstanceAgentDeps, { id, record, observed }: Stray) {
   const known = record === 'unreadable' ? undefined : record;
-  const discarded = informers.members.get(memberName)?.metadata.annotations?.[discardAnnotation] ?? '';
-  const isDiscarded = discarded.split(',').includes(id);
+  const isDiscarded = listDiscards(informers.members.get(memberName)).includes(id);
   return {
     uid: known?.uid ?? (observed?.uid === '' ? undefined : observed?.uid),
     isDeleted: known?.isDeleted === true,

@@ -12,6 +12,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
   const host = { record: known, isBusy: false, isPoolMade: true, resizes: 0 };
   const deps = {
     volumes: { get: () => structuredClone(volume) },
+    copies: { tidy: () => undefined },
     clock: { now: () => 0 },
     events: { record: () => undefined },
     records: { get: () => host.record, put: (_id: string, record: VolumeRecord) => (host.record = record) },
