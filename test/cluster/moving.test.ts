@@ -134,6 +134,12 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await cluster().kubectl(['wait', 'snapshot/alike', '--for=condition=Ready']);
     await muster('rename one two');
     assert.equal((await cluster().list(snapshots)).filter(({ spec }) => spec.of.name === 'two').length, 2);
+  });
+
+  it('leaves no word of a rename in the spec, and renames nothing whose restore is due', async () => {
+    assert.equal((await cluster().get(instances, 'two')).spec.renamedFrom, undefined);
+    await change('two', { profiles: ['late'], restore: { snapshot: 'two.alike' } });
+    await assert.rejects(muster('rename two three'), /a restore of two is due/);
     await muster('delete two');
   });
 

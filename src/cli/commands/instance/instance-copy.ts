@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { findCondition } from '../../../api/conditions.ts';
 import { images, instances } from '../../../api/generated/resources.ts';
 import { gitRepositoryLabel } from '../../../api/cluster/git.ts';
 import { parseRemoteWord } from '../../../api/image/remote-word.ts';
@@ -9,6 +8,7 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { requireRemoteImage } from '../../images/fetch-image.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { tellOfVolumes } from '../../instances/attached-volumes.ts';
+import { findDueWishes } from '../../instances/due-wishes.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { judgeProgress } from '../../../api/instance/instance-progress.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
@@ -74,6 +74,11 @@ export async function renameInstance(
   const { labels: allLabels = {}, annotations: all = {}, ownerReferences: [owner] = [] } = former.metadata;
   if (owner !== undefined)
     throw new UsageError(`${from} belongs to ${owner.kind} ${owner.name}, which knows it by this name`);
+  const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findDueWishes(former));
+  if (due !== undefined)
+    throw new UsageError(
+      `a ${due} of ${from} is due, and would be forgotten; wait for it, or take spec.${due} out`,
+    );
   // That one describes the object under its former name.
   const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
   const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
@@ -88,8 +93,8 @@ export async function renameInstance(
   const renamed = await waitForInstance(connection, created, { judge: judgeProgress, done: 'has its name' });
   if (renamed === undefined) throw new Error(`${name} was deleted meanwhile`);
   const left = await waitForInstance(connection, former, { judge: judgeProgress, done: 'is deleted' });
-  // It is not healed while it names the former one.
-  if (left === undefined && findCondition(former.status, 'Healable') !== undefined)
+  // While it names the former one it is not healed, and a saved manifest of it would take over the next of that name.
+  if (left === undefined)
     await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
   console.error(`${from} is now called ${name}`);
 }
