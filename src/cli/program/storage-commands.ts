@@ -132,7 +132,7 @@ function addVolumeSnapshotCommands(volume: Command): void {
     .action(doesInCluster(async () => (await load()).snapshotVolume, instanceCommandMs));
   volume
     .command('restore <pool> <volume> <snapshot>')
-    .description('give a volume the files of a snapshot again, once no running instance uses it')
+    .description('give a volume the files of a snapshot again; the instances that use it have to be stopped')
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).restoreVolume, instanceCommandMs));

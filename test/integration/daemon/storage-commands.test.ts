@@ -118,6 +118,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
   it('keeps it in snapshots, goes back to one, and copies one into another pool', async () => {
     assert.match(await succeed('storage volume snapshot fast data'), /data\/snap0 keeps data/);
     await succeed('storage volume snapshot fast data before');
+    assert.match((await muster('volume restore fast data before'))[2], /is in use.*"muster stop web"/);
     await succeed('storage volume detach fast data web');
     assert.match(await succeed('storage volume restore fast data before'), /as it was when data\/before/);
     await succeed('storage volume copy fast/data/before local/past');

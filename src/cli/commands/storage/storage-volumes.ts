@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { findCondition } from '../../../api/conditions.ts';
+import { wantsRunning } from '../../../api/defaults.ts';
 import { instances, profiles, storageVolumes } from '../../../api/generated/resources.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
@@ -156,6 +157,7 @@ export async function deleteVolume(
 async function listUsers(
   { clusterApi, namespace, signal }: ClusterConnection,
   volume: StorageVolume,
+  counts: (instance: Instance) => boolean = () => true,
 ): Promise<readonly string[]> {
   const [{ items }, shared] = await Promise.all([
     clusterApi.list(instances, { namespace }, signal),
@@ -165,7 +167,10 @@ async function listUsers(
     const { devices = {} } = expandSpec(instance, shared.items) ?? instance.spec;
     return Object.values(devices).some(({ disk }) => disk?.volume === volume.metadata.name);
   };
-  return items.filter(isUser).map(({ metadata }) => metadata.name);
+  return items
+    .filter(counts)
+    .filter(isUser)
+    .map(({ metadata }) => metadata.name);
 }
 
 /** `place` is the path, or the name of the device and then the path. */
@@ -241,7 +246,7 @@ export async function snapshotVolume(
   console.error(`${volume}/${snapshot} keeps ${volume} as it is now`);
 }
 
-/** It waits for the instances that use it: they are not stopped by this. */
+/** A wish that waited for a running instance would erase the volume at its next stop, which may be months away. */
 export async function restoreVolume(
   connection: ClusterConnection,
   pool: string,
@@ -250,7 +255,13 @@ export async function restoreVolume(
   flags: TargetFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const found = await getSnapshot(connection, await getVolume(connection, pool, volume, flags), snapshot);
+  const stored = await getVolume(connection, pool, volume, flags);
+  const found = await getSnapshot(connection, stored, snapshot);
+  const users = await listUsers(connection, stored, ({ spec }) => wantsRunning(spec));
+  if (users.length > 0)
+    throw new UsageError(
+      `volume "${volume}" is in use, and stays as it is; first "muster stop ${users.join(' ')}"`,
+    );
   const restore = { snapshot: found.metadata.name, request: new Date(systemClock.now()).toISOString() };
   const wish = { spec: { restore } };
   const changed = await clusterApi.mergePatch(
