@@ -68,6 +68,14 @@ describe('cluster: the loss of the quorum', function () {
       assert.doesNotMatch(stderr, /not ?found|doesn't have a resource type/i);
       assert(seconds < 3, `kubectl took ${seconds} s`);
     }
+    await assert.rejects(
+      runMuster(cluster(), [
+        '--kubeconfig',
+        path.join(member(3).dataDirectory, 'admin.kubeconfig'),
+        'doctor',
+      ]),
+      /FAIL +database .*no majority[^]*recover-from-quorum-loss/,
+    );
     await Promise.all([cluster().lab.start(member(1)), cluster().lab.start(member(2))]);
   });
 

@@ -2,9 +2,9 @@ import { isApiError } from '../../api/api-error.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, type Finding } from '../doctor/finding.ts';
-import { judgeCluster } from '../doctor/judge-cluster.ts';
+import { judgeCluster, quorumHelp } from '../doctor/judge-cluster.ts';
 import { judgeHost } from '../doctor/judge-host.ts';
-import { readCluster } from '../doctor/read-cluster.ts';
+import { isNoQuorum, readCluster } from '../doctor/read-cluster.ts';
 import { readHost } from '../doctor/read-host.ts';
 import { NoClusterNamed } from '../kubeconfig-files.ts';
 import { formatWhole } from '../output.ts';
@@ -36,6 +36,12 @@ async function examineCluster({ kubeconfig }: GlobalFlags): Promise<readonly Fin
   } catch (error) {
     if (error instanceof NoClusterNamed || isApiError(error, 'Forbidden')) {
       return [{ subject: 'cluster', state: 'unknown', message: `not looked at: ${error.message}` }];
+    }
+    if (isNoQuorum(error)) {
+      const message = 'the member that was asked has reached no majority of the voters since it started';
+      return [
+        bad('database', `${message}; "musterd cluster list-database" on its host names them`, quorumHelp),
+      ];
     }
     const help = 'look at the member of the kubeconfig, or name another one';
     return [bad('cluster', `does not answer: ${describeError(error)}`, help)];

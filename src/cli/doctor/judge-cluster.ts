@@ -42,6 +42,9 @@ export interface Conditioned extends KubernetesObject {
 const skewLimitMs = 5_000; // as LXD warns
 const namedAtMost = 10;
 
+export const quorumHelp =
+  'start those that are down, or mend the network between them; if they are lost for good: musterd cluster recover-from-quorum-loss';
+
 export function judgeCluster(reading: ClusterReading): readonly Finding[] {
   if (reading.lacksQuorum === true) return judgeWithoutQuorum(reading);
   return [
@@ -70,7 +73,7 @@ function judgeWithoutQuorum({ members, unreachable }: ClusterReading): readonly 
     bad(
       'database',
       `the member that was asked reaches no majority of the voters (${names}), and can change nothing`,
-      'start those that are down, or mend the network between them; if they are lost for good: musterd cluster recover-from-quorum-loss',
+      quorumHelp,
     ),
     ...Array.from(unreachable, ([name, problem]) =>
       bad(`member ${name}`, `does not answer: ${problem}`, `look at the log of musterd on ${name}`),

@@ -78,9 +78,13 @@ async function isWithoutQuorum({ clusterApi, signal }: ClusterConnection): Promi
     await clusterApi.list(clusters, {}, signal);
     return false;
   } catch (error) {
-    if (isApiError(error, 'ServiceUnavailable') && error.message.includes('[NoQuorum]')) return true;
+    if (isNoQuorum(error)) return true;
     throw error;
   }
+}
+
+export function isNoQuorum(error: unknown): boolean {
+  return isApiError(error, 'ServiceUnavailable') && error.message.includes('[NoQuorum]');
 }
 
 interface Clock {
