@@ -142,7 +142,11 @@ function isServing({ status }: Instance): boolean {
 }
 
 function countOnline(state: DemoState): number {
-  return state.members.filter((member) => member.status?.state === 'Online').length;
+  return state.members.filter(
+    (member) =>
+      member.status?.state === 'Online' ||
+      (member.spec.evacuated === true && isTrue(member.status, 'Online')),
+  ).length;
 }
 
 function countVoters(state: DemoState): number {

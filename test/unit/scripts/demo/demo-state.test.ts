@@ -72,6 +72,14 @@ describe('scripts/demo', () => {
       instances: [hello, buildInstance('hello', { namespace: 'team-a', status: refused })],
     };
     assert.deepEqual([findUnready(state, wanted), isComplete(state, wanted)], [[], true]);
+    const status = { state: 'Evacuated', databaseRole: 'voter' } as const;
+    const members = [
+      buildMember('n1', {
+        spec: { evacuated: true },
+        status: { ...status, conditions: [buildCondition('Online')] },
+      }),
+    ];
+    assert(isComplete({ ...state, members }, wanted));
     const broken = { ...state, instances: [buildInstance('hello', { status: refused })] };
     const reason = { about: 'instance hello', message: 'it is another’s', isStalled: true };
     assert.deepEqual([findUnready(broken, wanted), isComplete(broken, wanted)], [[reason], false]);
