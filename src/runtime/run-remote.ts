@@ -101,7 +101,10 @@ function follow(socket: WebSocket, { stdout, stderr }: RemoteStreams, doing: str
       else if (outcome.error instanceof ApiError) reject(outcome.error);
       else
         reject(
-          unreachable(`${doing}: the connection was lost, and the program has been ended`, outcome.error),
+          unreachable(
+            `${doing}: the connection was lost, and its member ends the program as soon as it notices`,
+            outcome.error,
+          ),
         );
     });
   });

@@ -103,6 +103,8 @@ async function sendEntry(session: Session, work: FileWork, response: ServerRespo
     return;
   }
   response.setHeader('content-type', 'application/octet-stream');
+  // What /proc has is said to be empty, whatever is in it.
+  if (entry.sizeBytes === 0) return sendToEnd(session, response);
   response.setHeader('content-length', `${entry.sizeBytes}`);
   // A file that grows meanwhile would run into the next answer; one that shrinks breaks the connection off.
   await pipeline(
@@ -137,6 +139,10 @@ async function sendArchive(session: Session, work: FileWork, response: ServerRes
   if (session.stdout.readableLength === 0) throw await explain(session, work);
   response.statusCode = 200;
   response.setHeader('content-type', archiveType);
+  await sendToEnd(session, response);
+}
+
+async function sendToEnd(session: Session, response: ServerResponse): Promise<void> {
   await pipeline(session.stdout, response, { end: false });
   if ((await session.ended) === 0) response.end();
   else breakOff(response);
@@ -175,11 +181,10 @@ async function explain(session: Session, work: FileWork): Promise<Error> {
   return toApiError(await session.ended, work);
 }
 
-// Node has no name for it.
-const badMessage = constants.errno.EBADMSG;
+// Node's map of errors lacks these.
+const { EBADMSG: badMessage, EDQUOT: overQuota } = constants.errno;
 const reasons: Readonly<Record<string, StatusReason>> = {
   EACCES: 'Forbidden',
-  EDQUOT: 'InsufficientStorage',
   EEXIST: 'Conflict',
   EINVAL: 'BadRequest',
   EISDIR: 'BadRequest',
@@ -193,6 +198,7 @@ const reasons: Readonly<Record<string, StatusReason>> = {
 function toApiError(errno: number, { action, path }: FileWork): Error {
   const doing = `${action} ${path}`;
   if (errno === badMessage) return apiError('BadRequest', `${doing}: what came is no whole tar archive`);
+  if (errno === overQuota) return apiError('InsufficientStorage', `${doing}: its disk or volume is full`);
   const [code, message] = getSystemErrorMap().get(-errno) ?? ['', `error ${errno}`];
   const what = code === 'EINVAL' ? 'neither a file nor a directory' : message;
   return apiError(reasons[code] ?? 'InternalError', `${doing}: ${what}`);

@@ -175,6 +175,10 @@ describe('cluster: shells in an instance, through another member', function () {
     assert.equal((await start('file', 'pull', 'still/word', '-').done()).stdout, 'said');
   });
 
+  it('pulls a file of the kernel, whose size is said to be nothing', async () => {
+    assert.match((await start('file', 'pull', 'far/proc/version', '-').done()).stdout, /^Linux version/);
+  });
+
   it('keeps nobody waiting for a member that stands still', async () => {
     const { pid } = (await findMember(cluster().lab.member(2))) ?? assert.fail();
     await start('exec', 'far', '--', 'truncate', '-s', '200M', '/large').done();
@@ -204,6 +208,10 @@ describe('cluster: shells in an instance, through another member', function () {
 
   for (const number of [1, 2]) {
     it(`says so when member ${number} is killed, and leaves nothing behind`, async () => {
+      // The test before may have left a member that is still starting.
+      await eventually('a way in', 60_000, async () =>
+        assert.equal((await start('exec', 'far', '--', 'true').done()).code, 0),
+      );
       const { done } = start('exec', 'far', '--', 'sh', '-c', 'sleep 4322 & sleep 4323');
       await eventually('the program', 30_000, async () => assert.equal(await count('sleep 4323'), 1));
       const byKubectl = cluster().tryKubectl(['exec', 'far', '--', 'sleep', '4324']);
@@ -212,7 +220,7 @@ describe('cluster: shells in an instance, through another member', function () {
       const ended = done();
       await cluster().kill(member);
       const { stderr, code } = await ended;
-      assert.match(stderr, /the connection was lost, and the program has been ended/);
+      assert.match(stderr, /the connection was lost, and its member ends the program/);
       assert.equal(code, 1);
       assert.equal((await byKubectl).code, 1);
       await cluster().lab.start(member);
