@@ -96,12 +96,12 @@ export function findRestartReason({ status }: Instance): string | undefined {
 }
 
 function judgeMember({ status }: Member): Standing {
-  const { state: word = 'Joining', message: reason, strays = [] } = status ?? {};
+  const { state: word = 'Joining', message: reason, strays = [], strayVolumes = [] } = status ?? {};
   if (word === 'Offline' || word === 'Blocked' || isTrue(status, 'Stalled'))
     return { tone: 'bad', word, reason };
   if (word === 'Evacuated') return { tone: 'idle', word };
   if (word !== 'Online') return { tone: 'busy', word, reason };
-  if (strays.length > 0)
-    return { tone: 'warn', word, reason: 'its host has instances that the cluster does not' };
+  if (strays.length + strayVolumes.length > 0)
+    return { tone: 'warn', word, reason: 'its host has instances or volumes that the cluster does not' };
   return { tone: 'good', word };
 }

@@ -93,7 +93,7 @@ export function drawLoad(member: Member, what: 'cpu' | 'memory') {
 function MemberCards({ member }: { readonly member: Member }) {
   const { metadata, spec, status = {} } = member;
   const { failureDomain, groups, scheduling } = memberSettings(spec);
-  const { capacity, hardware = [], strays = [] } = status;
+  const { capacity, hardware = [], strays = [], strayVolumes = [] } = status;
   return (
     <>
       <UsageCard object={member} />
@@ -140,11 +140,14 @@ function MemberCards({ member }: { readonly member: Member }) {
           ]}
         />
       </Card>
-      {strays.length > 0 && (
-        <Card title="Instances on its host that the cluster does not have" isWide>
+      {strays.length + strayVolumes.length > 0 && (
+        <Card title="What its host has and the cluster does not" isWide>
           <SmallTable
-            heads={['Instance', 'State', 'Why']}
-            rows={strays.map((one) => [`${one.namespace}/${one.name}`, one.state, one.reason])}
+            heads={['Name', 'State', 'Why']}
+            rows={[
+              ...strays.map((one) => [`${one.namespace}/${one.name}`, one.state, one.reason]),
+              ...strayVolumes.map((id) => [id, 'Volume', 'Unknown']),
+            ]}
           />
         </Card>
       )}
