@@ -1,5 +1,5 @@
-import { createReadStream, createWriteStream } from 'node:fs';
-import { chmod, stat } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { Readable } from 'node:stream';
@@ -17,6 +17,7 @@ import { checkPulledTree } from '../../instances/check-pulled-tree.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { startTar } from '../../instances/local-tar.ts';
 import { parseRemotePath, type RemotePath } from '../../instances/remote-path.ts';
+import { savePulled } from '../../instances/save-pulled.ts';
 import { UsageError } from '../../usage-error.ts';
 
 interface FileFlags {
@@ -126,8 +127,7 @@ async function pullFile(
     return;
   }
   if (flags.createDirs === true) await makeFolder(path.dirname(target));
-  await pipeline(answer, createWriteStream(target));
-  await chmod(target, parseInt(String(answer.headers['muster-file-mode']), 8) & 0o777);
+  await savePulled(answer, target, parseInt(String(answer.headers['muster-file-mode']), 8));
 }
 
 async function pullTree(
@@ -203,7 +203,13 @@ export async function listFiles(connection: ClusterConnection, target: string): 
 function splitLast(files: readonly string[]): [sources: readonly string[], target: string] {
   const target = files.at(-1);
   if (target === undefined || files.length < 2) throw new UsageError('say what to copy, and then where to');
-  return [files.slice(0, -1), target];
+  const sources = files.slice(0, -1);
+  const twins = Map.groupBy(sources, (source) => path.basename(source))
+    .values()
+    .find(({ length }) => length > 1);
+  if (twins !== undefined)
+    throw new UsageError(`${twins.join(' and ')} would overwrite each other in ${target}`);
+  return [sources, target];
 }
 
 /** Whoever made the file chose its name, and a terminal obeys what it is shown. */

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { savePulled } from '../../../src/cli/instances/save-pulled.ts';
+
+describe('cli/instances/save-pulled', () => {
+  let folder: string;
+  const at = (name: string): string => join(folder, name);
+  const save = (name: string) => savePulled(Readable.from(['new']), at(name), 0o4700);
+
+  beforeEach(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'muster-pulled-'));
+    await writeFile(at('mine'), 'old');
+  });
+  afterEach(() => rm(folder, { recursive: true }));
+
+  it('replaces a file, and makes no setuid program', async () => {
+    await save('mine');
+    assert.deepEqual(
+      [await readFile(at('mine'), 'utf8'), (await stat(at('mine'))).mode & 0o7777],
+      ['new', 0o700],
+    );
+  });
+
+  it('writes through no link', async () => {
+    await symlink(at('mine'), at('link'));
+    await assert.rejects(save('link'), /is a link/);
+    assert.equal(await readFile(at('mine'), 'utf8'), 'old');
+  });
+
+  it('keeps what was there when the rest does not come', async () => {
+    function* cutOff(): Generator<string> {
+      yield 'half';
+      throw new Error('aborted');
+    }
+    await assert.rejects(savePulled(Readable.from(cutOff()), at('mine'), 0o644), /was not written/);
+    assert.deepEqual([await readFile(at('mine'), 'utf8'), await readdir(folder)], ['old', ['mine']]);
+  });
+
+  it('leaves a pipe what it is', async () => {
+    execFileSync('mkfifo', [at('pipe')]);
+    const { mode } = await stat(at('pipe'));
+    const [read] = await Promise.all([readFile(at('pipe'), 'utf8'), save('pipe')]);
+    assert.deepEqual([read, (await stat(at('pipe'))).mode], ['new', mode]);
+  });
+});
