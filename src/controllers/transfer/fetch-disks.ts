@@ -5,6 +5,7 @@ import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { carryMarks } from '../../reconcilers/transfer/carry-over.ts';
 import {
+  createCopyNames,
   digestOf,
   listHistory,
   nameOwnSnapshot,
@@ -115,7 +116,6 @@ export const fetchHistory: Phase = async (passage) => {
     const [theirs, ours] = [await listOf(source, pair.original), await listOf(target, pair.copy)];
     const byName = new Map(ours.map((one) => [one.metadata.name, one]));
     const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
-    const names = new Set(theirs.map(({ metadata }) => metadata.name));
     // A move arrives with what the original has in the end. Otherwise only what can never become whole is deleted.
     const stale = listHistory(ours, pair.copy, passage.nowMs).find(
       ({ spec: { from }, status }) =>
@@ -125,8 +125,9 @@ export const fetchHistory: Phase = async (passage) => {
       await target.delete(snapshots, stale);
       return { waitsFor: `snapshot ${stale.metadata.name} to go ${target.where}` };
     }
+    const nameCopy = createCopyNames(theirs, listHistory(ours, pair.copy, passage.nowMs));
     for (const original of listHistory(theirs, pair.original, passage.nowMs)) {
-      const name = renameSnapshot(original.metadata.name, pair.original, pair.copy, names);
+      const name = nameCopy(original, renameSnapshot(original.metadata.name, pair.original, pair.copy));
       const wait = await fetchOne(passage, original, { name, of: pair.copy }, byName);
       if (wait?.isTrouble === true) await requireSameStandby(passage);
       if (wait !== undefined) return wait;

@@ -29,15 +29,22 @@ export function listHistory(all: readonly Snapshot[], of: SnapshotOf, nowMs: num
   );
 }
 
-/** `web.before` of `web` becomes `shop.before` of `shop`. So does `before`, unless `all` of the original have both. */
-export function renameSnapshot(
-  name: string,
-  original: SnapshotOf,
-  copy: SnapshotOf,
-  all: ReadonlySet<string> = new Set(),
-): string {
+/** `web.before` of `web` becomes `shop.before` of `shop`. */
+export function renameSnapshot(name: string, original: SnapshotOf, copy: SnapshotOf): string {
   if (original.name === copy.name) return name;
   const prefix = nameOwnSnapshot(original, '');
-  if (name.startsWith(prefix)) return nameOwnSnapshot(copy, name.slice(prefix.length));
-  return nameOwnSnapshot(copy, all.has(prefix + name) ? `${name}-${digestOf(name)}` : name);
+  return nameOwnSnapshot(copy, name.startsWith(prefix) ? name.slice(prefix.length) : name);
+}
+
+/** `a` and `web.a` both ask for `shop.a`. Who came first keeps it, and each copy keeps its name in later runs. */
+export function createCopyNames(
+  originals: readonly Snapshot[],
+  copies: readonly Snapshot[],
+): (original: Snapshot, wanted: string) => string {
+  const uids = new Set(originals.map(({ metadata }) => metadata.uid));
+  const living = copies.filter(({ spec: { from } }) => from !== undefined && uids.has(from.uid));
+  const given = new Map(living.map(({ metadata, spec }) => [spec.from?.uid, metadata.name]));
+  const taken = new Set(given.values());
+  return ({ metadata: { name, uid } }, wanted) =>
+    given.get(uid) ?? (taken.has(wanted) ? `${wanted}-${digestOf(name)}` : wanted);
 }

@@ -11,6 +11,7 @@ import {
   type Disk,
 } from '../../../../src/reconcilers/transfer/judge-plan.ts';
 import {
+  createCopyNames,
   digestOf,
   listHistory,
   renameSnapshot,
@@ -204,9 +205,20 @@ describe('reconcilers/transfer', () => {
       ],
       ['any', 'shop.a', 'shop.any', 'volume-b.x'],
     );
-    const both = new Set(['a', 'web.a']);
-    assert.equal(renameSnapshot('web.a', of, shop, both), 'shop.a');
-    assert.equal(renameSnapshot('a', of, shop, both), `shop.a-${digestOf('a')}`);
     assert.notEqual(digestOf('a', 'bc'), digestOf('ab', 'c'));
+  });
+
+  it('gives two snapshots that ask for one name a name each, for good', () => {
+    const build = (name: string, from?: string): Snapshot => ({
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Snapshot',
+      metadata: { name, uid: name },
+      spec: { of: { kind: 'Instance', name: 'any' }, ...(from && { from: { name: from, uid: from } }) },
+    });
+    const [first, second] = [build('a'), build('web.a')];
+    const other = `shop.a-${digestOf('web.a')}`;
+    const nameCopy = createCopyNames([first, second], [build('shop.a', 'a')]);
+    assert.deepEqual([nameCopy(first, 'shop.a'), nameCopy(second, 'shop.a')], ['shop.a', other]);
+    assert.equal(createCopyNames([second], [build(other, 'web.a')])(second, 'shop.a'), other);
   });
 });
