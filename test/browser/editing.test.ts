@@ -292,6 +292,15 @@ describe('the web page: forms and YAML', function () {
       await eventually('mount', 60_000, async () =>
         assert.match(await cluster().kubectl(['exec', 'web', '--', 'cat', '/proc/mounts']), /\/mnt\/data/),
       );
+      await runMuster(cluster(), ['volume', 'snapshot', 'local', 'data', 'early']);
+      await visit.open('volumes/default/data/snapshots');
+      await eventually('no restore', 30_000, async () =>
+        assert.match(
+          (await visit.find('button', /^Restore /).getAttribute('title')) ?? '',
+          /web runs with the volume/,
+        ),
+      );
+      await runMuster(cluster(), ['volume', 'delete', 'local', 'data/early']);
       await visit.open('storage?ns=muster-system');
       await visit.see(visit.row('local'), /GiB.*n1/);
       await visit.choose('local', 'Delete');

@@ -1,8 +1,10 @@
 import { Camera, Copy, History, Layers } from 'lucide';
 
 import { isTrue } from '../../../src/api/conditions.ts';
-import { images, instances, snapshots } from '../../../src/api/generated/resources.ts';
+import { wantsRunning } from '../../../src/api/defaults.ts';
+import { images, instances, profiles, snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
+import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { chooseName, shortNameOf, standbyLabel } from '../../../src/api/storage/snapshot-names.ts';
 import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
@@ -10,6 +12,7 @@ import { valueAt } from '../../../src/base/json-object.ts';
 import { navigate } from '../../api/address.ts';
 import { nameClearly } from '../../api/namespace.ts';
 import { getObject, listObjects } from '../../api/objects.ts';
+import { profilesBeside } from '../../api/relations.ts';
 import { findObstacle } from '../../api/rights.ts';
 import { mergePatch, readObject } from '../../api/write.ts';
 import { findKnownResource, refer, referTo, type AnyResource } from '../../model/kinds.ts';
@@ -76,13 +79,29 @@ function whyNotTaken({ status }: Snapshot): string | undefined {
   return isTrue(status, 'Ready') ? undefined : 'It is not taken yet.';
 }
 
+/** A wish to restore a volume would wait for the next stop, which may be months away. */
+function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string | undefined {
+  if (of.kind === 'Instance') return undefined;
+  const { isLoaded, items } = listObjects(instances, namespace);
+  if (!isLoaded || !listObjects(profiles, namespace).isLoaded)
+    return 'It is not known yet who uses the volume.';
+  const user = items.find(
+    (one) =>
+      wantsRunning(one.spec) &&
+      [...expandPresent(one, profilesBeside(one)).devices.values()].some(
+        ({ disk }) => disk?.volume === of.name,
+      ),
+  );
+  return user && `${user.metadata.name} runs with the volume. Stop that instance first.`;
+}
+
 function askToRestore(snapshot: Snapshot): void {
   const { name, kind } = snapshot.spec.of;
   const resource: AnyResource = snapshotSources[kind];
   const shown = nameClearly({ ...snapshot.metadata, name });
   ask({
     title: `Restore ${shown} to ${shortNameOf(snapshot)}?`,
-    text: 'All that was written to it since is lost. An instance that runs is stopped for this, and started again.',
+    text: `All that was written to it since is lost.${kind === 'Instance' ? ' If it runs, it is stopped for this, and started again.' : ''}`,
     prompts: [typeToGoOn(shown)],
     confirm: 'Restore',
     isDanger: true,
@@ -127,7 +146,7 @@ export const snapshotView: View<Snapshot> = {
       icon: History,
       isProminent: true,
       right: { verb: 'patch', resource: instances },
-      whyNot: whyNotTaken,
+      whyNot: (snapshot) => whyNotTaken(snapshot) ?? whyInUse(snapshot),
       run: ([snapshot]) => askToRestore(snapshot),
     },
     making('New instance from it', instances, askForCopy),
