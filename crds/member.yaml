@@ -536,14 +536,36 @@ spec:
                       type: string
                 strayVolumes:
                   description: >-
-                    The ids of volumes whose files are on this host, and that the cluster does not know there. They are kept
-                    until "muster stray discard" names them. At most 100 are listed.
+                    Volumes in the local pools of this host that the cluster does not know there. They are kept until
+                    "muster stray discard" names them. At most 100 are listed.
                   type: array
                   maxItems: 100
-                  x-kubernetes-list-type: set
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [id]
                   items:
-                    description: Its name in its pool.
-                    type: string
+                    description: One volume that is here and should not be.
+                    type: object
+                    required: [id, namespace, name, state, reason]
+                    properties:
+                      id:
+                        description: Its name in its pool.
+                        type: string
+                      namespace:
+                        description: The namespace that it was in.
+                        type: string
+                      name:
+                        description: The name that it had there.
+                        type: string
+                      state:
+                        description: VolumeInUse while an instance runs with it.
+                        type: string
+                        enum: [Volume, VolumeInUse]
+                      reason:
+                        description: >-
+                          Unknown: the cluster has no such volume. PlacedElsewhere: it believes it on another member, and
+                          these files may be the only ones.
+                        type: string
+                        enum: [Unknown, PlacedElsewhere]
                 strays:
                   description: >-
                     Instances that are on this host and that the cluster does not know there, as after its database was

@@ -90,8 +90,8 @@ async function addLeftovers(
       for (const name of await pools.records.list()) pools.queue.add(name);
       for (const name of await networks.records.list()) networks.queue.add(name);
       for (const name of await zones.records.list()) zones.queue.add(name);
-      for (const id of [...(await volumes.records.list()), ...volumes.strays.list()])
-        volumes.queue.add(keyOfVolumeId(id));
+      for (const stray of volumes.strays.list()) volumes.queue.add(formatKey(stray));
+      for (const id of await volumes.records.list()) volumes.queue.add(keyOfVolumeId(id));
       for (const id of await standbys.records.list()) addInstance(standbys.queue, ownerOfVolume(id));
       for (const { namespace, name } of strays.list()) queue.add(formatKey({ namespace, name }));
       const found = await Promise.all([host.instances.list(signal), records.listHostNames()]);

@@ -32,7 +32,6 @@ import type { AgentTools } from './agent-tools.ts';
 import { concernsNetworks, listConcernedNetworks } from './instance/spec/network-ports.ts';
 import { concernsInstancesOn, concernsPartOf } from './member-part-agent.ts';
 import { concernsHost } from './member/member-agent.ts';
-import { keyOfVolumeId } from './volume/volume-id.ts';
 
 /** A new informer each time; the agent starts it. */
 export type InformerFactory = <T extends KubernetesObject>(
@@ -143,7 +142,7 @@ export function followRelations(
     volumeKeys: mergeKeys(
       ownKeys(volumes),
       relatedKeys(members, ({ before, after }) =>
-        hasOtherDiscards(before, after) ? (after?.status?.strayVolumes ?? []).map(keyOfVolumeId) : [],
+        hasOtherDiscards(before, after) ? (after?.status?.strayVolumes ?? []).map(formatKey) : [],
       ),
       onChangeOf(snapshots, volumes, ({ after }) => after?.status?.takenAt !== undefined),
     ),

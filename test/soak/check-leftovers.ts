@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import { tryCommand } from '../../scripts/lab/run-command.ts';
 import { clusters, members } from '../../src/api/generated/resources.ts';
-import { listStrayIds } from '../../src/api/healing/strays.ts';
+import { straysOf } from '../../src/api/healing/strays.ts';
 import type { TestCeph } from '../support/ceph/ceph.ts';
 import { listCgroups } from '../support/observers/host-state.ts';
 import type { Stage } from './stage.ts';
@@ -71,11 +71,10 @@ async function findTraces(
 /** A member that was away while an instance left it and was deleted cannot know of that. It reports what it has, and a person decides. */
 async function discardStrays({ absentees, cluster, healed, journal }: Stage): Promise<void> {
   for (const member of await cluster.list(members)) {
-    for (const id of listStrayIds(member)) {
-      const name = id.split('_').at(-2) ?? '';
+    for (const { id, name } of straysOf(member)) {
       const wasAway = healed.has(name) || absentees.get(name)?.includes(member.metadata.name) === true;
       assert(wasAway, `${id} is a stray on ${member.metadata.name}, which was there to see it go`);
-      await runMuster(cluster, ['stray', 'discard', id, '--yes']);
+      await runMuster(cluster, ['stray', 'discard', id, '--member', member.metadata.name, '--yes']);
       journal.count('strays of members that were away');
     }
   }

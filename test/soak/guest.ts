@@ -29,6 +29,7 @@ export class Guest {
   readonly #plan: GuestPlan;
   readonly #diaries = new Map<string, readonly number[]>([['/root', []]]);
   readonly #snapshots: { readonly name: string; readonly diary: readonly number[] }[] = [];
+  readonly #formerMembers = new Set<string>();
   #serial = 0;
 
   constructor(stage: Stage, plan: GuestPlan) {
@@ -81,7 +82,7 @@ export class Guest {
         spec,
         status = {},
       } = (await api.get(instances, { name: this.name, namespace }, signal)) ?? assert.fail('it is gone');
-      this.#noteHealing(status);
+      this.#noteWay(status);
       for (const [field, value] of Object.entries(wish))
         if (typeof value === 'boolean')
           assert.equal(valueAt(spec, [field]), value, `the wish for ${field} is lost`);
@@ -146,11 +147,16 @@ export class Guest {
     const { items } = await this.#stage.insist('members', (api, signal) => api.list(members, {}, signal));
     this.#stage.absentees.set(
       this.name,
-      items.filter(isUnheard).map(({ metadata }) => metadata.name),
+      items
+        .filter(isUnheard)
+        .map(({ metadata }) => metadata.name)
+        .filter((name) => this.#formerMembers.has(name)),
     );
   }
 
-  #noteHealing({ healed }: InstanceStatus): void {
+  #noteWay({ healed, lastMove, member = '' }: InstanceStatus): void {
+    if (lastMove?.from !== undefined) this.#formerMembers.add(lastMove.from);
+    this.#formerMembers.delete(member);
     if (healed !== undefined) this.#stage.healed.add(this.name);
   }
 

@@ -23,7 +23,7 @@ export interface Stage {
   readonly upgraded: Set<string>;
   /** Names of the instances that were healed. */
   readonly healed: Set<string>;
-  /** By the name of an instance, the members that were offline when it was deleted. */
+  /** By the name of an instance, the members that it had moved away from and that were offline when it was deleted. */
   readonly absentees: Map<string, readonly string[]>;
   /** Tries a member after the other, until it succeeds or `patienceMs` are over. */
   insist<T>(

@@ -2,6 +2,7 @@ import type { Event } from '../../src/api/builtin.ts';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
+import { straysOf } from '../../src/api/healing/strays.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from '../../src/api/meta.ts';
 import { describeMove } from '../../src/api/placement/move.ts';
 import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
@@ -96,12 +97,12 @@ export function findRestartReason({ status }: Instance): string | undefined {
 }
 
 function judgeMember({ status }: Member): Standing {
-  const { state: word = 'Joining', message: reason, strays = [], strayVolumes = [] } = status ?? {};
+  const { state: word = 'Joining', message: reason } = status ?? {};
   if (word === 'Offline' || word === 'Blocked' || isTrue(status, 'Stalled'))
     return { tone: 'bad', word, reason };
   if (word === 'Evacuated') return { tone: 'idle', word };
   if (word !== 'Online') return { tone: 'busy', word, reason };
-  if (strays.length + strayVolumes.length > 0)
+  if (straysOf({ status }).length > 0)
     return { tone: 'warn', word, reason: 'its host has instances or volumes that the cluster does not' };
   return { tone: 'good', word };
 }

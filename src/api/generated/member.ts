@@ -190,11 +190,11 @@ export interface MemberStatus {
   canUpdate?: boolean | undefined;
   update?: MemberStatusUpdate | undefined;
   /**
-   * The ids of volumes whose files are on this host, and that the cluster does not know there. They are kept until "muster stray discard" names them. At most 100 are listed.
+   * Volumes in the local pools of this host that the cluster does not know there. They are kept until "muster stray discard" names them. At most 100 are listed.
    *
    * @maxItems 100
    */
-  strayVolumes?: string[] | undefined;
+  strayVolumes?: MemberStatusStrayVolume[] | undefined;
   /**
    * Instances that are on this host and that the cluster does not know there, as after its database was recovered from a copy that lagged. Nothing of them is removed until somebody says so: see "muster stray". At most 100 are listed; the condition Strays counts them.
    *
@@ -446,6 +446,31 @@ export interface MemberStatusUpdate {
    * What went wrong, or what it waits for.
    */
   message?: string | undefined;
+}
+/**
+ * One volume that is here and should not be.
+ */
+export interface MemberStatusStrayVolume {
+  /**
+   * Its name in its pool.
+   */
+  id: string;
+  /**
+   * The namespace that it was in.
+   */
+  namespace: string;
+  /**
+   * The name that it had there.
+   */
+  name: string;
+  /**
+   * VolumeInUse while an instance runs with it.
+   */
+  state: 'Volume' | 'VolumeInUse';
+  /**
+   * Unknown: the cluster has no such volume. PlacedElsewhere: it believes it on another member, and these files may be the only ones.
+   */
+  reason: 'Unknown' | 'PlacedElsewhere';
 }
 /**
  * One instance that is here and should not be, or not so.

@@ -1,9 +1,11 @@
-import type { Member } from '../generated/member.ts';
+import type { Member, MemberStatusStray, MemberStatusStrayVolume } from '../generated/member.ts';
 import { discardAnnotation } from '../names.ts';
 
-/** Of instances and volumes alike. */
-export function listStrayIds({ status }: Pick<Member, 'status'>): readonly string[] {
-  return [...(status?.strays ?? []).map(({ id }) => id), ...(status?.strayVolumes ?? [])];
+export type Stray = MemberStatusStray | (MemberStatusStrayVolume & { readonly manifest?: undefined });
+
+/** Its instances, then its volumes. */
+export function straysOf({ status }: Pick<Member, 'status'>): readonly Stray[] {
+  return [...(status?.strays ?? []), ...(status?.strayVolumes ?? [])];
 }
 
 /** The ids of the strays that somebody wants removed. */

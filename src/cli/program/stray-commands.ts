@@ -17,11 +17,13 @@ export function addStrayCommands(program: Command): void {
   stray
     .command('adopt [strays...]')
     .description('take them up again as they are: an ID of the list, or a name that is there once')
+    .option('--member <name>', 'only those of this member, where several have a copy')
     .option('--all', 'all that the cluster has no instance of')
     .action(doesInCluster(async () => (await load()).adoptStrays));
   stray
     .command('discard <strays...>')
     .description('remove them from their hosts, with their disks')
+    .option('--member <name>', 'only those of this member, where several have a copy')
     .option('-y, --yes', 'do not ask')
     .action(doesInCluster(async () => (await load()).discardStrays));
 }

@@ -1,5 +1,6 @@
 import type { Member, MemberStatusStray } from '../../api/generated/member.ts';
 import type { Saying } from '../../api/conditions.ts';
+import { formatKey, type ObjectName } from '../../api/resource.ts';
 
 export const straysCondition = 'Strays';
 
@@ -19,13 +20,16 @@ export function listStrays(strays: readonly MemberStatusStray[]): MemberStatusSt
 }
 
 /** Undefined where there is nothing to say and never was. */
-export function sayStrays(strays: readonly string[], { status }: Pick<Member, 'status'>): Saying | undefined {
+export function sayStrays(
+  strays: readonly ObjectName[],
+  { status }: Pick<Member, 'status'>,
+): Saying | undefined {
   if (strays.length === 0) {
     const wasSaid = status?.conditions?.some(({ type }) => type === straysCondition) ?? false;
     const message = 'The cluster knows every instance and volume of this host';
     return wasSaid ? { status: 'False', reason: 'NoStrays', message } : undefined;
   }
-  const names = strays.slice(0, namedMax);
+  const names = strays.slice(0, namedMax).map(formatKey);
   const more = strays.length > namedMax ? ` and ${strays.length - namedMax} more` : '';
   const message =
     `This host has instances or volumes that the cluster does not know here: ${names.join(', ')}${more}. ` +

@@ -5,7 +5,6 @@ import { findCondition, type Saying } from '../../api/conditions.ts';
 import { members as resource } from '../../api/generated/resources.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
-import { formatKey } from '../../api/resource.ts';
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { describeDatabaseDisk, diskCondition, type DatabaseDisk } from './database-disk.ts';
@@ -83,7 +82,7 @@ function reportStrays(
   status.strays = found.length === 0 ? undefined : listStrays(found);
   const volumes = strayVolumes.list();
   status.strayVolumes = volumes.length === 0 ? undefined : volumes.slice(0, mostStrays);
-  const saying = sayStrays([...found.map(formatKey), ...volumes], stored);
+  const saying = sayStrays([...found, ...volumes], stored);
   return saying === undefined ? () => undefined : sayNews(deps, stored, draft, straysCondition, saying);
 }
 

@@ -58,8 +58,14 @@ const resyncMs = 10 * 60_000;
 export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
   return async (key, signal) => {
     const stored = deps.volumes.get(key);
-    const own = stored && (await lookAfter(deps, stored, signal));
-    const ofCopies = await deps.copies.tidy(key, stored && volumeIdOf(stored), signal);
+    const tidy = () => deps.copies.tidy(key, stored && volumeIdOf(stored), signal);
+    if (stored === undefined) return tidy();
+    const own = await lookAfter(deps, stored, signal).catch(async (error: unknown) => {
+      // A stray may be what fills its pool.
+      await tidy();
+      throw error;
+    });
+    const ofCopies = await tidy();
     return (ofCopies?.recheckMs ?? Infinity) < (own?.recheckMs ?? Infinity) ? ofCopies : own;
   };
 }

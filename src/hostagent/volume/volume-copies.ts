@@ -72,7 +72,8 @@ export class VolumeCopies {
   async tidy(key: string, ownId: string | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
     const { records, strays } = this.#deps;
     const ids = (await records.list()).filter((id) => keyOfVolumeId(id) === key && id !== ownId);
-    for (const id of strays.list()) if (keyOfVolumeId(id) === key && !ids.includes(id)) strays.set(id, false);
+    for (const { id } of strays.list())
+      if (keyOfVolumeId(id) === key && !ids.includes(id)) strays.set(id, undefined);
     let result: WorkResult | undefined;
     for (const id of ids) {
       if (this.#busy.has(id)) continue;
@@ -153,20 +154,28 @@ export class VolumeCopies {
       return volume?.status?.member !== memberName && this.#letGo(id, pool, signal);
     const verdict = judgeVolumeCopy(record, volume, carrier?.status?.move, memberName);
     if (verdict === 'keep' || (await this.#belongsToStray(record, volume))) {
-      strays.set(id, false);
+      strays.set(id, undefined);
       return false;
     }
-    if (verdict === 'unknown') return this.#settleStray(id, record, signal);
+    if (verdict === 'unknown') return this.#settleStray(id, record, volume, signal);
     const isGone = await this.#discard(id, record, signal);
     if (isGone && name !== undefined) await this.#callOff(volume);
     return isGone;
   }
 
-  async #settleStray(id: string, record: VolumeRecord, signal: AbortSignal): Promise<boolean> {
+  async #settleStray(
+    id: string,
+    record: VolumeRecord,
+    volume: StorageVolume | undefined,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { isDiscarded, isMounted, strays } = this.#deps;
-    strays.set(id, true);
-    if (!isDiscarded(id)) return true;
-    return !(await isMounted(record.pool, id, signal)) && this.#discard(id, record, signal);
+    const { name, namespace = 'default' } = parseKey(keyOfVolumeId(id));
+    const isInUse = await isMounted(record.pool, id, signal);
+    const reason = volume === undefined ? 'Unknown' : 'PlacedElsewhere';
+    strays.set(id, { id, namespace, name, state: isInUse ? 'VolumeInUse' : 'Volume', reason });
+    if (isInUse) return false;
+    return !isDiscarded(id) || this.#discard(id, record, signal);
   }
 
   /** These files are newer than the copy that a healing went on with. They go when a person discards the instance that wrote them. */
@@ -204,7 +213,7 @@ export class VolumeCopies {
       throw new HostError('Unavailable', `removing the copy ${id}: pool ${record.pool} cannot be reached`);
     if (removal !== 'Done') return false;
     await records.remove(id);
-    strays.set(id, false);
+    strays.set(id, undefined);
     return true;
   }
 }

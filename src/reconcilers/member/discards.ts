@@ -1,6 +1,6 @@
 import type { Member } from '../../api/generated/member.ts';
 import { discardAnnotation } from '../../api/names.ts';
-import { listStrayIds } from '../../api/healing/strays.ts';
+import { straysOf } from '../../api/healing/strays.ts';
 import { settled, type Step } from '../step.ts';
 
 /**
@@ -11,7 +11,7 @@ export const discards: Step<Member, unknown> = {
   run({ metadata, status }) {
     const { [discardAnnotation]: wish, ...annotations } = metadata.annotations ?? {};
     if (wish === undefined) return settled;
-    const strays = new Set(listStrayIds({ status }));
+    const strays = new Set(straysOf({ status }).map(({ id }) => id));
     const left = wish.split(',').filter((id) => strays.has(id));
     metadata.annotations =
       left.length === 0 ? annotations : { ...annotations, [discardAnnotation]: left.join(',') };

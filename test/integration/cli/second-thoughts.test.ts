@@ -82,6 +82,30 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.match((await muster('info due -n blue')).stdout, /^Due: .*spec.rebuild.*\nDue: .*spec.restore/m);
   });
 
+  it('discards no stray of which two members have a copy, until one is named', async () => {
+    const members = '/apis/muster.dev/v1alpha1/members';
+    const stray = {
+      id: 'volume_blue_data_1',
+      namespace: 'blue',
+      name: 'data',
+      state: 'Volume',
+      reason: 'Unknown',
+    };
+    const status = { strayVolumes: [stray], conditions: [buildCondition('Online', { status: 'False' })] };
+    for (const number of [1, 2]) {
+      const member = { metadata: { name: `m${number}` }, spec: { address: `10.0.0.${number}:8443` } };
+      await api.send('POST', members, { apiVersion: 'muster.dev/v1alpha1', kind: 'Member', ...member });
+      assert.equal((await api.send('PATCH', `${members}/m${number}/status`, { status }, merge)).code, 200);
+    }
+    assert.match((await muster(`stray discard ${stray.id} -y`)).stderr, /2 strays.*--member m1.*--member m2/);
+    assert.match((await muster(`stray discard ${stray.id} -y --member m2`)).stderr, /^m2 is offline/);
+  });
+
+  it('copies no two files of one name into one folder', async () => {
+    for (const line of ['push a/x b/x web/srv/', 'pull web/x db/x .'])
+      assert.match((await muster(`file ${line}`)).stderr, /would overwrite each other/);
+  });
+
   it('stops nothing for a restart that may not start again, unless forced', async () => {
     const refusal = buildCondition('Resolved', {
       status: 'False',

@@ -6,6 +6,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import { memberSettings } from '../../../src/api/defaults.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
 import { instances, members } from '../../../src/api/generated/resources.ts';
+import { straysOf } from '../../../src/api/healing/strays.ts';
 
 import { systemNamespace } from '../../../src/api/names.ts';
 import { navigate } from '../../api/address.ts';
@@ -93,7 +94,8 @@ export function drawLoad(member: Member, what: 'cpu' | 'memory') {
 function MemberCards({ member }: { readonly member: Member }) {
   const { metadata, spec, status = {} } = member;
   const { failureDomain, groups, scheduling } = memberSettings(spec);
-  const { capacity, hardware = [], strays = [], strayVolumes = [] } = status;
+  const { capacity, hardware = [] } = status;
+  const strays = straysOf({ status });
   return (
     <>
       <UsageCard object={member} />
@@ -140,14 +142,11 @@ function MemberCards({ member }: { readonly member: Member }) {
           ]}
         />
       </Card>
-      {strays.length + strayVolumes.length > 0 && (
+      {strays.length > 0 && (
         <Card title="What its host has and the cluster does not" isWide>
           <SmallTable
             heads={['Name', 'State', 'Why']}
-            rows={[
-              ...strays.map((one) => [`${one.namespace}/${one.name}`, one.state, one.reason]),
-              ...strayVolumes.map((id) => [id, 'Volume', 'Unknown']),
-            ]}
+            rows={strays.map((one) => [`${one.namespace}/${one.name}`, one.state, one.reason])}
           />
         </Card>
       )}

@@ -3,7 +3,7 @@ import { isApiError } from '../../../api/api-error.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, members } from '../../../api/generated/resources.ts';
 import { isUnheard } from '../../../api/healing/is-unheard.ts';
-import { listStrayIds } from '../../../api/healing/strays.ts';
+import { straysOf, type Stray } from '../../../api/healing/strays.ts';
 import { discardAnnotation, restoreAnnotation } from '../../../api/names.ts';
 import { formatKey, type ObjectName } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
@@ -12,7 +12,6 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { getMember } from '../../members/member-access.ts';
 import type { GlobalFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
-import type { Member, MemberStatusStray } from '../../../api/generated/member.ts';
 
 const titles = ['ID', 'NAMESPACE', 'NAME', 'MEMBER', 'STATE', 'REASON'];
 const lookEveryMs = 300;
@@ -28,10 +27,10 @@ export async function listStrays(connection: ClusterConnection): Promise<void> {
 export async function adoptStrays(
   connection: ClusterConnection,
   wanted: readonly string[],
-  { all = false }: { readonly all?: boolean },
+  { all = false, member }: { readonly all?: boolean; readonly member?: string },
 ): Promise<void> {
   if (all === wanted.length > 0) throw new UsageError('name the strays to adopt, or pass --all');
-  const found = await readStrays(connection);
+  const found = await readStrays(connection, member);
   const chosen = all
     ? found.filter(({ reason, manifest }) => reason !== 'PlacedElsewhere' && manifest !== undefined)
     : wanted.map((text) => findStray(found, text));
@@ -53,13 +52,13 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
   const { clusterApi, signal } = connection;
   const { manifest, member, namespace, name, reason } = stray;
   const what = `${namespace}/${name}`;
-  if (stray.state === 'Volume')
+  if (isVolume(stray))
     throw new UsageError(
       `${what} is a volume, which cannot be adopted: it is ${stray.id} in its pool on ${member}`,
     );
   if (reason === 'PlacedElsewhere') {
     throw new UsageError(
-      `${what} is an instance of the cluster, on another member. To go on with what ${member} has, delete the instance first`,
+      `${what} is an instance of the cluster, on another member. To go on with what ${member} has, delete the instance first. Not if it has volumes, which do not come back: then copy what you need from the pool on ${member}`,
     );
   }
   if (manifest === undefined) {
@@ -109,27 +108,34 @@ async function makeWay({ clusterApi, signal }: ClusterConnection, name: ObjectNa
 export async function discardStrays(
   connection: ClusterConnection,
   wanted: readonly string[],
-  flags: GlobalFlags & { readonly yes?: boolean },
+  flags: GlobalFlags & { readonly yes?: boolean; readonly member?: string },
 ): Promise<void> {
-  const found = await readStrays(connection);
+  const found = await readStrays(connection, flags.member);
   const chosen = wanted.map((text) => findStray(found, text));
+  // The wish would outlive this command, and erase the volume at the next stop.
+  const used = chosen.find(({ state }) => state === 'VolumeInUse');
+  if (used !== undefined)
+    throw new UsageError(
+      `an instance on ${used.member} runs with ${used.id}; stop or discard that one first`,
+    );
   const names = chosen.map(({ id, member }) => `${id} on ${member}`).join(', ');
+  if (chosen.some((stray) => !isVolume(stray)))
+    console.error(
+      'note: an instance that was healed from a copy takes along the newer files that its volumes have on that host',
+    );
   if (flags.yes !== true && !(await confirm(`Remove ${names}, with everything on their disks?`, '--yes'))) {
     throw new UsageError('nothing was removed');
   }
-  // A volume waits for the instance that runs with it.
-  chosen.sort((a, b) => Number(a.state === 'Volume') - Number(b.state === 'Volume'));
   for (const stray of chosen) await discard(connection, stray);
 }
 
 /** The host removes it, and the wish goes with it. */
-async function discard(connection: ClusterConnection, { id, member, state }: FoundStray): Promise<void> {
+async function discard(connection: ClusterConnection, { id, member }: FoundStray): Promise<void> {
   const { clusterApi, signal } = connection;
   await wishDiscarded(connection, member, id);
-  if (state === 'Volume') console.error(`${id} goes as soon as no instance on ${member} runs with it`);
   for (;;) {
     const holder = await getMember(clusterApi, member, signal);
-    if (!listStrayIds(holder).includes(id)) {
+    if (straysOf(holder).every((stray) => stray.id !== id)) {
       console.error(`${id} is removed from ${member}`);
       return;
     }
@@ -161,39 +167,30 @@ async function wishDiscarded(
   }
 }
 
-async function readStrays({ clusterApi, signal }: ClusterConnection): Promise<readonly FoundStray[]> {
-  return collectStrays((await clusterApi.list(members, {}, signal)).items);
+type FoundStray = Stray & { readonly member: string };
+
+function isVolume({ state }: Stray): boolean {
+  return state === 'Volume' || state === 'VolumeInUse';
 }
 
-interface FoundStray extends Omit<MemberStatusStray, 'state'> {
-  readonly state: MemberStatusStray['state'] | 'Volume';
-  readonly member: string;
+async function readStrays(
+  { clusterApi, signal }: ClusterConnection,
+  only?: string,
+): Promise<readonly FoundStray[]> {
+  const holders =
+    only === undefined
+      ? (await clusterApi.list(members, {}, signal)).items
+      : [await getMember(clusterApi, only, signal)];
+  return holders.flatMap((one) => straysOf(one).map((stray) => ({ ...stray, member: one.metadata.name })));
 }
 
-function collectStrays(members: readonly Member[]): readonly FoundStray[] {
-  return members.flatMap(({ metadata, status }) =>
-    [...(status?.strays ?? []), ...(status?.strayVolumes ?? []).map(describeVolume)].map((stray) => ({
-      ...stray,
-      member: metadata.name,
-    })),
-  );
-}
-
-function describeVolume(id: string): Omit<FoundStray, 'member'> {
-  const [, namespace = '', name = ''] = id.split('_');
-  return { id, namespace, name, state: 'Volume', reason: 'Unknown' };
-}
-
-/** By its id, or by a name, with or without the namespace, that no other one has. */
+/** By its id, or its name with or without the namespace. Copies on several members have one id, and only one may be current. */
 function findStray(strays: readonly FoundStray[], text: string): FoundStray {
-  const byId = strays.find(({ id }) => id === text);
-  if (byId !== undefined) return byId;
-  const named = strays.filter(({ namespace, name }) => text === name || text === `${namespace}/${name}`);
+  const named = strays.filter(({ id, namespace, name }) => [id, name, `${namespace}/${name}`].includes(text));
   const [only] = named;
   if (only === undefined)
     throw new UsageError(`no host has a stray "${text}"; "muster stray list" shows them`);
   if (named.length === 1) return only;
-  throw new UsageError(
-    `there are ${named.length} strays "${text}"; name one by its ID: ${named.map(({ id }) => id).join(', ')}`,
-  );
+  const choices = named.map(({ id, member }) => `${id} --member ${member}`).join(', ');
+  throw new UsageError(`there are ${named.length} strays "${text}"; name one: ${choices}`);
 }
