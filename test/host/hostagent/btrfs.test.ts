@@ -18,7 +18,9 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
+import { createBtrfsDisks } from '../../../src/hostagent/storage/btrfs/btrfs-disks.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
+import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { createSpaceReader } from '../../../src/hostagent/storage/space-reader.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
@@ -80,6 +82,29 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     );
     await apply(pool, { action: 'deleteVolume', name: 'default_web_1' }, remove);
     assert(!existsSync(pool.source));
+  });
+
+  it('is made in a file beside a mounted disk whose server has died, as that of a disk of Ceph may', async () => {
+    // In a namespace of its own: other tests run mkfs.btrfs meanwhile.
+    const script = `
+      mkdir behind served dead; truncate -s 8M behind/disk; mkfs.ext4 -q behind/disk >/dev/null
+      bindfs -f -o attr_timeout=0,entry_timeout=0 behind served &
+      until [ -e served/disk ]; do kill -0 $!; sleep 0.05; done
+      mount -o loop,ro served/disk dead; kill -KILL $!; wait; echo; exec cat`;
+    const holder = spawn('unshare', ['--mount', 'sh', '-ec', script], { cwd: test.dataDir });
+    try {
+      await once(holder.stdout, 'data');
+      const files = createPoolFiles(broker);
+      const enter = ['--mount', `--target=${holder.pid}`];
+      const disks = createBtrfsDisks({
+        ...files,
+        run: (program, args, ...rest) => files.run('nsenter', [...enter, program, ...args], ...rest),
+      });
+      await disks.make(build('alive'), join(pools, 'alive'), sizeBytes, signal);
+      assert.equal(run('nsenter', ...enter, 'stat', '-fc%T', join(pools, 'alive')), 'btrfs');
+    } finally {
+      holder.kill();
+    }
   });
 
   const notices = {

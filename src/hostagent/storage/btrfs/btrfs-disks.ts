@@ -38,14 +38,16 @@ const leastMebibytes = 256;
 // So much of the UUID of a file is the pool's uid. The rest differs: members may share a kernel, which takes each UUID once.
 const ownChars = 24;
 
-// Beside its place first: a file with the name is whole.
+// Beside its place first: a file with the name is whole. mkfs.btrfs is shown no mounts: to learn that the new file is not
+// mounted, it would ask for the file behind each loop device, and fail or hang with any disk of Ceph that does.
 const makeFileScript = `
 set -e
 umask 077
 mkdir -p -- "$(dirname -- "$1")"
 trap 'rm -f -- "$5"' EXIT
 truncate --size="$2" -- "$5"
-mkfs.btrfs --quiet --uuid "$3" --label "$4" -- "$5"
+unshare --mount sh -ec 'mount -t tmpfs none /proc; mkdir /proc/self; touch /proc/self/mounts /proc/swaps; exec "$@"' disk \\
+  mkfs.btrfs --quiet --uuid "$3" --label "$4" -- "$5"
 [ "$6" != true ] || fallocate --length="$2" -- "$5"
 sync -- "$5"
 mv -T -- "$5" "$1"
