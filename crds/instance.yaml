@@ -1473,6 +1473,10 @@ spec:
                       description: When it began.
                       type: string
                       format: date-time
+                    handedOverAt:
+                      description: When the target got it. It has 30 seconds to start it before another move may begin.
+                      type: string
+                      format: date-time
                     message:
                       description: How far the phase is, or what holds it up.
                       type: string

@@ -1108,6 +1108,10 @@ export interface InstanceStatusMove {
    */
   startedAt?: string | undefined;
   /**
+   * When the target got it. It has 30 seconds to start it before another move may begin.
+   */
+  handedOverAt?: string | undefined;
+  /**
    * How far the phase is, or what holds it up.
    */
   message?: string | undefined;

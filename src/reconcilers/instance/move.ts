@@ -44,6 +44,7 @@ interface Obstacle {
 // Each try may stop the instance.
 const retryMs = 5 * 60_000;
 const roomRecheckMs = 30_000;
+const startGraceMs = 30_000;
 
 /**
  * Begins, hands over and ends moves; the two hosts write the phases in between. It is the first step: an instance that
@@ -65,15 +66,16 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
   },
 };
 
-/** The last step: nothing else announces that a failed move may be tried again, or that the target has room now. */
+/** The last step: nothing else announces that the wait before a move is over, or that the target has room now. */
 export const retryMove: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
-    if (findWish(draft) === undefined || draft.status.move !== undefined) return settled;
+    const { move: current } = draft.status;
+    if (findWish(draft) === undefined || (current !== undefined && !isHandedOver(current))) return settled;
     return {
       kind: 'waiting',
       reason: cannotMoveReason,
       message: '',
-      recheckMs: findRetryMs(draft, deps) || roomRecheckMs,
+      recheckMs: findGraceMs(draft, deps) || findRetryMs(draft, deps) || roomRecheckMs,
     };
   },
 };
@@ -153,7 +155,12 @@ function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): v
   status.member = to;
   status.epoch = (status.epoch ?? 0) + 1;
   if (status.runLease !== undefined) status.runLease = { epoch: status.epoch, unclaimed: true };
-  status.move = { ...current, phase: 'Starting', message: undefined };
+  status.move = {
+    ...current,
+    phase: 'Starting',
+    handedOverAt: formatTimestamp(deps.nowMs()),
+    message: undefined,
+  };
 }
 
 /** A volume was attached or detached on the way, or another pool was named. */
@@ -191,10 +198,19 @@ function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined
   if (status.move?.volumes?.some(({ name }) => carries(status.move, deps.getVolume(name))) === true)
     return undefined;
   if (isTrue(status, 'Running') || isTrue(status, 'Ready')) return { result: 'Moved' };
+  if (findGraceMs(draft, deps) > 0) return undefined;
   // One that cannot start there has to be able to move on, or back.
   const next = isWished(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
   if (typeof next !== 'string') return undefined;
   return { result: 'Failed', message: `it was sent on to ${next} before it had started` };
+}
+
+/** What is left of the target's time to start it. Sent on without a start, it leaves a stray on its source. */
+function findGraceMs({ status }: Draft<Instance>, { nowMs }: MoveDeps): number {
+  const { handedOverAt } = status.move ?? {};
+  if (handedOverAt === undefined) return 0;
+  // The clock of the leader before may have been hours ahead.
+  return Math.max(0, startGraceMs - Math.abs(nowMs() - Date.parse(handedOverAt)));
 }
 
 function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {

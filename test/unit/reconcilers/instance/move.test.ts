@@ -291,6 +291,22 @@ describe('reconcilers/instance/move', () => {
     assert.deepEqual(await Promise.all(reasons.map(run)), ['Copying', 'Copying', 'Failed', 'Failed']);
   });
 
+  it('lets a target try to start it before it is sent on, so that its source hears of the arrival', async () => {
+    const draft = build('b', at('Copied'));
+    await runStep(move, draft, deps);
+    draft.spec.placement = { member: 'c' };
+    const after = async (seconds: number, more: InstanceStatus = {}) => {
+      const later = structuredClone({ ...draft, status: { ...draft.status, ...more } });
+      await runStep(move, later, { ...deps, nowMs: () => Date.parse(now) + seconds * 1_000 });
+      return [later.status.move?.to, later.status.arrivedEpoch];
+    };
+    assert.deepEqual(await after(29), ['b', undefined]);
+    assert.deepEqual(await after(1, { conditions: [buildCondition('Running')] }), ['c', 2]);
+    assert.deepEqual(await after(30), ['c', undefined]);
+    assert.deepEqual(await after(-3_600), ['c', undefined]);
+    assert.partialDeepStrictEqual(await retryMove.run(draft, deps, neverAborted), { recheckMs: 30_000 });
+  });
+
   it('looks again when a failed move is due', async () => {
     assert.partialDeepStrictEqual(
       await retryMove.run(build('b', failed('2026-01-01T00:56:00Z')), deps, neverAborted),
