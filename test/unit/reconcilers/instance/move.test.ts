@@ -304,7 +304,8 @@ describe('reconcilers/instance/move', () => {
     assert.deepEqual(await after(1, { conditions: [buildCondition('Running')] }), ['c', 2]);
     assert.deepEqual(await after(30), ['c', undefined]);
     assert.deepEqual(await after(-3_600), ['c', undefined]);
-    assert.partialDeepStrictEqual(await retryMove.run(draft, deps, neverAborted), { recheckMs: 30_000 });
+    const soon = { ...deps, nowMs: () => Date.parse(now) + 10_000 };
+    assert.partialDeepStrictEqual(await retryMove.run(draft, soon, neverAborted), { recheckMs: 20_000 });
   });
 
   it('looks again when a failed move is due', async () => {
