@@ -11,7 +11,7 @@ export interface FeatureLevels {
 }
 
 /** Of this release. What each level has brought is listed in `apiserver/admission/feature-level.ts`. */
-export const ownFeatureLevels: FeatureLevels = { newest: 3, oldest: 1 };
+export const ownFeatureLevels: FeatureLevels = { newest: 4, oldest: 1 };
 
 /** Why a release with these levels cannot work in a cluster of that level; completes "Muster 1.2 …". */
 export function findLevelProblem(levels: FeatureLevels, clusterLevel: number): string | undefined {
