@@ -21,9 +21,16 @@ const enterScript = `
   pivot_root . mnt/machine
   cd "$checkout"
   umount -l /mnt/machine
-  export HOME=/root PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
   $setup
   exec unshare --net sh -euc "ip link set lo up; $command"`;
+
+// Variables such as NODE_EXTRA_CA_CERTS or npm_config_* would do for the set-up what it has to do by itself.
+// Only the proxy is passed on: without it, some machines reach no registry at all.
+const env = {
+  HOME: '/root',
+  PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => /^(?:https?|no)_proxy$/i.test(name))),
+};
 
 const [suite, command, setup = 'npm run setup'] = process.argv.slice(2);
 if (suite === undefined || command === undefined) {
@@ -38,7 +45,7 @@ try {
   // All processes end with the command: it is the first one of its namespace.
   const namespaces = ['--mount', '--propagation', 'private', '--pid', '--fork', '--kill-child'];
   const entered = ['sh', '-euc', enterScript, 'enter', tree, checkout, command, setup];
-  const { status } = spawnSync('unshare', [...namespaces, ...entered], { stdio: 'inherit' });
+  const { status } = spawnSync('unshare', [...namespaces, ...entered], { stdio: 'inherit', env });
   process.exitCode = status ?? 1;
 } finally {
   await removeDebianTree(tree);

@@ -16,7 +16,16 @@ export async function copyDebianTree(suite: string): Promise<string> {
   const pristine = await ensureTree(path.join(treesFolder, suite), suite, ['git', 'npm']);
   const tree = await mkdtemp(path.join(treesFolder, 'run-'));
   await runCommand('cp', ['-a', '--reflink=auto', `${pristine}/.`, tree], { timeoutMs: installMs });
+  await copyNpmSettings(tree);
   return tree;
+}
+
+/** Copies this user's npm settings, except those about TLS trust: in the tree, npm has to rely on the host's CAs. */
+async function copyNpmSettings(tree: string): Promise<void> {
+  const file = path.join(homedir(), '.npmrc');
+  const lines = existsSync(file) ? (await readFile(file, 'utf8')).split('\n') : [];
+  const kept = lines.filter((line) => !/^\s*(?:ca|ca\[\]|cafile|strict-ssl|node-options)\s*=/.test(line));
+  await writeFile(path.join(tree, 'root', '.npmrc'), kept.join('\n'), { mode: 0o600 });
 }
 
 export async function removeDebianTree(tree: string): Promise<void> {
@@ -38,8 +47,6 @@ async function ensureTree(tree: string, suite: string, packages: readonly string
   await mkdir(unfinished, { recursive: true });
   await installDebian(suite, unfinished, ['ca-certificates']);
   await copyNetworkSettings(unfinished);
-  const npmSettings = path.join(homedir(), '.npmrc');
-  if (existsSync(npmSettings)) await cp(npmSettings, path.join(unfinished, 'root', '.npmrc'));
   // No package starts its service.
   await writeFile(path.join(unfinished, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
   const get = `DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ${packages.join(' ')}`;

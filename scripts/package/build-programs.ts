@@ -5,7 +5,7 @@ import path from 'node:path';
 
 import { ensureBase, ensureLayer, runOnStack } from '../lab/debian-layers.ts';
 import { runCommand } from '../lab/run-command.ts';
-import { root } from '../root.ts';
+import { npmScript, root } from '../root.ts';
 import { describeArchitecture, type Target } from './target.ts';
 
 export interface Programs {
@@ -62,8 +62,8 @@ async function placeNode(target: Target, folder: string): Promise<void> {
 
   if (isOwn) await runCommand('cp', [path.join(root, 'node_modules', name, 'bin', 'node'), folder]);
   else {
-    const words = ['pack', '--json', '--pack-destination', folder, `${name}@${version}`];
-    const [packed] = JSON.parse(await runCommand('npm', words, { timeoutMs: 600_000 })) as Packed[]; // as npm documents it
+    const words = [npmScript, 'pack', '--json', '--pack-destination', folder, `${name}@${version}`];
+    const [packed] = JSON.parse(await runCommand('sh', words, { timeoutMs: 600_000 })) as Packed[]; // as npm documents it
     if (packed?.integrity !== integrity) throw new Error(`${name} is not what package-lock.json says`);
     const archive = path.join(folder, packed.filename);
     await runCommand('tar', ['-xmzf', archive, '-C', folder, '--strip-components=2', 'package/bin/node']);

@@ -10,7 +10,7 @@ const setUpScript = `
   git -C "$1" archive "$2" | tar -x
   [ -e scripts/compile-helpers ] ||
     git -C "$1" show "$(git -C "$1" log --diff-filter=A --format=%H -- scripts/compile-helpers):scripts/compile-helpers" >scripts/compile-helpers
-  npm ci --loglevel=error
+  sh "$1/scripts/npm" ci --loglevel=error
   "$3" scripts/build.ts
   "$3" scripts/build-web.ts`;
 
