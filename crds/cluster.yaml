@@ -460,7 +460,7 @@ spec:
                           message: write a URL that begins with https:// and has no spaces
                       maxLength: 2048
                     caBundle:
-                      description: The authorities in PEM that vouch for the server of directoryURL. Default the public ones.
+                      description: The authorities in PEM that vouch for the server of directoryURL. Default those of the host.
                       type: string
                       maxLength: 65536
                     httpPort:
@@ -586,6 +586,13 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 253
+                    clientSecretName:
+                      description: >-
+                        A Secret in muster-system whose key clientSecret is sent when the web page signs a user in, for
+                        providers that require one, such as Google. Default none: a public client. LXD: oidc.client.secret.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     usernameClaim:
                       description: The claim with the user's name. Default sub. With email, the address must be verified.
                       type: string
@@ -640,6 +647,54 @@ spec:
                       description: The authorities in PEM that vouch for the provider. Default those of the host.
                       type: string
                       maxLength: 65536
+                proxy:
+                  description: >-
+                    The HTTP proxies through which members reach image servers, registries, Git servers, the identity
+                    provider, S3 and the ACME CA. Traffic between members and to linked clusters never uses them.
+                    LXD: core.proxy_*.
+                  type: object
+                  properties:
+                    http:
+                      description: >-
+                        The proxy for http:// URLs, such as http://proxy.example.com:3128. Default: musterd's variable
+                        http_proxy or HTTP_PROXY. LXD: core.proxy_http.
+                      type: string
+                      maxLength: 300
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https?://([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?/?$')
+                          message: write http://HOST:PORT or https://HOST:PORT; a user and a password belong in the Secret that credentialsSecretName names
+                    https:
+                      description: >-
+                        The proxy for https:// URLs, such as http://proxy.example.com:3128. Default: musterd's variable
+                        https_proxy or HTTPS_PROXY. LXD: core.proxy_https.
+                      type: string
+                      maxLength: 300
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https?://([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?/?$')
+                          message: write http://HOST:PORT or https://HOST:PORT; a user and a password belong in the Secret that credentialsSecretName names
+                    ignoreHosts:
+                      description: >-
+                        The servers that are reached directly. Default: musterd's variable no_proxy or NO_PROXY.
+                        LXD: core.proxy_ignore_hosts.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: set
+                      items:
+                        description: >-
+                          A domain, which includes its subdomains, or an IP address, either with an optional port; a subnet,
+                          which matches URLs that have an IP address; or * for all.
+                        type: string
+                        maxLength: 300
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^(\*|((\*?\.)?[A-Za-z0-9_][A-Za-z0-9_.-]*|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?|[0-9.]+/([12]?[0-9]|3[0-2])|[0-9A-Fa-f.]*:[0-9A-Fa-f:.]+(/([1-9]?[0-9]|1[01][0-9]|12[0-8]))?)$')
+                            message: write one domain, IP address or subnet, such as example.com, 10.0.0.5:8443 or 10.0.0.0/8
+                    credentialsSecretName:
+                      description: >-
+                        A Secret in muster-system with the keys username and password, for the proxies in http and https
+                        (Basic authentication). Default none.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
             status:
               description: What the cluster's controllers and members report.
               type: object

@@ -14,6 +14,7 @@ type PlainSettings = Omit<
   | 'gitServers'
   | 'hostAccess'
   | 'oidc'
+  | 'proxy'
   | 'ovn'
   | 'rebalancing'
   | 'placement'

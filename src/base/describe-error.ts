@@ -1,10 +1,23 @@
+import { systemCodeOf } from './system-code-of.ts';
+
 /** One line for people: the message and its causes, without stacks. */
 export function describeError(error: unknown): string {
+  return describe(error, 0);
+}
+
+// An error can be its own cause.
+const mostDepth = 16;
+
+function describe(error: unknown, depth: number): string {
   if (!(error instanceof Error)) return String(error);
-  if (error.cause === undefined) return error.message;
-  const cause = describeError(error.cause);
-  // Some libraries wrap an error in its own words.
-  return cause === error.message ? cause : `${error.message}: ${cause}`;
+  if (depth === mostDepth) return error.message;
+  const inner = (one: unknown): string => describe(one, depth + 1);
+  // Node reports a failed connection to several addresses as an AggregateError with no message.
+  const gathered = error instanceof AggregateError ? [...new Set(error.errors.map(inner))].join('; ') : '';
+  // Some libraries repeat the message of the error that they wrap.
+  const parts = new Set([error.message, gathered, error.cause === undefined ? '' : inner(error.cause)]);
+  parts.delete('');
+  return parts.size === 0 ? (systemCodeOf(error) ?? error.name) : [...parts].join(': ');
 }
 
 /** For what is a mistake of ours: where it happened says more than its message. */

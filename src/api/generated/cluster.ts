@@ -77,6 +77,7 @@ export interface ClusterSpec {
   ovn?: ClusterOvn | undefined;
   upgrade?: ClusterUpgrade | undefined;
   oidc?: ClusterOidc | undefined;
+  proxy?: ClusterProxy | undefined;
 }
 /**
  * How much is healed at once, and on what proof.
@@ -285,7 +286,7 @@ export interface ClusterAcme {
    */
   directoryURL?: string | undefined;
   /**
-   * The authorities in PEM that vouch for the server of directoryURL. Default the public ones.
+   * The authorities in PEM that vouch for the server of directoryURL. Default those of the host.
    */
   caBundle?: string | undefined;
   /**
@@ -367,6 +368,10 @@ export interface ClusterOidc {
    */
   clientID: string;
   /**
+   * A Secret in muster-system whose key clientSecret is sent when the web page signs a user in, for providers that require one, such as Google. Default none: a public client. LXD: oidc.client.secret.
+   */
+  clientSecretName?: string | undefined;
+  /**
    * The claim with the user's name. Default sub. With email, the address must be verified.
    */
   usernameClaim?: string | undefined;
@@ -407,6 +412,29 @@ export interface ClusterOidcGroupMapping {
    * @maxItems 64
    */
   groups: string[];
+}
+/**
+ * The HTTP proxies through which members reach image servers, registries, Git servers, the identity provider, S3 and the ACME CA. Traffic between members and to linked clusters never uses them. LXD: core.proxy_*.
+ */
+export interface ClusterProxy {
+  /**
+   * The proxy for http:// URLs, such as http://proxy.example.com:3128. Default: musterd's variable http_proxy or HTTP_PROXY. LXD: core.proxy_http.
+   */
+  http?: string | undefined;
+  /**
+   * The proxy for https:// URLs, such as http://proxy.example.com:3128. Default: musterd's variable https_proxy or HTTPS_PROXY. LXD: core.proxy_https.
+   */
+  https?: string | undefined;
+  /**
+   * The servers that are reached directly. Default: musterd's variable no_proxy or NO_PROXY. LXD: core.proxy_ignore_hosts.
+   *
+   * @maxItems 256
+   */
+  ignoreHosts?: string[] | undefined;
+  /**
+   * A Secret in muster-system with the keys username and password, for the proxies in http and https (Basic authentication). Default none.
+   */
+  credentialsSecretName?: string | undefined;
 }
 /**
  * What the cluster's controllers and members report.

@@ -4,6 +4,7 @@ import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { memberServerName } from '../../api/names.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
+import { useProxySettings } from '../../base/net/outbound/find-proxy.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
@@ -27,6 +28,7 @@ import { followSelf } from './follow-self.ts';
 import { leadCluster } from './lead-cluster.ts';
 import type { MemberContext } from './member-context.ts';
 import { openHostAgent, type HostAgentPart } from './open-host-agent.ts';
+import { readProxySettings } from './read-proxy-settings.ts';
 import { serveApi } from './serve-api.ts';
 import { openConsensus } from './start-consensus.ts';
 import { superviseAll, type Run } from './supervise.ts';
@@ -54,6 +56,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   starting.defer(() => hostAgent.close());
   const consensus = await openConsensus(context);
   starting.defer(() => consensus.close());
+  starting.use(useProxySettings(() => readProxySettings(consensus.store)));
   const { peers } = consensus.membership;
   const record = openStoredExchange(consensus.store);
 

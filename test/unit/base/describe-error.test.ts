@@ -6,4 +6,17 @@ describe('base/describeError', () => {
     const wrapped = new Error('refused', { cause: new Error('refused') });
     assert.equal(describeError(new Error('asking', { cause: wrapped })), 'asking: refused');
   });
+
+  it('opens an AggregateError, and never ends in nothing', () => {
+    const cause = new AggregateError([new Error('a', { cause: 'deep' }), new Error('b'), new Error('b')]);
+    assert.equal(describeError(new Error('connecting', { cause })), 'connecting: a: deep; b');
+    assert.equal(describeError(Object.assign(new Error(''), { code: 'EPIPE' })), 'EPIPE');
+    assert.equal(describeError(new Error('x', { cause: new AggregateError([]) })), 'x: AggregateError');
+  });
+
+  it('ends at an error that is its own cause', () => {
+    const error = new Error('again');
+    error.cause = error;
+    assert.equal(describeError(error), 'again');
+  });
 });

@@ -1,0 +1,103 @@
+import type { LookupAddress } from 'node:dns';
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { isIP, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { Client } from 'undici';
+import { orAborted } from '../../or-aborted.ts';
+import { hostOf, portOf, type HttpProxy } from './choose-proxy.ts';
+import { connectTcp } from './connect-tcp.ts';
+import { loadHostCas } from './host-cas.ts';
+
+/** How a server is reached. */
+export interface Route {
+  readonly proxy?: HttpProxy | undefined;
+  /** Of a direct connection: addresses that the caller has validated. Default: those that the host's resolver returns. */
+  readonly addresses?: readonly LookupAddress[] | undefined;
+}
+
+/** Returns a byte stream to the host and port of `url`, without TLS: direct, or a CONNECT tunnel. */
+export async function dial(url: URL, { proxy, addresses }: Route, signal: AbortSignal): Promise<Socket> {
+  if (proxy === undefined) {
+    const found = addresses ?? (await orAborted(lookup(hostOf(url), { all: true }), signal));
+    return connectTcp(found, portOf(url), signal);
+  }
+  const path = `${url.hostname}:${portOf(url)}`;
+  const connection = await dialProxy(proxy, signal);
+  const client = createClient(connection);
+  try {
+    const headers = { host: path, ...authorizeAt(proxy) };
+    const { statusCode, socket } = await client.connect({ path, headers, signal }).catch((cause: unknown) => {
+      throw new Error(`the proxy ${proxy.origin} did not connect to ${path}`, { cause });
+    });
+    socket.on('error', () => undefined);
+    if (statusCode >= 200 && statusCode < 300) return connection;
+    socket.destroy();
+    throw describeRefusal(proxy, statusCode, path);
+  } finally {
+    void client.destroy();
+  }
+}
+
+/** Returns a connection to the proxy itself. */
+export async function dialProxy({ origin }: HttpProxy, signal: AbortSignal): Promise<Socket> {
+  const url = new URL(origin);
+  try {
+    return await secure(await dial(url, {}, signal), url, undefined, signal);
+  } catch (cause) {
+    throw new Error(`cannot connect to the proxy ${origin}`, { cause });
+  }
+}
+
+/** Starts TLS if `url` is https. `caBundle` replaces the host's CAs. */
+export async function secure(
+  socket: Socket,
+  url: URL,
+  caBundle: string | undefined,
+  signal: AbortSignal,
+): Promise<Socket> {
+  if (url.protocol !== 'https:') return socket;
+  const host = hostOf(url);
+  try {
+    const secured = connectTls({
+      ...{ socket, host, ALPNProtocols: ['http/1.1'] },
+      ...(isIP(host) === 0 && { servername: host }),
+      ...(caBundle === undefined ? { secureContext: await loadHostCas() } : { ca: caBundle }),
+    }).on('error', () => undefined);
+    await once(secured, 'secureConnect', { signal });
+    return secured;
+  } catch (error) {
+    socket.destroy();
+    signal.throwIfAborted();
+    // Node advises a flag of its own, which would not help.
+    if (error instanceof Error) error.message = error.message.replace(/; if the root CA is installed.*/s, '');
+    throw new Error(`TLS handshake with ${url.host} failed`, { cause: error });
+  }
+}
+
+/** An HTTP/1.1 client that uses this connection and never opens another. Its callers set the deadlines. */
+export function createClient(socket: Socket): Client {
+  const unused = [socket];
+  return new Client('http://connected', {
+    ...{ allowH2: false, headersTimeout: 0, bodyTimeout: 0 },
+    connect(_, callback) {
+      const next = unused.pop();
+      queueMicrotask(() => {
+        if (next === undefined || next.destroyed) callback(new Error('the connection was closed'), null);
+        else callback(null, next);
+      });
+    },
+  });
+}
+
+export function authorizeAt({ credentials }: HttpProxy): Readonly<Record<string, string>> {
+  if (credentials === undefined) return {};
+  const pair = Buffer.from(`${credentials.username}:${credentials.password}`);
+  return { 'proxy-authorization': `Basic ${pair.toString('base64')}` };
+}
+
+export function describeRefusal({ origin, credentials }: HttpProxy, status: number, target: string): Error {
+  const login = credentials === undefined ? 'it requires credentials' : 'it rejected the credentials';
+  const why = status === 407 || status === 401 ? `: ${login}` : '';
+  return new Error(`the proxy ${origin} answered ${status} for ${target}${why}`);
+}

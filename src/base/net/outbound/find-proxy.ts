@@ -1,0 +1,16 @@
+import { chooseProxy, type HttpProxy, type ProxySettings } from './choose-proxy.ts';
+
+// Process-wide, like the variables that it overrides. A set, because a member that is restarted overlaps its predecessor.
+const sources = new Set<() => ProxySettings>();
+
+/** Makes all outbound requests of this process follow `read`, which is called for each request, until disposed. */
+export function useProxySettings(read: () => ProxySettings): Disposable {
+  sources.add(read);
+  return { [Symbol.dispose]: () => void sources.delete(read) };
+}
+
+/** Returns the proxy for `url` under the current settings, or undefined for a direct connection. */
+export function findProxy(url: URL): HttpProxy | undefined {
+  // eslint-disable-next-line no-restricted-syntax -- by convention, the proxy variables apply to a whole process
+  return chooseProxy(url, [...sources].at(-1)?.() ?? {}, process.env);
+}

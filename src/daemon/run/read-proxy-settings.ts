@@ -1,0 +1,26 @@
+import type { Secret } from '../../api/builtin.ts';
+import { decodeSecretText } from '../../api/formats/secret-text.ts';
+import { clusters } from '../../api/generated/resources.ts';
+import { clusterName, systemNamespace } from '../../api/names.ts';
+import { viewStore } from '../../apiserver/admission/store-view.ts';
+import { storageKey, storagePrefix } from '../../apiserver/registry/storage-key.ts';
+import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
+import type { ProxyCredentials, ProxySettings } from '../../base/net/outbound/choose-proxy.ts';
+import type { StoreReader } from '../../consensus/store/store.ts';
+
+/** Reads from this member's copy of the store, so it needs neither a watch nor a leader. */
+export function readProxySettings(store: StoreReader): ProxySettings {
+  const { credentialsSecretName: name, ...settings } =
+    viewStore(store).get(clusters, { name: clusterName })?.spec?.proxy ?? {};
+  return name === undefined ? settings : { ...settings, readCredentials: () => readCredentials(store, name) };
+}
+
+function readCredentials(store: StoreReader, name: string): ProxyCredentials {
+  const entry = store.get(storageKey(storagePrefix('', 'secrets'), { namespace: systemNamespace, name }));
+  const { username, password } = (entry && (decodeStoredJson(entry.value) as Secret).data) ?? {}; // validated when written
+  if (username === undefined || password === undefined) {
+    const problem = entry === undefined ? 'does not exist' : 'needs the keys username and password';
+    throw new Error(`the Secret ${name} in ${systemNamespace} (spec.proxy.credentialsSecretName) ${problem}`);
+  }
+  return { username: decodeSecretText(username), password: decodeSecretText(password) };
+}
