@@ -7,8 +7,8 @@ import type {
   ResolvedNic,
   ResolvedNode,
   ResolvedProxy,
+  ResolvedTpm,
 } from './driver.ts';
-import { attachTpm } from './tpm.ts';
 
 /** One for each type of device that needs something of this host. */
 export interface DeviceDrivers {
@@ -16,6 +16,7 @@ export interface DeviceDrivers {
   readonly nic: DeviceDriver<ResolvedNic>;
   readonly node: DeviceDriver<ResolvedNode>;
   readonly proxy: DeviceDriver<ResolvedProxy>;
+  readonly tpm: DeviceDriver<ResolvedTpm>;
 }
 
 export function attachDevice(
@@ -33,7 +34,7 @@ export function attachDevice(
     case 'node':
       return drivers.node.attach(device, signal);
     case 'tpm':
-      return Promise.resolve([attachTpm(device.spec)]);
+      return drivers.tpm.attach(device, signal);
     case 'proxy':
       return drivers.proxy.attach(device, signal);
   }

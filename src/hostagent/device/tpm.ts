@@ -1,6 +1,8 @@
 import type { InstanceDeviceTpm } from '../../api/generated/instance.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import type { ResolvedTpm, TpmAttachment, TpmSpec } from './driver.ts';
+import type { CommandRunner } from '../exec/command.ts';
+import { loadModule } from '../exec/load-module.ts';
+import type { DeviceDriver, ResolvedTpm } from './driver.ts';
 
 export function resolveTpm(
   id: string,
@@ -12,7 +14,12 @@ export function resolveTpm(
   return { type: 'tpm', spec: { type: 'tpm', id, stateFile, path, resourceManagerPath } };
 }
 
-/** The emulator lives as long as the instance does, so the instance's driver starts it. */
-export function attachTpm({ type: kind, ...spec }: TpmSpec): TpmAttachment {
-  return { kind, ...spec };
+/** The emulator lives as long as the instance does, so the instance's driver starts it, and reports a module that is missing. */
+export function createTpmDriver(commands: CommandRunner): DeviceDriver<ResolvedTpm> {
+  return {
+    async attach({ spec: { type: kind, ...spec } }, signal) {
+      await loadModule(commands, 'tpm_vtpm_proxy', signal);
+      return [{ kind, ...spec }];
+    },
+  };
 }

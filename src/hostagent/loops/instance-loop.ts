@@ -7,6 +7,7 @@ import { createDiskDriver } from '../device/disk.ts';
 import { createNicDriver } from '../device/nic-driver.ts';
 import { createNodeDriver } from '../device/node.ts';
 import { createProxyDriver } from '../device/proxy.ts';
+import { createTpmDriver } from '../device/tpm.ts';
 import { createKeptTemplates } from '../image/template/kept-templates.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -49,6 +50,7 @@ export function createInstanceLoop(
       nic,
       node: createNodeDriver(),
       proxy: createProxyDriver(nic),
+      tpm: createTpmDriver(host.commands),
     },
     bootOrder: createBootOrder(clock, listBootEntries(informers)),
     readyProbes: createReadyProbes(clock, host.instances, (hostName) => addInstance(queue, hostName)),

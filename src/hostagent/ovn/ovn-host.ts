@@ -5,6 +5,7 @@ import { isThere } from '../../base/is-there.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { Turns } from '../../base/turns.ts';
+import { loadModule } from '../exec/load-module.ts';
 import { HostError } from '../exec/host-error.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';
 import { listLinks } from '../network/list-links.ts';
@@ -45,11 +46,10 @@ export class OvnHost {
 
   constructor(tools: OvnTools) {
     this.tools = tools;
-    this.#hasModule = readOnce(async () => {
-      const load = { program: 'modprobe', args: ['openvswitch'] };
-      await tools.commands.run(load, new AbortController().signal).catch(() => undefined); // the next line tells
-      return isThere('/sys/module/openvswitch');
-    });
+    this.#hasModule = readOnce(
+      async () =>
+        (await loadModule(tools.commands, 'openvswitch', new AbortController().signal)) !== 'missing',
+    );
   }
 
   /** Throws where programs are missing. */

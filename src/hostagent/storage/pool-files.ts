@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError } from '../exec/host-error.ts';
+import { loadModule, type KernelModule, type ModuleState } from '../exec/load-module.ts';
 import { diskProgram } from './disk-program.ts';
 import type { PoolRef } from './driver.ts';
 
@@ -21,6 +22,7 @@ export interface PoolFiles {
   list(directory: string, signal: AbortSignal): Promise<readonly string[]>;
   /** Each gets the other's name, in one step. */
   exchange(path: string, other: string, signal: AbortSignal): Promise<void>;
+  loadModule(name: KernelModule, signal: AbortSignal): Promise<ModuleState>;
 }
 
 export const markFile = '.muster-pool';
@@ -37,6 +39,7 @@ export function createPoolFiles(commands: CommandRunner): PoolFiles {
     commands.run({ program, args, timeoutMs }, signal);
   return {
     run,
+    loadModule: (name, signal) => loadModule(commands, name, signal),
 
     async look(pool, signal) {
       const answer = await run(diskProgram, ['look', join(pool.source, markFile), volumesOf(pool)], signal);

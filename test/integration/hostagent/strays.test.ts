@@ -87,7 +87,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       guard: { list: () => new Map(), nowMs: () => 0 },
       readyProbes: { read: () => 0, forget: () => undefined },
       bootOrder: createBootOrder(clock, []),
-      devices: { disk: nothing, nic: nothing, node: nothing, proxy: nothing },
+      devices: { disk: nothing, nic: nothing, node: nothing, proxy: nothing, tpm: nothing },
       findHeirObstacle: () => Promise.resolve(undefined),
       wake: () => undefined,
       arrivals: new Arrivals(clock, signal),

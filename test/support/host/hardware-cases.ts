@@ -9,7 +9,7 @@ import { createLogger } from '../../../src/base/logger.ts';
 import { isTrouble } from '../../../src/hostagent/device/attach-device.ts';
 import { findNodes } from '../../../src/hostagent/device/find-nodes.ts';
 import { createNodeDriver } from '../../../src/hostagent/device/node.ts';
-import { attachTpm, resolveTpm } from '../../../src/hostagent/device/tpm.ts';
+import { createTpmDriver, resolveTpm } from '../../../src/hostagent/device/tpm.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
@@ -121,8 +121,10 @@ await test('a USB device tells its ids inside, and no hub is there', async () =>
 await test('a TPM keeps its state over a restart, and ends when it is taken away', async () => {
   // TPM2_NV_DefineSpace of eight bytes at index 0x1500000, by the owner with an empty password.
   const define = '80020000002d0000012a40000001000000094000000900000000000000000e01500000000b0002000200000008';
-  const device = resolveTpm('trust', 'trust').spec;
-  const attachments = [attachTpm(device)];
+  const resolved = resolveTpm('trust', 'trust');
+  const device = resolved.spec;
+  const attachments = await createTpmDriver(commands).attach(resolved, signal);
+  assert(!('reason' in attachments));
   await insist({ action: 'plug', name, device, attachments });
   assert.match(await askTpm('/dev/tpm0', define), /^8002.{8}00000000/);
   await instances.apply({ action: 'kill', name }, signal);

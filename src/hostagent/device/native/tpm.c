@@ -127,7 +127,7 @@ void plug_tpm(struct container container, const char *pid, char **args)
 	if (container.users < 0)
 		refuse("a privileged container cannot have one");
 	if (maker < 0)
-		refuse("this member has no /dev/vtpmx; load the kernel module tpm_vtpm_proxy");
+		refuse("this member has no /dev/vtpmx, and cannot load the kernel module tpm_vtpm_proxy");
 	if (access(emulator, X_OK) < 0)
 		refuse("this member has no swtpm; install the package of that name");
 	umask(0);

@@ -36,5 +36,5 @@ export const kernelClient: RbdClient = {
 };
 
 export async function hasKernelClient({ files, signal }: CephTools): Promise<boolean> {
-  return (await files.run('sh', ['-c', `[ -d ${devices} ] || modprobe rbd || echo no`], signal)) === '';
+  return (await files.loadModule('rbd', signal)) !== 'missing';
 }

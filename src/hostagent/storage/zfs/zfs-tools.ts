@@ -11,6 +11,7 @@ export interface ZfsWork {
 
 // Each change waits until all that was written to the zpool is on its disks.
 export const changeMs = 10 * 60_000;
+const noModule = /ZFS modules|\/dev\/zfs/;
 export const needs = 'it takes the packages zfsutils-linux and zfs-dkms, 2.2 or later';
 
 /** Its source is a zpool or a dataset that somebody else has made. */
@@ -36,9 +37,13 @@ export async function ask(
   timeoutMs?: number,
 ): Promise<string> {
   try {
-    return await files.run(program, args, signal, timeoutMs);
+    const run = (): Promise<string> => files.run(program, args, signal, timeoutMs);
+    return await run().catch(async (error: unknown) => {
+      if (!hasSaid(error, noModule) || (await files.loadModule('zfs', signal)) === 'missing') throw error;
+      return run();
+    });
   } catch (cause) {
-    if (isHostError(cause, 'NotFound') || hasSaid(cause, /ZFS modules|\/dev\/zfs/))
+    if (isHostError(cause, 'NotFound') || hasSaid(cause, noModule))
       throw new HostError(
         'NotSupported',
         `using pool ${pool.name}: this member has no ZFS for the kernel that it runs; ${needs}`,

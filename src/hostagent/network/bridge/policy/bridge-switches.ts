@@ -1,15 +1,10 @@
-import type { CommandRunner } from '../../../exec/command.ts';
+import type { Command, CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
+import { loadModule } from '../../../exec/load-module.ts';
 
 // Once loaded, the module filters all bridges of the host unless told otherwise, also those of others.
-const script = `
-set -e
-if [ "$2" = 1 ] && [ ! -d /proc/sys/net/bridge ]; then
-  modprobe br_netfilter
-  for switch in /proc/sys/net/bridge/bridge-nf-call-*; do echo 0 >"$switch"; done
-fi
-exec ip link set dev "$1" type bridge nf_call_iptables "$2" nf_call_ip6tables "$2"
-`;
+const spareOthersScript =
+  'for switch in /proc/sys/net/bridge/bridge-nf-call-*; do echo 0 >"$switch" || exit; done';
 
 /** Has br_netfilter show what stays within this bridge to the rules of the inet family. */
 export async function showBridged(
@@ -17,17 +12,23 @@ export async function showBridged(
   bridge: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await commands
-    .run({ program: 'sh', args: ['-c', script, 'show', bridge, '1'] }, signal)
-    .catch((cause: unknown) => {
-      if (!isHostError(cause, 'CommandFailed')) throw cause;
-      const message = `filtering within bridge ${bridge}: ACLs take the kernel's module br_netfilter`;
-      throw new HostError('NotSupported', message, { cause });
-    });
+  const state = await loadModule(commands, 'br_netfilter', signal);
+  if (state === 'missing')
+    throw new HostError(
+      'NotSupported',
+      `filtering within bridge ${bridge}: ACLs take the kernel's module br_netfilter`,
+    );
+  if (state === 'loaded') await commands.run({ program: 'sh', args: ['-c', spareOthersScript] }, signal);
+  await commands.run(setFiltering(bridge, '1'), signal);
 }
 
 export function hideBridged(commands: CommandRunner, bridge: string, signal: AbortSignal): Promise<void> {
-  return ignoreFailure(commands.run({ program: 'sh', args: ['-c', script, 'hide', bridge, '0'] }, signal));
+  return ignoreFailure(commands.run(setFiltering(bridge, '0'), signal));
+}
+
+function setFiltering(bridge: string, value: '0' | '1'): Command {
+  const switches = ['nf_call_iptables', value, 'nf_call_ip6tables', value];
+  return { program: 'ip', args: ['link', 'set', 'dev', bridge, 'type', 'bridge', ...switches] };
 }
 
 /**
