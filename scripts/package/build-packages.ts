@@ -1,4 +1,4 @@
-import { chmod, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
+import { chmod, cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { runCommand } from '../lab/run-command.ts';
@@ -87,16 +87,22 @@ async function packCloud({ edition, folder, stage }: Build): Promise<string> {
 /** What ties the release into the system. */
 async function stageSystem(stage: string): Promise<void> {
   const packaging = path.join(root, 'packaging');
-  await cp(path.join(packaging, 'muster.service'), path.join(stage, 'usr/lib/systemd/system/muster.service'));
+  for (const unit of ['muster.service', 'muster-shutdown.service'])
+    await cp(path.join(packaging, unit), path.join(stage, 'usr/lib/systemd/system', unit));
+  // Not in /usr/lib/sysctl.d: there a trigger of Debian 13's systemd applies all files again, which lowers values raised by hand.
+  const sysctls = '/etc/sysctl.d/40-muster.conf';
+  await cp(path.join(packaging, 'sysctl.conf'), path.join(stage, sysctls));
   for (const script of [
     'DEBIAN/postinst',
     'DEBIAN/prerm',
     'DEBIAN/postrm',
+    'usr/lib/muster/raise-sysctls',
     'usr/lib/muster/take-up-release',
   ]) {
     await cp(path.join(packaging, path.basename(script)), path.join(stage, script));
     await chmod(path.join(stage, script), 0o755);
   }
+  await writeFile(path.join(stage, 'DEBIAN/conffiles'), `${sysctls}\n`);
   await mkdir(path.join(stage, 'usr/bin'));
   for (const name of ['muster', 'musterd'])
     await symlink(`../lib/muster/build/bin/${name}`, path.join(stage, 'usr/bin', name));

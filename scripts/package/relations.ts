@@ -16,9 +16,9 @@ export const memberPrograms = [
   ...['ca-certificates', 'passwd'],
 ];
 
-/** What a member does without, until somebody asks for it: btrfs, Git, images of registries, virtual machines. */
+/** What a member does without, until somebody asks for it: lxcfs, btrfs, Git, images of registries, virtual machines. */
 export function listRecommended(suite: string, architecture: string): readonly string[] {
-  const general = ['apparmor', 'btrfs-progs', 'git', 'skopeo', 'umoci', 'busybox-static'];
+  const general = ['apparmor', 'lxcfs', 'btrfs-progs', 'git', 'skopeo', 'umoci', 'busybox-static'];
   if (architecture !== 'amd64') return general;
   // Debian 12 has virtiofsd within QEMU.
   const folders = suite === 'bookworm' ? [] : ['virtiofsd'];

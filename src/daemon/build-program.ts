@@ -9,6 +9,7 @@ import { addDisasterCommands } from './commands/cluster/disaster-commands.ts';
 import type { InitFlags } from './commands/init.ts';
 import type { JoinFlags } from './commands/join.ts';
 import type { RunFlags } from './commands/run.ts';
+import type { StopInstancesFlags } from './commands/stop-instances.ts';
 import type { TrustFlags } from './commands/trust.ts';
 
 const defaultDataDir = '/var/lib/muster';
@@ -27,6 +28,7 @@ Examples:
   init and join go on to run, unless --no-run is given. They log JSON lines on standard output; a member that
   serves answers 200 on https://ADDRESS/readyz. SIGTERM or SIGINT stops it; instances keep running, unless systemd
   says that the host shuts down. SIGPWR stops them, too: those that started last first, each as its spec.boot allows.
+  On a host with the package, muster-shutdown.service stops them at shutdown, whether or not musterd is running.
 
 Exit codes: 0 done, 1 failed, 2 wrong usage, 3 the cluster goes on without this member.`;
 
@@ -41,6 +43,9 @@ interface JoinCommandFlags extends Preparing<Omit<JoinFlags, 'token'> & TrustFla
 const dataDirOption = (): Option =>
   new Option('--data-dir <dir>', 'where this member keeps everything').default(defaultDataDir);
 
+const logLevelOption = (): Option =>
+  new Option('--log-level <level>', 'what to log').choices(logLevels).default('info');
+
 function addRunOptions(command: Command): Command {
   return command
     .addOption(dataDirOption())
@@ -50,7 +55,7 @@ function addRunOptions(command: Command): Command {
       collect,
       [],
     )
-    .addOption(new Option('--log-level <level>', 'what to log').choices(logLevels).default('info'))
+    .addOption(logLevelOption())
     .addOption(
       new Option(
         '--drivers <family>',
@@ -181,7 +186,23 @@ export function buildProgram(): Command {
       const { printStatus } = await import('./commands/status.ts');
       process.exitCode = await printStatus(flags);
     });
+
+  addStopInstancesCommand(program);
   return program;
+}
+
+function addStopInstancesCommand(program: Command): void {
+  program
+    .command('stop-instances')
+    .description("stop this host's instances in order and unmount shared volumes, while musterd is stopped")
+    .addHelpText('after', '\nThe instances start again when musterd does. No quorum is needed.')
+    .addOption(dataDirOption())
+    .addOption(logLevelOption())
+    .option('--force', 'proceed even if a musterd holds the data directory; one that works restarts them')
+    .action(async (flags: StopInstancesFlags) => {
+      const { stopHostInstances } = await import('./commands/stop-instances.ts');
+      await stopHostInstances(flags);
+    });
 }
 
 async function chooseToken(flags: JoinCommandFlags, command: Command): Promise<string> {

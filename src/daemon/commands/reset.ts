@@ -1,9 +1,8 @@
-import { load } from 'js-yaml';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createLogger, type Logger, type LogLevel } from '../../base/logger.ts';
 import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
-import { createHost, type DriverFamily, type Host, type HostDeps } from '../../hostagent/host.ts';
+import type { DriverFamily } from '../../hostagent/host.ts';
 import { resetHost } from '../../hostagent/reset-host.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { clearDataDir } from '../data-dir-entries.ts';
@@ -12,6 +11,7 @@ import { OperatorError } from '../../base/operator-error.ts';
 import { askStanding } from '../../membership/standing/ask-standing.ts';
 import { ExpelledError } from '../../membership/standing/expelled-error.ts';
 import { decideStart } from '../../membership/standing/judge-standing.ts';
+import { openHost } from '../open-host.ts';
 import { tell } from '../tell.ts';
 import { withStoppedMember, type StoppedMember } from './cluster/stopped-member.ts';
 
@@ -76,10 +76,7 @@ interface ResetDeps extends ResetFlags {
 async function reset(dataDir: DataDir, { drivers, mayRemoveInstances, logger }: ResetDeps): Promise<void> {
   const broker = createCommandBroker(logger);
   try {
-    const host = await openHost(drivers, {
-      ...{ commands: broker, clock: systemClock, dataDir: dataDir.root },
-      parseYaml: (text) => load(text),
-    });
+    const host = await openHost(drivers, { commands: broker, clock: systemClock, dataDir: dataDir.root });
     const options = { host, mayRemoveInstances, clock: systemClock, logger };
     await resetHost(options, AbortSignal.timeout(resetLimitMs));
   } finally {
@@ -88,10 +85,4 @@ async function reset(dataDir: DataDir, { drivers, mayRemoveInstances, logger }: 
   const left = await clearDataDir(dataDir);
   if (left.length === 0) return;
   logger.warn({ left, dataDir: dataDir.root }, 'what others put there is left');
-}
-
-async function openHost(drivers: DriverFamily, deps: HostDeps): Promise<Host> {
-  if (drivers === 'real') return createHost(deps);
-  const { createSimHost } = await import('../../hostagent/sim/create-sim-host.ts');
-  return createSimHost(deps);
 }

@@ -3,6 +3,7 @@ import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createLogger, type Logger, type LogLevel } from '../../base/logger.ts';
 import { readVersion } from '../../base/release-root.ts';
+import { readShutdownUnitState } from '../../base/shutdown-unit.ts';
 import type { DriverFamily } from '../../hostagent/host.ts';
 import { requireConfig } from '../../membership/files/config.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
@@ -92,7 +93,9 @@ async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running
   if (ended === undefined) {
     await member.leave();
     const { instances } = member;
-    if (stop.endsInstances() || (await instances.isHostGoingDown())) await instances.stopInstances();
+    const isLeftToUnit = (await readShutdownUnitState(dataDir.root)) === 'active';
+    if (stop.endsInstances() || (!isLeftToUnit && (await instances.isHostGoingDown())))
+      await instances.stopInstances();
   }
   await member.stop();
   if (ended instanceof Error) throw ended;

@@ -1,14 +1,5 @@
-import { load } from 'js-yaml';
 import { healingSettings } from '../../api/defaults.ts';
-import {
-  cephDisks,
-  clusterLinks,
-  clusters,
-  images,
-  instances,
-  members,
-  profiles,
-} from '../../api/generated/resources.ts';
+import { cephDisks, clusterLinks, clusters, images, members } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { GitFetcher } from '../../api/cluster/git.ts';
 import { agentComponent } from '../../api/names.ts';
@@ -25,9 +16,10 @@ import { runHook } from '../../hostagent/exec/run-hook.ts';
 import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
 import { describePlaces } from '../../hostagent/host-places.ts';
 import { announceShutdown } from '../../hostagent/lease/lease-agent.ts';
-import { createHost, type Host } from '../../hostagent/host.ts';
-import { createInstanceRecords } from '../../hostagent/instance/instance-records.ts';
-import { listStopOrders, stopInstances, type StopOrder } from '../../hostagent/instance/stop-instances.ts';
+import type { Host } from '../../hostagent/host.ts';
+import { evacuateServiceCgroup } from '../../hostagent/cgroup/evacuate-service-cgroup.ts';
+import { isHostShuttingDown } from '../../hostagent/shutdown/is-host-shutting-down.ts';
+import { shutDownHost } from '../../hostagent/shutdown/shut-down-host.ts';
 import { openRemoteSource } from '../../hostagent/transfer/remote-source.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
@@ -50,6 +42,7 @@ import { createRemoteImages } from '../../subresources/remote-images.ts';
 import { createFillSubresources } from '../../subresources/serve-fill.ts';
 import { createTransferSubresources } from '../../subresources/serve-transfer.ts';
 import { createSnapshotContent } from '../../subresources/snapshot-content.ts';
+import { openHost } from '../open-host.ts';
 import type { MemberContext } from './member-context.ts';
 import { runTogether } from './run-together.ts';
 
@@ -86,12 +79,14 @@ const kindsRecheckMs = 200;
 const kindsLimitMs = 5_000;
 // What an Event tells of goes first: to write one takes as long as a short command in an instance.
 const eventDelayMs = 50;
-const answerMs = 5_000;
-const unstoppable = new AbortController().signal;
 
 /** Opened before anything else: the process that starts commands has to be forked while this one is small. */
 export function openHostAgent(context: MemberContext): HostAgentPart {
-  const broker = createCommandBroker(context.logger.child({ part: 'broker' }));
+  const brokerLogger = context.logger.child({ part: 'broker' });
+  const broker = createCommandBroker(brokerLogger, (pid) => {
+    // Only as a service's main process: under another program, such as a test runner, the cgroup is not musterd's.
+    if (process.env['SYSTEMD_EXEC_PID'] === String(process.pid)) evacuateServiceCgroup(pid, brokerLogger);
+  });
   const held: {
     host?: Host;
     pools?: { list(): readonly StoragePool[] };
@@ -209,26 +204,15 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
         logger.warn({ err: error }, 'the cluster could not be told that this stop is planned');
       }
     },
-    async isHostGoingDown() {
-      const args = ['-c', 'systemctl is-system-running 2>/dev/null || :'];
-      const answer = await broker.run({ program: 'sh', args, timeoutMs: answerMs }, unstoppable);
-      return answer.trim() === 'stopping';
-    },
+    isHostGoingDown: () => isHostShuttingDown({ ...context, commands: broker }),
     async stopInstances() {
-      const { clock, config, logger } = context;
+      const { clock, logger } = context;
       stopping.abort(new Error('this host shuts down'));
-      const { deps, work = Promise.resolve() } = held;
+      const { work = Promise.resolve() } = held;
       // Instances outlive musterd, so they also run while one that has just started has not looked at them yet.
       const host = await open();
       await stopInTime(work, { part: 'host agent', clock, logger }, stopping.signal).catch(() => undefined);
-      logger.info({}, 'stopping the instances of this host');
-      const orders =
-        deps === undefined
-          ? new Map<string, StopOrder>()
-          : await findStopOrders(deps.clusterApi, config.name, clock);
-      const records = createInstanceRecords(host.places.records, logger);
-      await stopInstances({ driver: host.instances, records, clock, logger }, orders, unstoppable);
-      await host.ceph?.stop(unstoppable);
+      await shutDownHost({ host, clock, logger });
     },
     close: () => {
       broker.close();
@@ -243,41 +227,14 @@ async function isHealingOn(clusterApi: ClusterApi, clock: Clock): Promise<boolea
   return healingSettings(items[0]).thresholdMs > 0;
 }
 
-/** Those of an API that does not answer are the usual ones. */
-async function findStopOrders(
-  clusterApi: ClusterApi,
-  memberName: string,
-  clock: Clock,
-): Promise<ReadonlyMap<string, StopOrder>> {
-  try {
-    using deadline = createDeadline(clock, answerMs, 'asking for the instances of this member');
-    // What this member has in memory does: the others may be gone already.
-    const scope = { resourceVersion: '0' };
-    const [own, all] = await Promise.all([
-      clusterApi.list(instances, { ...scope, fieldSelector: `status.member=${memberName}` }, deadline.signal),
-      clusterApi.list(profiles, scope, deadline.signal),
-    ]);
-    return listStopOrders(own.items, all.items);
-  } catch {
-    return new Map();
-  }
-}
-
 /** One host for all who ask; after a failure the next one tries again. */
-function openOnce(context: MemberContext, broker: CommandBroker): () => Promise<Host> {
+function openOnce({ dataDir, clock, drivers }: MemberContext, commands: CommandBroker): () => Promise<Host> {
   let opening: Promise<Host> | undefined;
   return () =>
-    (opening ??= openHost(context, broker).catch((error: unknown) => {
+    (opening ??= openHost(drivers, { commands, clock, dataDir: dataDir.root }).catch((error: unknown) => {
       opening = undefined;
       throw error;
     }));
-}
-
-async function openHost({ dataDir, clock, drivers }: MemberContext, broker: CommandBroker): Promise<Host> {
-  const deps = { commands: broker, clock, dataDir: dataDir.root, parseYaml: (text: string) => load(text) };
-  if (drivers === 'real') return createHost(deps);
-  const { createSimHost } = await import('../../hostagent/sim/create-sim-host.ts');
-  return createSimHost(deps);
 }
 
 /** On the very first start the leader still has to define our kinds; following them before would only fail. */

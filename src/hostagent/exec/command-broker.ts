@@ -30,9 +30,12 @@ interface Waiting {
 
 const brokerProgram = path.join(findReleaseRoot(import.meta.url), 'build', 'muster-exec');
 
-/** Starts the broker, a small program of ours, at once: later, this process has grown and its fork is slow. */
-export function createCommandBroker(logger: Logger): CommandBroker {
-  return new Broker(logger);
+/**
+ * Starts the broker, a small program of ours, at once: later, this process has grown and its fork is slow.
+ * `onSpawn` is called for each broker process before it gets its first command.
+ */
+export function createCommandBroker(logger: Logger, onSpawn?: (pid: number) => void): CommandBroker {
+  return new Broker(logger, onSpawn);
 }
 
 /** With its subcommand, and no other argument: those of a session are what somebody has typed. */
@@ -42,6 +45,7 @@ function nameOf({ program, args: [first = ''] }: Command): string {
 
 class Broker implements CommandBroker {
   readonly #logger: Logger;
+  readonly #onSpawn: ((pid: number) => void) | undefined;
   readonly #waiting = new Map<number, Waiting>();
   /** Killed, answered, and not gone yet. What hangs is not started once more: so there is never a heap of them. */
   readonly #stuck = new Map<number, string>();
@@ -49,7 +53,8 @@ class Broker implements CommandBroker {
   #lastId = 0;
   #isClosed = false;
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, onSpawn?: (pid: number) => void) {
+    this.#onSpawn = onSpawn;
     this.#logger = logger;
     this.#process = this.#start();
   }
@@ -106,6 +111,7 @@ class Broker implements CommandBroker {
     started.on('exit', (code, signal) => {
       this.#lose(started, `ended with ${signal ?? `code ${code ?? 0}`}`);
     });
+    if (started.pid !== undefined) this.#onSpawn?.(started.pid);
     return started;
   }
 

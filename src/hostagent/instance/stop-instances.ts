@@ -26,7 +26,7 @@ export interface StopInstancesDeps {
   readonly logger: Logger;
 }
 
-const usual: StopOrder = { priority: 0, graceMs: 30_000 };
+export const defaultStopOrder: StopOrder = { priority: 0, graceMs: 30_000 };
 // However long each may take: nobody who owns an instance can keep a host from shutting down.
 const mostMs = 10 * 60_000;
 // To be gone after it was killed.
@@ -52,25 +52,30 @@ export function listStopOrders(
 
 /**
  * Stops everything that runs on this host, also what the cluster does not know. Those that started last, by their boot priority, go
- * first; those of one priority together. Resolves when none is left that can be stopped.
+ * first; those of one priority together. Resolves when none is left that can be stopped, with whether all were.
  */
 export async function stopInstances(
   deps: StopInstancesDeps,
   orders: ReadonlyMap<string, StopOrder>,
   signal: AbortSignal,
-): Promise<void> {
-  const known = (await deps.driver.list(signal)).map((name) => ({ name, ...(orders.get(name) ?? usual) }));
+): Promise<boolean> {
+  const known = (await deps.driver.list(signal)).map((name) => ({
+    name,
+    ...(orders.get(name) ?? defaultStopOrder),
+  }));
   // Side by side: a tenant who took all the time would have the instances of others killed without a shutdown.
   const namespaces = Map.groupBy(known, ({ name }) => parseInstanceHostName(name)?.namespace);
-  await Promise.all([...namespaces.values()].map((own) => stopInOrder(deps, own, signal)));
+  const results = await Promise.all([...namespaces.values()].map((own) => stopInOrder(deps, own, signal)));
+  return results.every(Boolean);
 }
 
 async function stopInOrder(
   deps: StopInstancesDeps,
   known: readonly (StopOrder & { readonly name: string })[],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   const { clock, logger } = deps;
+  let areAllStopped = true;
   const untilMs = clock.monotonicMs() + mostMs;
   const priorities = [...new Set(known.map(({ priority }) => priority))].toSorted((a, b) => a - b);
   for (const next of priorities) {
@@ -80,12 +85,15 @@ async function stopInOrder(
         const leftMs = Math.max(0, untilMs - clock.monotonicMs());
         try {
           await stopOne(deps, name, Math.min(await findGraceMs(deps, name, graceMs, signal), leftMs), signal);
+          logger.info({ instance: name, priority: next }, 'an instance is stopped');
         } catch (error) {
+          areAllStopped = false;
           logger.error({ instance: name, reason: describeError(error) }, 'an instance could not be stopped');
         }
       }),
     );
   }
+  return areAllStopped;
 }
 
 async function findGraceMs(

@@ -27,6 +27,7 @@ import { queueOf, type LoopDeps } from './loop.ts';
 import { createNetworkLoop } from './network-loop.ts';
 import { createOvnLoop } from './ovn-loop.ts';
 import { createStandbyLoop } from './standby-loop.ts';
+import { createStopOrderLoop } from './stop-order-loop.ts';
 import { createUpdateLoop } from './update-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId } from '../volume/volume-id.ts';
@@ -137,6 +138,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     directories: createDirectoryLoop(deps, informers),
     bgp,
     zones: createZoneLoop(deps, informers),
+    stopOrders: createStopOrderLoop(deps, informers),
     update: createUpdateLoop(deps, informers),
     virtualAddress: {
       queue: queueOf(deps, 'virtual address', 1, reconcileVirtualAddress),

@@ -1,0 +1,29 @@
+import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { isOtherSpec } from '../../runtime/what-changed.ts';
+import type { WorkQueue } from '../../runtime/work-queue.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { AgentInformers } from '../informers.ts';
+import { listStopOrders } from '../instance/stop-instances.ts';
+import { writeStopOrders } from '../shutdown/stop-order-file.ts';
+import { queueOf } from './loop.ts';
+
+const key = 'all';
+const quietMs = 100;
+
+/** Records each instance's boot priority and grace period on the host, because a shutdown cannot rely on the API. */
+export function createStopOrderLoop(
+  deps: HostAgentDeps,
+  { instances, profiles }: AgentInformers,
+): { readonly queue: WorkQueue; readonly keys: KeyStream } {
+  const queue = queueOf(deps, 'stop orders', 1, async () => {
+    await writeStopOrders(deps.host.places.records, listStopOrders(instances.list(), profiles.list()));
+    return undefined;
+  });
+  queue.add(key);
+  const window = { quietMs, clock: deps.clock };
+  const keys = mergeKeys(
+    burstKeys(instances, isOtherSpec, () => [key], window),
+    burstKeys(profiles, isOtherSpec, () => [key], window),
+  );
+  return { queue, keys };
+}

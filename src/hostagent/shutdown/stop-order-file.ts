@@ -1,0 +1,36 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { isJsonObject } from '../../base/json-object.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import { defaultStopOrder, type StopOrder } from '../instance/stop-instances.ts';
+
+/** By the instances' names on this host. */
+export type StopOrders = ReadonlyMap<string, StopOrder>;
+
+const fileName = 'stop-orders.json';
+
+/** Returns undefined if the file is missing or damaged. An instance that is not in it has the default order. */
+export async function readStopOrders(recordsDirectory: string): Promise<StopOrders | undefined> {
+  try {
+    const stored: unknown = JSON.parse(await readFile(join(recordsDirectory, fileName), 'utf8'));
+    if (!isJsonObject(stored)) return undefined;
+    const orders = new Map<string, StopOrder>();
+    for (const [name, order] of Object.entries(stored)) {
+      if (!isJsonObject(order)) return undefined;
+      const { priority, graceMs } = order;
+      if (typeof priority !== 'number' || typeof graceMs !== 'number') return undefined;
+      orders.set(name, { priority, graceMs });
+    }
+    return orders;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Leaves out default orders, so that launching or deleting an ordinary instance writes nothing. */
+export async function writeStopOrders(recordsDirectory: string, orders: StopOrders): Promise<void> {
+  const special = new Map([...orders].filter(([, order]) => !isDeepStrictEqual(order, defaultStopOrder)));
+  if (isDeepStrictEqual(special, await readStopOrders(recordsDirectory))) return;
+  await writeFileAtomic(join(recordsDirectory, fileName), JSON.stringify(Object.fromEntries(special)));
+}
