@@ -1,10 +1,11 @@
 import { systemClock } from '../base/clock.ts';
-import type { ApiEndpoint } from '../runtime/api-connection.ts';
+import type { ApiEndpoint, CredentialSource } from '../runtime/api-connection.ts';
 import { chooseEndpoint } from './choose-endpoint.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { readKubeconfigAccess, type KubeconfigAccess } from '../membership/client/read-kubeconfig.ts';
 import { linkEndpoint } from '../runtime/link-connection.ts';
+import { createExecCredentials } from './exec-credentials.ts';
 import { linkVariable } from './link-variable.ts';
 import { findKubeconfigFiles } from './kubeconfig-files.ts';
 import { UsageError } from './usage-error.ts';
@@ -32,9 +33,10 @@ export async function withCluster<T>(
   run: (connection: ClusterConnection) => Promise<T>,
   limitMs = commandMs,
 ): Promise<T> {
-  const signal = AbortSignal.timeout(limitMs);
   const { file, context } = typeof kubeconfig === 'object' ? kubeconfig : { file: kubeconfig };
-  const { endpoints, namespace } = readAccess(findKubeconfigFiles(file, process.env), context);
+  const { endpoints, namespace } = await signIn(findKubeconfigFiles(file, process.env), context);
+  // After the plugin, which has a deadline of its own.
+  const signal = AbortSignal.timeout(limitMs);
   const own = await chooseEndpoint(endpoints, systemClock, signal);
   const link = process.env[linkVariable] ?? '';
   const endpoint = link === '' ? own : linkEndpoint(own, link);
@@ -44,6 +46,25 @@ export async function withCluster<T>(
   } finally {
     await clusterApi.close();
   }
+}
+
+// Some commands connect several times, and each run of a plugin may prompt.
+const pluginSources = new Map<string, CredentialSource>();
+
+/** Reads the kubeconfig and fetches its credentials once, so that a failing plugin is not reported as an unreachable member. */
+export async function signIn(files: readonly string[], context?: string): Promise<KubeconfigAccess> {
+  const { endpoints, namespace, plugin } = readAccess(files, context);
+  const [first, ...others] = endpoints;
+  if (plugin === undefined) {
+    await first.credentialSource?.get();
+    return { endpoints, namespace };
+  }
+  const key = JSON.stringify(plugin);
+  const credentialSource = pluginSources.get(key) ?? createExecCredentials(plugin, systemClock);
+  pluginSources.set(key, credentialSource);
+  await credentialSource.get();
+  const withSource = (endpoint: ApiEndpoint): ApiEndpoint => ({ ...endpoint, credentialSource });
+  return { endpoints: [withSource(first), ...others.map(withSource)], namespace };
 }
 
 export function readAccess(files: readonly string[], context?: string): KubeconfigAccess {

@@ -10,9 +10,20 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
+import { orAborted } from '../base/or-aborted.ts';
 import { readPeerCertificate } from '../base/net/read-peer-certificate.ts';
 
-/** How to reach an API server, and who is calling. Everything is in memory; nothing is read again later. */
+export type Credentials = Pick<ApiEndpoint, 'certPem' | 'keyPem' | 'token'>;
+
+/** Credentials that change while a program runs. */
+export interface CredentialSource {
+  /** Called before each request. */
+  get(): Promise<Credentials>;
+  /** The API has answered 401 to these. */
+  discard?(rejected: Credentials): void;
+}
+
+/** How to reach an API server, and who is calling. Everything is in memory; only `credentialSource` is asked again. */
 export interface ApiEndpoint {
   /** `https://host:port`, and behind it the path below which the API is, if there is one. */
   readonly server: string;
@@ -23,6 +34,8 @@ export interface ApiEndpoint {
   readonly certPem?: string;
   readonly keyPem?: string;
   readonly token?: string;
+  /** Its credentials replace the three above. */
+  readonly credentialSource?: CredentialSource;
   /** The name that the server's certificate must carry, where that is not the host of `server`. */
   readonly serverName?: string;
   /** Sent with every request. */
@@ -44,6 +57,8 @@ export interface HttpRequest {
  * the smallest one, and a watch in an HTTP/2 session would make every request suffer from one stalled stream.
  */
 export interface ApiConnection {
+  /** Fetches the current credentials of an endpoint with a `credentialSource`. `send` does so itself, `begin` does not. */
+  authenticate(signal: AbortSignal): Promise<void>;
   /** Begins a request whose body the caller writes, and whose answer may be another protocol. Its errors are the caller's. */
   begin(httpRequest: Omit<HttpRequest, 'body'>, signal: AbortSignal): ClientRequest;
   /** Resolves when the answer begins. Rejects as soon as the signal aborts, which also ends the answer's body. */
@@ -57,14 +72,27 @@ const mostConnections = 64;
 const keepAliveMs = 20_000;
 
 export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): ApiConnection {
-  const agent = chooseAgent(endpoint, maxSockets);
+  const { credentialSource } = endpoint;
+  let current = endpoint;
+  let agent = chooseAgent(endpoint, maxSockets);
+  // Those of earlier client certificates, which may still carry watches.
+  let formerAgents: PlainAgent[] = [];
   const protocol = endpoint.connectInside === undefined ? 'https:' : 'http:';
   const { hostname, port, pathname } = new URL(endpoint.server);
   const root = pathname.replace(/\/$/, '');
   const host = hostname.replace(/^\[|\]$/g, '');
-  const common = requestHeaders(endpoint);
-  const begin: ApiConnection['begin'] = ({ method, path, headers }, signal) =>
-    request({
+  let common = requestHeaders(endpoint);
+  const authenticate: ApiConnection['authenticate'] = async (signal) => {
+    const next = await orAborted(withCurrentCredentials(endpoint), signal);
+    if (next.certPem !== current.certPem) {
+      formerAgents = [...formerAgents, agent].filter(isInUse);
+      agent = chooseAgent(next, maxSockets);
+    }
+    [current, common] = [next, requestHeaders(next)];
+  };
+  const begin: ApiConnection['begin'] = ({ method, path, headers }, signal) => {
+    const sent = current;
+    const asked = request({
       agent,
       protocol,
       host,
@@ -74,10 +102,17 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
       signal,
       headers: { ...common, ...headers },
     });
+    if (credentialSource === undefined) return asked;
+    return asked.once('response', ({ statusCode }) => {
+      if (statusCode === 401) credentialSource.discard?.(sent);
+    });
+  };
   return {
+    authenticate,
     begin,
     async send({ body, headers, ...head }, signal) {
       signal.throwIfAborted();
+      if (credentialSource !== undefined) await authenticate(signal);
       // Node announces the length of a DELETE's body only when it is told.
       const framing = body === undefined ? {} : { 'content-length': `${Buffer.byteLength(body)}` };
       const asked = begin({ ...head, headers: { ...headers, ...framing } }, signal);
@@ -95,9 +130,17 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
       }
     },
     close() {
-      agent.destroy();
+      for (const one of [...formerAgents, agent]) one.destroy();
     },
   };
+}
+
+export async function withCurrentCredentials(endpoint: ApiEndpoint): Promise<ApiEndpoint> {
+  return { ...endpoint, ...(await endpoint.credentialSource?.get()) };
+}
+
+function isInUse({ sockets, freeSockets }: PlainAgent): boolean {
+  return Object.keys({ ...sockets, ...freeSockets }).length > 0;
 }
 
 /** Whoever speaks another protocol than HTTP there connects in the same way. */

@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http';
+import type { Agent, IncomingMessage } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { WebSocket } from 'ws';
@@ -6,7 +6,7 @@ import { isStatus, refusalFrom, unreachable } from './to-api-error.ts';
 import { ApiError } from '../api/api-error.ts';
 import { channelProtocols, channels, readExit } from '../api/formats/channels.ts';
 import { systemClock } from '../base/clock.ts';
-import { chooseAgent, requestHeaders, type ApiEndpoint } from './api-connection.ts';
+import { chooseAgent, requestHeaders, withCurrentCredentials, type ApiEndpoint } from './api-connection.ts';
 import { noticeSilence } from './notice-silence.ts';
 
 /** A program that runs behind the API, connected with streams of ours. */
@@ -34,12 +34,13 @@ export async function runRemote(
   endpoint: ApiEndpoint,
   path: string,
   streams: RemoteStreams,
-  agent = chooseAgent(endpoint),
+  agent?: Agent,
 ): Promise<RemoteProgram> {
   const doing = `connecting to ${endpoint.server}${path.replace(/\?.*/, '')}`;
+  const current = await withCurrentCredentials(endpoint);
   const socket = new WebSocket(`${endpoint.server.replace(/^http/, 'ws')}${path}`, [...channelProtocols], {
-    agent,
-    headers: requestHeaders(endpoint),
+    agent: agent ?? chooseAgent(current),
+    headers: requestHeaders(current),
     perMessageDeflate: false,
   });
   const ended = follow(socket, streams, doing);
@@ -53,6 +54,7 @@ export async function runRemote(
     for (const event of ['open', 'error', 'unexpected-response']) socket.once(event, cancel);
     socket.once('open', resolve).once('error', (error) => reject(unreachable(doing, error)));
     socket.once('unexpected-response', (_request, response: IncomingMessage) => {
+      if (response.statusCode === 401) endpoint.credentialSource?.discard?.(current);
       text(response).then((body) => reject(refusalFrom(response.statusCode ?? 0, body, doing)), reject);
     });
   });

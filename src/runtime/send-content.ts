@@ -23,6 +23,12 @@ export async function sendContent(
 ): Promise<IncomingMessage> {
   const connection = openApiConnection(endpoint);
   const doing = `${method} ${endpoint.server}${path.replace(/\?.*/, '')}`;
+  if (endpoint.credentialSource !== undefined) {
+    // An error of the body meanwhile is thrown below.
+    body?.on('error', () => undefined);
+    await connection.authenticate(signal);
+    if (body?.errored) throw body.errored;
+  }
   const asked = connection.begin({ method, path, headers: {} }, signal);
   const answered = once(asked, 'response') as Promise<[IncomingMessage]>;
   if (body === undefined) asked.end();

@@ -13,7 +13,6 @@ import { fetchAuthorities } from '../../membership/client/fetch-authorities.ts';
 import { formatYaml, parseYaml } from '../yaml.ts';
 import { withMemberContexts, type KubeconfigFile } from '../../membership/client/member-contexts.ts';
 import { authorityPlace, readSuccessor } from '../../membership/client/authority-certificate.ts';
-import { readKubeconfig } from '../../membership/client/read-kubeconfig.ts';
 import { withAuthorities, type TrustingKubeconfig } from '../../membership/client/kubeconfig-authorities.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import { findKubeconfigFiles } from '../kubeconfig-files.ts';
@@ -27,7 +26,7 @@ export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
     const { items } = await clusterApi.list(members, {}, signal);
     const virtualAddress = virtualAddressOf(await clusterApi.get(clusters, { name: clusterName }, signal));
     const before = parseYaml(readFileSync(file, 'utf8')) as KubeconfigFile & TrustingKubeconfig; // what was connected with
-    const own = readKubeconfig(file);
+    const own = connection.endpoint;
     const authorities = await fetchAuthorities(connection.endpoint, systemClock, signal);
     const trusting =
       authorities === undefined

@@ -8,7 +8,7 @@ import { systemClock } from '../../base/clock.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
 import { readText } from '../../runtime/request.ts';
 import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
-import { readAccess, withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import { signIn, withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import { findKubeconfigFiles } from '../kubeconfig-files.ts';
 import { linkVariable } from '../link-variable.ts';
 import type { GlobalFlags } from '../program/flags.ts';
@@ -37,7 +37,7 @@ export async function openUi(flags: UiFlags): Promise<void> {
 async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): Promise<void> {
   if (!/^\d{1,5}$/.test(port) || Number(port) > 65_535)
     throw new UsageError(`--port takes a number up to 65535, not "${port}"`);
-  const { endpoints, namespace } = readAccess(findKubeconfigFiles(kubeconfig, process.env));
+  const { endpoints, namespace } = await signIn(findKubeconfigFiles(kubeconfig, process.env));
   const over = new AbortController();
   using undo = new DisposableStack();
   undo.defer(() => over.abort());

@@ -60,6 +60,7 @@ async function passTo({ connection, left }: Way, asked: Asked): Promise<void> {
     ...(head === undefined ? {} : { connection: 'Upgrade', upgrade: 'websocket' }),
     ...(hasBody(asked) ? { 'transfer-encoding': 'chunked' } : {}),
   };
+  await connection.authenticate(signal);
   const outgoing = connection.begin({ method: request.method ?? 'GET', path, headers }, signal);
   outgoing.on('error', () => undefined); // heard by who waits for the answer, or reads it
   try {

@@ -1,8 +1,17 @@
 import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import type { RequestOptions } from 'node:https';
 import path from 'node:path';
-import { bufferFromFileOrString, KubeConfig } from '@kubernetes/client-node';
+import { bufferFromFileOrString, KubeConfig, loadYaml } from '@kubernetes/client-node';
 import { defaultNamespace } from '../../api/names.ts';
-import type { ApiEndpoint } from '../../runtime/api-connection.ts';
+import { isJsonObject } from '../../base/json-object.ts';
+import type { ApiEndpoint, Credentials, CredentialSource } from '../../runtime/api-connection.ts';
+import { parseUserSettings, type ExecPlugin, type UserSettings } from './kubeconfig-user.ts';
+
+export interface KubeconfigPlugin extends ExecPlugin {
+  /** `spec.cluster` of the ExecCredential, for a plugin with `provideClusterInfo`. */
+  readonly cluster: object;
+}
 
 /** What kubeconfig files say together about the current context. */
 export interface KubeconfigAccess {
@@ -12,14 +21,26 @@ export interface KubeconfigAccess {
    */
   readonly endpoints: readonly [ApiEndpoint, ...ApiEndpoint[]];
   readonly namespace: string;
+  /** Where the credentials have to come from, if the endpoints have none. Reading a kubeconfig never runs it. */
+  readonly plugin?: KubeconfigPlugin;
 }
 
+/** An entry of `users` or `clusters` as it is written, with the directory of its file. */
+interface RawEntry {
+  readonly fields: Readonly<Record<string, unknown>>;
+  readonly directory: string;
+}
+
+const execExtension = 'client.authentication.k8s.io/exec';
+
+type FindRaw = (kind: 'cluster' | 'user', name: string | undefined) => RawEntry | undefined;
+
 export function readKubeconfigAccess(files: readonly string[], chosen?: string): KubeconfigAccess {
-  const kubeConfig = loadFiles(files);
+  const { kubeConfig, findRaw } = loadFiles(files);
   if (chosen !== undefined && kubeConfig.getContextObject(chosen) === null)
     throw new Error(`it has no context "${chosen}"`);
   if (chosen !== undefined) kubeConfig.setCurrentContext(chosen);
-  const current = readCurrent(kubeConfig, files);
+  const { current, plugin } = readCurrent(kubeConfig, findRaw, files);
   const { user, namespace } = kubeConfig.getContextObject(kubeConfig.getCurrentContext()) ?? {};
   const others = kubeConfig.getContexts().flatMap((context) => {
     const cluster = kubeConfig.getCluster(context.cluster);
@@ -30,17 +51,53 @@ export function readKubeconfigAccess(files: readonly string[], chosen?: string):
   });
   const further = new Map(others.map((one) => [one.server, one]));
   further.delete(current.server);
-  return { endpoints: [current, ...further.values()], namespace: namespace ?? defaultNamespace };
+  return {
+    endpoints: [current, ...further.values()],
+    namespace: namespace ?? defaultNamespace,
+    ...(plugin && { plugin }),
+  };
 }
 
-/** Reads the current context of a kubeconfig file. Exec and OIDC credentials are not understood. */
+/** Reads the current context of a kubeconfig file, for callers that run no exec plugin, such as musterd. */
 export function readKubeconfig(file: string): ApiEndpoint {
-  return readCurrent(loadFiles([file]), [file]);
+  const { endpoints, plugin } = readKubeconfigAccess([file]);
+  if (plugin !== undefined)
+    throw new Error(`${file}: exec credentials are not supported here; use a client certificate or a token`);
+  return endpoints[0];
+}
+
+/** Returns a function that has client-node run the program, unless the credentials from its last run are still valid. */
+export function createExecAuthenticator(
+  exec: Pick<ExecPlugin, 'args' | 'command' | 'env'>,
+): () => Promise<Credentials> {
+  const kubeConfig = new KubeConfig();
+  // Only the credentials are taken from the options, so the server is never contacted.
+  const cluster = { name: 'unused', server: 'https://unused.invalid', skipTLSVerify: false };
+  kubeConfig.loadFromClusterAndUser(cluster, { name: 'plugin', exec });
+  return async () => {
+    const headers: Record<string, string> = {};
+    const options: RequestOptions = { headers };
+    await kubeConfig.applyToHTTPSOptions(options);
+    const asText = (pem: unknown): string | undefined => (typeof pem === 'string' ? pem : undefined);
+    const token = headers['Authorization']?.replace(/^Bearer /, '');
+    return defined({ token, certPem: asText(options.cert), keyPem: asText(options.key) });
+  };
 }
 
 /** As kubectl merges them: the first file that says something is right. */
-function loadFiles(files: readonly string[]): KubeConfig {
-  const all = files.map(loadFile);
+function loadFiles(files: readonly string[]): { readonly kubeConfig: KubeConfig; readonly findRaw: FindRaw } {
+  const texts = files.map((file) => {
+    const text = readFileSync(file, 'utf8');
+    // An empty file says nothing, as does /dev/null.
+    return { text: text.trim() === '' ? '{}' : text, directory: path.dirname(file) };
+  });
+  const all = texts.map(({ text, directory }) => loadText(text, directory));
+  const documents = texts.map(({ text, directory }) => ({ content: loadYaml<unknown>(text), directory }));
+  const findRaw: FindRaw = (kind, name) =>
+    documents.flatMap(({ content, directory }) => {
+      const entry = findNamed(content, `${kind}s`, name);
+      return entry === undefined ? [] : [{ fields: isJsonObject(entry[kind]) ? entry[kind] : {}, directory }];
+    })[0];
   const merged = new KubeConfig();
   merged.loadFromOptions({
     clusters: firstOfEachName(all.flatMap((one) => one.getClusters())),
@@ -48,16 +105,20 @@ function loadFiles(files: readonly string[]): KubeConfig {
     users: firstOfEachName(all.flatMap((one) => one.getUsers())),
     currentContext: all.map((one) => one.getCurrentContext()).find((name) => name),
   });
-  return merged;
+  return { kubeConfig: merged, findRaw };
 }
 
-function loadFile(file: string): KubeConfig {
+function findNamed(parent: unknown, field: string, name: string | undefined): RawEntry['fields'] | undefined {
+  const list = isJsonObject(parent) ? parent[field] : undefined;
+  if (name === undefined || !Array.isArray(list)) return undefined;
+  return list.filter(isJsonObject).find((entry) => entry['name'] === name);
+}
+
+function loadText(text: string, directory: string): KubeConfig {
   const kubeConfig = new KubeConfig();
-  const text = readFileSync(file, 'utf8');
-  // An empty file says nothing, as does /dev/null.
   // What is wrong with an entry matters to whoever uses it, and to nobody else.
-  kubeConfig.loadFromString(text.trim() === '' ? '{}' : text, { onInvalidEntry: 'filter' });
-  kubeConfig.makePathsAbsolute(path.dirname(file));
+  kubeConfig.loadFromString(text, { onInvalidEntry: 'filter' });
+  kubeConfig.makePathsAbsolute(directory);
   return kubeConfig;
 }
 
@@ -65,17 +126,59 @@ function firstOfEachName<T extends { readonly name: string }>(all: readonly T[])
   return all.filter(({ name }, index) => all.findIndex((one) => one.name === name) === index);
 }
 
-function readCurrent(kubeConfig: KubeConfig, files: readonly string[]): ApiEndpoint {
+function readCurrent(
+  kubeConfig: KubeConfig,
+  findRaw: FindRaw,
+  files: readonly string[],
+): { readonly current: ApiEndpoint; readonly plugin?: KubeconfigPlugin } {
   const cluster = kubeConfig.getCurrentCluster();
   const caPem = readPem(cluster?.caFile, cluster?.caData);
   if (cluster === null || caPem === undefined) {
     throw new Error(`${files.join(', ')}: no current context with a server and a certificate authority`);
   }
   const { server, tlsServerName } = cluster;
-  return { server, caPem, ...readCredentials(kubeConfig), ...defined({ serverName: tlsServerName }) };
+  const { tokenFile, plugin, impersonation } = readUserSettings(kubeConfig, findRaw);
+  const credentials = readCredentials(kubeConfig);
+  const current = {
+    ...{ server, caPem, ...credentials, ...defined({ serverName: tlsServerName }) },
+    ...(tokenFile === undefined ? {} : { credentialSource: followTokenFile(tokenFile) }),
+    ...(impersonation && { extraHeaders: impersonation }),
+  };
+  // As in kubectl, credentials in the file take precedence over the plugin.
+  if (plugin === undefined || (tokenFile ?? credentials.token ?? credentials.certPem) !== undefined)
+    return { current };
+  const info = {
+    server,
+    'tls-server-name': tlsServerName,
+    'certificate-authority-data': Buffer.from(caPem).toString('base64'),
+    config:
+      findNamed(findRaw('cluster', cluster.name)?.fields, 'extensions', execExtension)?.['extension'] ?? null,
+  };
+  return { current, plugin: { ...plugin, cluster: info } };
 }
 
-function readCredentials(kubeConfig: KubeConfig): Pick<ApiEndpoint, 'certPem' | 'keyPem' | 'token'> {
+function readUserSettings(kubeConfig: KubeConfig, findRaw: FindRaw): UserSettings {
+  const name = kubeConfig.getContextObject(kubeConfig.getCurrentContext())?.user;
+  const { fields = {}, directory = '' } = findRaw('user', name) ?? {};
+  try {
+    return parseUserSettings(fields, directory);
+  } catch (cause) {
+    throw new Error(`user "${name ?? ''}"`, { cause });
+  }
+}
+
+/** Reads the file for each request, because whatever writes it replaces the token before it expires. */
+function followTokenFile(file: string): CredentialSource {
+  return {
+    async get() {
+      const token = (await readFile(file, 'utf8')).trim();
+      if (token === '') throw new Error(`tokenFile ${file} is empty`);
+      return { token };
+    },
+  };
+}
+
+function readCredentials(kubeConfig: KubeConfig): Credentials {
   const user = kubeConfig.getCurrentUser();
   if (user === null) return {};
   const certPem = readPem(user.certFile, user.certData);

@@ -1,0 +1,113 @@
+// Only the command line runs a kubeconfig's exec plugin. musterd may not import this directory, so it cannot.
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { isatty } from 'node:tty';
+import type { Clock } from '../base/clock.ts';
+import { isJsonObject } from '../base/json-object.ts';
+import type { ExecPlugin } from '../membership/client/kubeconfig-user.ts';
+import { createExecAuthenticator, type KubeconfigPlugin } from '../membership/client/read-kubeconfig.ts';
+import type { Credentials, CredentialSource } from '../runtime/api-connection.ts';
+import { superviseChild, type ChildOutcome } from './supervise-child.ts';
+
+// With a terminal, the plugin may be waiting for a person to sign in through a browser.
+const timeoutsMs = { attended: 300_000, unattended: 30_000 };
+const maxOutputBytes = 1024 * 1024;
+// A command that polls would otherwise start a failing plugin, and perhaps a browser, at each request.
+const retryAfterMs = 10_000;
+
+/** Runs the plugin on first use, and again when its credentials have expired or the API has rejected them. */
+export function createExecCredentials(plugin: KubeconfigPlugin, clock: Clock): CredentialSource {
+  const spec = describeRun(plugin);
+  let authenticate = createExecAuthenticator(spec);
+  let latest: Credentials | undefined;
+  let pending: Promise<Credentials> | undefined;
+  let retryAtMs = Infinity;
+
+  async function fetchCredentials(): Promise<Credentials> {
+    const timeoutMs = process.stderr.isTTY ? timeoutsMs.attended : timeoutsMs.unattended;
+    const { result, outcome } = await superviseChild(authenticate, { clock, timeoutMs, maxOutputBytes });
+    const problem = outcome && findProblem(plugin, outcome);
+    if (problem === undefined && result.status === 'fulfilled') return result.value;
+    // client-node caches whatever JSON it was given. Its own error can quote the output, which holds secrets.
+    authenticate = createExecAuthenticator(spec);
+    throw new Error(`credential plugin ${plugin.command} ${problem ?? 'could not be started'}`);
+  }
+
+  return {
+    get() {
+      if (pending !== undefined && clock.monotonicMs() < retryAtMs) return pending;
+      retryAtMs = Infinity;
+      pending = fetchCredentials().then(
+        (credentials) => {
+          [latest, pending] = [credentials, undefined];
+          return credentials;
+        },
+        (error: unknown) => {
+          retryAtMs = clock.monotonicMs() + retryAfterMs;
+          throw error;
+        },
+      );
+      return pending;
+    },
+    discard({ token, certPem }) {
+      if (pending === undefined && token === latest?.token && certPem === latest?.certPem)
+        authenticate = createExecAuthenticator(spec);
+    },
+  };
+}
+
+/** Adds what kubectl gives a plugin and client-node does not: KUBERNETES_EXEC_INFO and the terminal. */
+function describeRun(plugin: KubeconfigPlugin): Pick<ExecPlugin, 'args' | 'command' | 'env'> {
+  const { apiVersion, command, args, interactiveMode, provideClusterInfo, cluster } = plugin;
+  const interactive = interactiveMode !== 'Never' && isatty(0);
+  if (interactiveMode === 'Always' && !interactive)
+    throw new Error(`credential plugin ${command} has interactiveMode Always, and stdin is not a terminal`);
+  const spec = { ...(provideClusterInfo ? { cluster } : {}), interactive };
+  const info = JSON.stringify({ kind: 'ExecCredential', apiVersion, spec });
+  const env = [...plugin.env, { name: 'KUBERNETES_EXEC_INFO', value: info }];
+  if (!interactive) return { command, args, env };
+  return { command: '/bin/sh', args: ['-c', 'exec "$0" "$@" </dev/tty', command, ...args], env };
+}
+
+/** Completes the sentence "credential plugin NAME …". */
+function findProblem({ apiVersion, installHint }: ExecPlugin, outcome: ChildOutcome): string | undefined {
+  const { failure, exitCode, stdout } = outcome;
+  // 127 is how the shell reports it.
+  if (outcome.isMissing || exitCode === 127)
+    return `was not found${installHint === undefined ? '' : `\n${installHint}`}`;
+  if (failure !== undefined) return failure;
+  if (exitCode !== 0) return `failed with exit code ${exitCode}`;
+  const output = parseObject(stdout);
+  if (output?.['kind'] !== 'ExecCredential') return 'did not print an ExecCredential in JSON';
+  if (output['apiVersion'] !== apiVersion) return `did not print the configured apiVersion ${apiVersion}`;
+  return findStatusProblem(isJsonObject(output['status']) ? output['status'] : {});
+}
+
+function findStatusProblem(status: Readonly<Record<string, unknown>>): string | undefined {
+  const fields = ['token', 'clientCertificateData', 'clientKeyData', 'expirationTimestamp'];
+  const values = fields.map((field) => status[field] ?? '');
+  if (!values.every((value) => typeof value === 'string'))
+    return 'printed a status field that is not a string';
+  const [token = '', cert = '', key = '', expiry = ''] = values;
+  if (expiry !== '' && Number.isNaN(Date.parse(expiry))) return 'printed an invalid expirationTimestamp';
+  if (/[^ -~]/.test(token)) return 'printed a token with characters that an HTTP header cannot hold';
+  if (cert === '' && key === '')
+    return token === '' ? 'printed no token and no client certificate' : undefined;
+  return isKeyPair(cert, key) ? undefined : 'printed a client certificate and key that are not a valid pair';
+}
+
+function isKeyPair(cert: string, key: string): boolean {
+  try {
+    return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
+  } catch {
+    return false;
+  }
+}
+
+function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const parsed: unknown = JSON.parse(text);
+    return isJsonObject(parsed) ? parsed : undefined;
+  } catch {
+    return undefined;
+  }
+}
