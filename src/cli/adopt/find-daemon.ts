@@ -18,7 +18,10 @@ export interface LocalDaemon {
   readonly directory: string;
 }
 
-const usualDirectories = ['/var/snap/lxd/common/lxd', '/var/lib/lxd', '/var/lib/incus'];
+const incusDirectory = '/var/lib/incus';
+const usualDirectories = ['/var/snap/lxd/common/lxd', '/var/lib/lxd', incusDirectory];
+// Incus' own client prefers a socket here to the one in /var/lib/incus, where its data still is.
+const incusRunDirectory = '/run/incus';
 const socketName = 'unix.socket';
 
 export async function findAddress({ from, cert, key, serverCert }: SourceFlags): Promise<LxdAddress> {
@@ -41,10 +44,13 @@ function findSocket(): string {
   const named = [process.env['LXD_DIR'], process.env['INCUS_DIR']].filter((one): one is string =>
     Boolean(one),
   );
-  const directories = named.length > 0 ? named : usualDirectories;
+  const directories = named.length > 0 ? named : [...usualDirectories, incusRunDirectory];
+  const hasSocket = (directory: string): boolean => existsSync(join(directory, socketName));
+  const isSuperseded = (directory: string): boolean =>
+    named.length === 0 && directory === incusDirectory && hasSocket(incusRunDirectory);
   const found = directories
-    .map((directory) => join(directory, socketName))
-    .filter((path) => existsSync(path));
+    .filter((directory) => hasSocket(directory) && !isSuperseded(directory))
+    .map((directory) => join(directory, socketName));
   const [only, other] = found;
   if (only !== undefined && other === undefined) return only;
   throw new UsageError(
@@ -69,9 +75,13 @@ export async function findLocalDaemon(socket: string, ownPid: number): Promise<L
     // Whoever can make a process can give it any name, but not the user root.
     if (!/^Uid:\t0\t/m.test(status) || !new RegExp(`^NSpid:.*\\t${ownPid}$`, 'm').test(status)) continue;
     const [, named] = /(?:^|\0)(?:LXD|INCUS)_DIR=([^\0]+)/.exec(await read('environ')) ?? [];
-    for (const directory of named === undefined ? usualDirectories : [named]) {
+    for (const directory of [...(named === undefined ? usualDirectories : [named]), incusRunDirectory]) {
       const seen = await stat(`/proc/${pid}/root${directory}/${socketName}`).catch(() => undefined);
-      if (seen?.dev === dev && seen.ino === ino) return { pid: Number(pid), directory };
+      if (seen?.dev !== dev || seen.ino !== ino) continue;
+      return {
+        pid: Number(pid),
+        directory: directory === incusRunDirectory ? (named ?? incusDirectory) : directory,
+      };
     }
   }
   throw new UsageError(`cannot find the process that serves ${socket}; run this as root, on its host`);
