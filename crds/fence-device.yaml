@@ -48,6 +48,11 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Group
+          type: string
+          description: The devices that must all succeed together.
+          jsonPath: .spec.group
+          priority: 1
       schema:
         openAPIV3Schema:
           description: >-
@@ -64,7 +69,7 @@ spec:
               description: Always FenceDevice.
               type: string
             metadata:
-              description: Several devices of one member are tried in the order of their names, until one works.
+              description: Several devices of one member are tried in the order of their names, until one device or one whole group works.
               type: object
             spec:
               description: The device, and how to speak to it.
@@ -117,6 +122,13 @@ spec:
                   description: A note for people.
                   type: string
                   maxLength: 1024
+                group:
+                  description: >-
+                    Devices of the same member with the same group must all succeed, such as the outlets of two power
+                    supplies. A group needs at least two devices. Default none: this device alone switches the host off.
+                  type: string
+                  maxLength: 63
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
             status:
               description: Ready says that the device has called its host on while the member was online. Only then is it used.
               type: object

@@ -40,6 +40,10 @@ export interface FenceDeviceSpec {
    * A note for people.
    */
   description?: string | undefined;
+  /**
+   * Devices of the same member with the same group must all succeed, such as the outlets of two power supplies. A group needs at least two devices. Default none: this device alone switches the host off.
+   */
+  group?: string | undefined;
 }
 /**
  * Instead of member, one of a linked cluster. Only spec.failover of that ClusterLink uses such a device.

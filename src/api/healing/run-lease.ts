@@ -7,8 +7,10 @@ export type RunLease = InstanceStatusRunLease;
  * same number, so it is no setting.
  */
 export const runLeaseMs = 30_000;
-/** How long a watchdog goes unfed before it resets its host. */
+/** The longest timeout of a watchdog that counts as armed. A guard keeps it across an upgrade, so it must not shrink. */
 export const watchdogMs = 20_000;
+/** How long a watchdog may go unfed before it resets its host: Intel's chipset watchdog (iTCO_wdt) counts down twice. */
+export const watchdogResetMs = 2 * watchdogMs;
 
 /** A lease of an earlier epoch was another member's, and says nothing about the one that has the instance now. */
 export function findRunLease({ status }: Pick<Instance, 'status'>): RunLease | undefined {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { fenceDevices as resource } from '../../api/generated/resources.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -23,6 +24,7 @@ export function createFenceDeviceController(
     readPower,
     getMember: (name) => members.get(name),
     getLink: (name) => links.get(name),
+    listDevices: () => fenceDevices.list(),
     awaitProbes: (signal) => tools.clock.sleep(probesMs, signal),
     isAlive(member) {
       const { isHeard, ms } = database.silenceOf(member);
@@ -42,6 +44,11 @@ export function createFenceDeviceController(
         onChange(links, fenceDevices, tools.clock, {
           when: ({ before, after }) => listAnswering(before).join() !== listAnswering(after).join(),
           concerns: ({ spec }, { key }) => spec.remote?.cluster === key,
+        }),
+        onChange(fenceDevices, fenceDevices, tools.clock, {
+          when: ({ before, after }) => !isDeepStrictEqual(before?.spec, after?.spec),
+          concerns: ({ spec: { group } }, { before, after }) =>
+            group !== undefined && [before?.spec.group, after?.spec.group].includes(group),
         }),
         periodicKeys(() => fenceDevices.list().map(keyOf), tryEveryMs, tools.clock),
       ],

@@ -36,14 +36,14 @@ const quietMs = 50;
 /** Looks at one member after the other, so that each look counts what the one before it has begun. */
 export function createHealingController(
   world: World,
-  { switchOff }: FenceAgents,
+  agents: FenceAgents,
   tools: ControllerTools & { readonly clusterApi: ClusterApi },
 ): Controller {
   const { clusters, instances, members, snapshots } = world.informers;
   const { clock, random, logger } = tools;
   const over = new AbortController();
   const view = viewWorld(world, tools);
-  const powerCuts = createPowerCuts({ ...tools, devicesOf: view.devicesOf, switchOff }, over.signal);
+  const powerCuts = createPowerCuts({ ...tools, devicesOf: view.devicesOf, ...agents }, over.signal);
   const healer = new Healer({ ...tools, ...view, powerCuts });
   const queue = createWorkQueue({
     ...{ name, deadlineMs, clock, random, logger, workers: 1 },

@@ -3,10 +3,11 @@ import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { findOutage } from '../../api/healing/outage.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { isConfirmed } from '../../reconcilers/healing/fence-device.ts';
+import { findUnusable, groupFenceDevices } from '../../reconcilers/healing/fence-groups.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { FenceAgents } from './fence-agents.ts';
+import { switchOffGroup } from './switch-off-group.ts';
 
 /** Switches hosts off beside the looks at their members: a device may take a minute to fail. */
 export interface PowerCuts {
@@ -20,8 +21,7 @@ export interface PowerCut {
   readonly problem?: string;
 }
 
-export interface PowerCutsDeps
-  extends Pick<ControllerTools, 'clock' | 'events'>, Pick<FenceAgents, 'switchOff'> {
+export interface PowerCutsDeps extends Pick<ControllerTools, 'clock' | 'events'>, FenceAgents {
   readonly clusterApi: Pick<ClusterReader, 'get'>;
   readonly devicesOf: (member: string) => readonly FenceDevice[];
 }
@@ -52,25 +52,24 @@ export function createPowerCuts(deps: PowerCutsDeps, signal: AbortSignal): Power
   };
 }
 
-/** The first device that works, in the order of their names. */
-async function cutPower(
-  { clusterApi, devicesOf, events, switchOff }: PowerCutsDeps,
-  member: Member,
-  signal: AbortSignal,
-): Promise<PowerCut> {
+/** The first device or group that works, in the order of their names. */
+async function cutPower(deps: PowerCutsDeps, member: Member, signal: AbortSignal): Promise<PowerCut> {
+  const { clusterApi, devicesOf, events } = deps;
   const problems: string[] = [];
-  for (const device of devicesOf(member.metadata.name)) {
-    const { name } = device.metadata;
+  for (const group of groupFenceDevices(devicesOf(member.metadata.name))) {
+    const names = group.map(({ metadata }) => metadata.name).join(', ');
     try {
-      if (!isConfirmed(device)) throw new Error('it was not confirmed while the member was online');
+      const unusable = findUnusable(group);
+      if (unusable !== undefined) throw new Error(unusable);
       // A leader that is itself cut off gets no answer to this, and so switches nobody off.
       const current = await clusterApi.get(members, { name: member.metadata.name }, signal);
       if (current === undefined || findOutage(current) !== findOutage(member)) return {};
-      await switchOff(device, signal);
-      events.record(member, 'Warning', 'SwitchedOff', `fence device ${name} says that its host is off`);
-      return { switchedOffBy: name };
+      await switchOffGroup(deps, group, signal);
+      const who = group.length === 1 ? `fence device ${names} says` : `fence devices ${names} say`;
+      events.record(member, 'Warning', 'SwitchedOff', `${who} that its host is off`);
+      return { switchedOffBy: names };
     } catch (error) {
-      problems.push(`fence device ${name}: ${describeError(error)}`);
+      problems.push(describeError(error));
     }
   }
   return { problem: problems.join('; ') };

@@ -15,11 +15,13 @@ import {
   type FailoverVerdict,
   type Takeover,
 } from '../../reconcilers/clusterlink/failover.ts';
+import { groupFenceDevices, type FenceGroup } from '../../reconcilers/healing/fence-groups.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { commit } from '../../runtime/commit.ts';
 import { dropUnfinishedFetches } from '../../runtime/drop-unfinished-fetches.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { FenceAgents } from './fence-agents.ts';
+import { runOnEach, switchOffGroup } from './switch-off-group.ts';
 
 export interface TakeOverTools extends Pick<ControllerTools, 'clock' | 'events'>, FenceAgents {
   readonly clusterApi: Pick<ClusterApi, 'delete' | 'get' | 'list' | 'mergePatch'>;
@@ -41,7 +43,7 @@ export async function carryOutFailover(
   const { saying, takeover } = verdict;
   const link = isFencing(stored) ? stored : await beginFencing(tools, stored, { saying, takeover }, signal);
   if (link === undefined || !isFencing(link)) return;
-  const message = await tryOnEach(takeover, tools.switchOff, signal);
+  const message = await tryOnEach(takeover, (group) => switchOffGroup(tools, group, signal), signal);
   const current = await readUnchanged(tools, link, signal);
   if (current === undefined) return;
   if (message === undefined) await promote(tools, current, takeover, signal);
@@ -55,7 +57,9 @@ async function beginFencing(
   { saying, takeover }: Required<FailoverVerdict>,
   signal: AbortSignal,
 ): Promise<ClusterLink | undefined> {
-  const message = await tryOnEach(takeover, tools.readPower, signal);
+  const readAll = (group: FenceGroup): Promise<void> =>
+    runOnEach(group, (device) => tools.readPower(device, signal));
+  const message = await tryOnEach(takeover, readAll, signal);
   const current = await readUnchanged(tools, stored, signal);
   const said: Saying = message === undefined ? saying : { status: 'False', reason: 'FenceFailed', message };
   return current && say(tools, current, said, signal);
@@ -81,21 +85,21 @@ async function readUnchanged(
   return isDeepStrictEqual(was, is) ? after : undefined;
 }
 
-/** For all members at once, until one device of each has done it. Answers what has failed. */
+/** For all members at once, until one device or group of each has done it. Answers what has failed. */
 async function tryOnEach(
   { devices }: Takeover,
-  act: (device: FenceDevice, signal: AbortSignal) => Promise<unknown>,
+  act: (group: FenceGroup) => Promise<void>,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const tryOn = async (member: string, own: readonly FenceDevice[]): Promise<readonly string[]> => {
     const problems: string[] = [];
-    for (const device of own) {
+    for (const group of groupFenceDevices(own)) {
       try {
-        await act(device, signal);
+        await act(group);
         return [];
       } catch (error) {
         signal.throwIfAborted();
-        problems.push(`fence device ${device.metadata.name}: ${describeError(error)}`);
+        problems.push(describeError(error));
       }
     }
     return [`nothing proves that member ${member} is off`, ...problems];

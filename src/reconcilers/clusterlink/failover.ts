@@ -8,7 +8,7 @@ import { failoverCondition, fencingReason, isStandbyOf, noEstate } from '../../a
 import { isMereReplica, readReplicaState, replicatedAtAnnotation } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { isConfirmed } from '../healing/fence-device.ts';
+import { findUnusable, groupFenceDevices } from '../healing/fence-groups.ts';
 
 export interface FailoverFacts {
   readonly getNamespace: (name: string) => KubernetesObject | undefined;
@@ -59,10 +59,13 @@ export function judgeFailover(link: ClusterLink, facts: FailoverFacts): Failover
     );
   const devices = new Map(members.map((member) => [member, listDevices(link, member, facts)]));
   const bare = members.find((member) => devices.get(member)?.length === 0);
+  const hasGroups = facts.devices.some(
+    ({ spec }) => spec.remote?.member === bare && spec.group !== undefined,
+  );
   if (bare !== undefined)
     return unarmed(
       'NoFenceDevice',
-      `member ${bare} of cluster ${metadata.name} has no FenceDevice that is Ready`,
+      `member ${bare} of cluster ${metadata.name} has no FenceDevice that is Ready${hasGroups ? ' with all others of its group' : ''}`,
     );
   // Once hosts may be off, an old copy is better than none.
   const stale = isFencing(link) ? undefined : findStale(namespaces, maxAgeSeconds, facts);
@@ -74,10 +77,12 @@ export function judgeFailover(link: ClusterLink, facts: FailoverFacts): Failover
 }
 
 function listDevices({ metadata }: ClusterLink, member: string, { devices }: FailoverFacts): FenceDevice[] {
-  return devices
-    .filter(({ spec: { remote } }) => remote?.cluster === metadata.name && remote.member === member)
-    .filter(isConfirmed)
-    .toSorted((a, b) => compareText(a.metadata.name, b.metadata.name));
+  const own = devices.filter(
+    ({ spec: { remote } }) => remote?.cluster === metadata.name && remote.member === member,
+  );
+  return groupFenceDevices(own)
+    .filter((group) => findUnusable(group) === undefined)
+    .flat();
 }
 
 /** A cluster that may be alive is not given up for copies that are worth little. One that is held has not arrived, and does not start. */

@@ -9,6 +9,7 @@ import { blocked, type Outcome, type Step } from '../step.ts';
 export interface ConfirmedDeps {
   readonly getMember: (name: string) => Member | undefined;
   readonly getLink: (name: string) => ClusterLink | undefined;
+  readonly listDevices: () => readonly FenceDevice[];
   /** Whether the leader has heard of it in the last few seconds. */
   readonly isAlive: (member: string) => boolean;
   /** Resolves when each link says how its members were after this call. */
@@ -33,6 +34,8 @@ export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
       remote === undefined ? deps.isAlive(member) : listAnswering(getLink(remote.cluster)).includes(member);
     const missing = findMissing(device, deps);
     if (missing !== undefined) return missing;
+    const incomplete = device.spec.group && findGroupProblem(device, deps.listDevices());
+    if (incomplete) return wait('GroupIncomplete', incomplete);
     const untried = isConfirmed(device)
       ? good
       : (findStranger(device, deps) ?? wait('MemberOffline', `it is tried when member ${member} is online`));
@@ -59,6 +62,21 @@ function findMissing(
   return deps.getLink(remote.cluster)
     ? undefined
     : blocked('LinkNotFound', `link "${remote.cluster}" does not exist`, true);
+}
+
+/** A device that is alone in its group switches only part of the host's power: the others are missing or misspelt. */
+export function findGroupProblem(
+  { metadata, spec }: FenceDevice,
+  devices: readonly FenceDevice[],
+): string | undefined {
+  const isPartner = ({ metadata: { name }, spec: other }: FenceDevice): boolean =>
+    name !== metadata.name &&
+    other.group === spec.group &&
+    other.member === spec.member &&
+    other.remote?.cluster === spec.remote?.cluster &&
+    other.remote?.member === spec.remote?.member;
+  if (spec.group === undefined || devices.some(isPartner)) return undefined;
+  return `no other device of its member is in group ${spec.group}; add one, or remove spec.group`;
 }
 
 /** Only while every member of the other cluster answers are all their names known. */

@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { findRunLease, runLeaseMs, watchdogMs, type RunLease } from '../../api/healing/run-lease.ts';
+import { findRunLease, runLeaseMs, watchdogResetMs, type RunLease } from '../../api/healing/run-lease.ts';
 import type { MemberStatusHealing } from '../../api/generated/member.ts';
 
 // For the guard to notice and kill, and for two clocks whose speeds differ by up to a tenth.
@@ -18,7 +18,7 @@ export function decideLease(instance: Instance, state: MemberStatusHealing['stat
  * written, and the host counts from that beginning.
  */
 export function takeoverWaitMs({ heldBy }: Pick<RunLease, 'heldBy'>): number {
-  return runLeaseMs + marginMs + (heldBy === 'Watchdog' ? watchdogMs : 0);
+  return runLeaseMs + marginMs + (heldBy === 'Watchdog' ? watchdogResetMs : 0);
 }
 
 export interface TakeoverFacts {

@@ -20,7 +20,7 @@ export interface MemberFacts {
 
 // For an election, should the leader be the one that fails, and for a start from an image that is at hand.
 const allowanceMs = 20_000;
-// Twice the longest wait for a lease. A tenant that turns healing off and on has that wait begin anew, for ever.
+// Well above the longest wait for a lease. A tenant that turns healing off and on has that wait begin anew, for ever.
 const turnMs = 120_000;
 
 /** From the last word of the member until the first of its instances run elsewhere. */

@@ -49,6 +49,11 @@ function buildDevice(member: string, { cluster = 'paris', generation = 1, name =
   };
 }
 
+function inGroup(name: string, generation = 1): FenceDevice {
+  const device = buildDevice('n2', { name, generation });
+  return { ...device, spec: { ...device.spec, group: 'power' } };
+}
+
 const web = buildInstance('web', { annotations: { ...stamp, [replica.replicatedAtAnnotation]: since } });
 const due: FailoverFacts = {
   getNamespace: () => buildShop(),
@@ -67,7 +72,7 @@ describe('failover: the verdict', () => {
       volumesOf: () => [{ apiVersion: '', kind: 'StorageVolume', metadata, spec: { pool: 'local' } }],
     };
   };
-  const withSecond = (device: FenceDevice) => ({ devices: [buildDevice('n1'), device] });
+  const withSecond = (...own: FenceDevice[]) => ({ devices: [buildDevice('n1'), ...own] });
   const cases: readonly (readonly [string, string | undefined, Partial<FailoverFacts>, ClusterLink?])[] = [
     ['a long silence', 'Fencing', {}],
     ['a short one', 'Waiting', { silentMs: 59_999 }],
@@ -86,6 +91,13 @@ describe('failover: the verdict', () => {
     ['the standby of a third', 'NothingToTakeOver', { getNamespace: () => buildShop('standby', 'oslo') }],
     ['a device of another cluster', 'NoFenceDevice', withSecond(buildDevice('n2', { cluster: 'oslo' }))],
     ['one that was changed since its try', 'NoFenceDevice', withSecond(buildDevice('n2', { generation: 2 }))],
+    ['a whole group', 'Fencing', withSecond(inGroup('a'), inGroup('b'))],
+    [
+      'a group with an unconfirmed device',
+      'NoFenceDevice',
+      withSecond(inGroup('a'), inGroup('b'), inGroup('c', 2)),
+    ],
+    ['a group of one', 'NoFenceDevice', withSecond(inGroup('a'))],
     ['an old replica', 'ReplicasTooOld', late],
     ['a fresh one with an old volume', 'ReplicasTooOld', withVolume('2025-12-01T00:00:00Z')],
     ['a fresh one with a fresh volume', 'Fencing', withVolume(since)],
@@ -114,7 +126,7 @@ describe('failover: the verdict', () => {
 
 describe('failover: taking over', () => {
   type Act = (device: string, api: MemoryClusterApi) => unknown;
-  async function takeOver({ ask, cut }: { readonly ask?: Act; readonly cut?: Act }) {
+  async function takeOver({ ask, cut }: { readonly ask?: Act; readonly cut?: Act }, facts = due) {
     const link = buildLink();
     const clusterApi = new MemoryClusterApi([link, buildShop()]);
     const off: string[] = [];
@@ -122,7 +134,7 @@ describe('failover: taking over', () => {
       ...{ clusterApi, clock: new FakeClock(), events: { record: () => undefined } },
       async readPower({ metadata }: FenceDevice) {
         await ask?.(metadata.name, clusterApi);
-        return 'on' as const;
+        return off.includes(metadata.name) ? ('off' as const) : ('on' as const);
       },
       async switchOff({ metadata }: FenceDevice) {
         // A host that is switched on again at once must get no yes.
@@ -132,7 +144,7 @@ describe('failover: taking over', () => {
       },
     };
     assert.deepEqual(await tellStarts(clusterApi, 'paris', neverAborted), estate);
-    await carryOutFailover(tools, link, judgeFailover(link, due), neverAborted);
+    await carryOutFailover(tools, link, judgeFailover(link, facts), neverAborted);
     const { status } = (await clusterApi.get(clusterLinks, { name: 'paris' })) ?? {};
     const shop = await clusterApi.get(namespaces, { name: 'shop' });
     const heir = shop?.metadata.annotations?.[heirAnnotation] ?? '-';
@@ -162,6 +174,13 @@ describe('failover: taking over', () => {
     ['believes an answer more than a device', { cut: answer }, 'Fencing [n1,n2] standby paris'],
   ] as const;
   for (const [what, acts, want] of cases) it(what, async () => assert.equal(await takeOver(acts), want));
+
+  it('needs all devices of a group', async () => {
+    const facts = { ...due, devices: [buildDevice('n1'), inGroup('a'), inGroup('b')] };
+    assert.equal(await takeOver({}, facts), 'Fencing [a,b,n1] leader -');
+    assert.equal(await takeOver({ ask: failing('b') }, facts), 'FenceFailed [] standby paris');
+    assert.equal(await takeOver({ cut: failing('b') }, facts), 'Fencing [a,n1] standby paris');
+  });
 });
 
 describe('failover: a device for a member of another cluster', () => {
@@ -183,7 +202,12 @@ describe('failover: a device for a member of another cluster', () => {
     it(what, async () => {
       const seen = { link: before };
       const deps = {
-        ...{ getMember: () => undefined, isAlive: () => false, getLink: () => seen.link },
+        ...{
+          getMember: () => undefined,
+          isAlive: () => false,
+          getLink: () => seen.link,
+          listDevices: () => [],
+        },
         readPower: () => Promise.resolve('off' as const),
         awaitProbes: () => Promise.resolve(void (seen.link = after)),
       };
@@ -201,6 +225,7 @@ describe('failover: a device for a member of another cluster', () => {
     it(what, async () => {
       const deps = {
         ...{ getMember: () => undefined, isAlive: () => false, awaitProbes: () => Promise.resolve() },
+        listDevices: () => [],
         getLink: () => ({ ...buildLink(), status: { members: [...members] } }),
         readPower: () => Promise.resolve('on' as const),
       };

@@ -22,6 +22,11 @@ function buildDevice(plug: string, generation = 1) {
   };
 }
 
+function inGroup(plug: string, group = 'power', generation = 1) {
+  const device = buildDevice(plug, generation);
+  return { ...device, spec: { ...device.spec, group } };
+}
+
 function openHost(member = lost) {
   const power = { isOn: true };
   const clusterApi = new MemoryClusterApi([member, secret]);
@@ -35,7 +40,7 @@ function openHost(member = lost) {
   return { power, clusterApi, ...agents };
 }
 
-const unlinked = { getLink: () => undefined, awaitProbes: () => Promise.resolve() };
+const unlinked = { getLink: () => undefined, listDevices: () => [], awaitProbes: () => Promise.resolve() };
 
 describe('controllers/healing: confirming a fence device', () => {
   const cases = [
@@ -53,6 +58,7 @@ describe('controllers/healing: confirming a fence device', () => {
       true,
       /AgentFailed.*"plug" is refused/,
     ],
+    ['one that is alone in its group', inGroup('good'), true, /GroupIncomplete/],
     ['one whose member has failed since', buildDevice('other'), false, /^settled: Confirmed/],
     ['one that was changed during the outage', buildDevice('good', 2), false, /MemberOffline/],
   ] as const;
@@ -99,5 +105,70 @@ describe('controllers/healing/power-cuts', () => {
 
   it('spares a member that is back', async () => {
     assert.equal(await cut([buildDevice('good')], openHost(buildMember('a'))), 'on {}');
+  });
+});
+
+describe('controllers/healing: a group of fence devices', () => {
+  /** Each device is an outlet of its own. Returns the outlets that are off, and the result. */
+  async function cut(devices: readonly FenceDevice[]): Promise<string> {
+    const off = new Set<string>();
+    const clusterApi = new MemoryClusterApi([lost, secret]);
+    const agents = createFenceAgents(clusterApi, (_program, input) => {
+      const plug = /plug=(.*)/.exec(input)?.[1] ?? '';
+      if (plug.endsWith('broken')) return Promise.resolve({ exitCode: 1, stderr: 'no answer' });
+      if (input.endsWith('action=status\n'))
+        return Promise.resolve({ exitCode: off.has(plug) ? 2 : 0, stderr: '' });
+      off.delete('a-bouncing');
+      off.add(plug);
+      return Promise.resolve({ exitCode: 0, stderr: '' });
+    });
+    const tools = { clusterApi, clock: new FakeClock(), events: { record: () => undefined } };
+    const cuts = createPowerCuts({ ...agents, ...tools, devicesOf: () => devices }, neverAborted);
+    cuts.ensure(lost);
+    await new Promise(setImmediate);
+    const { switchedOffBy, problem } = cuts.ensure(lost);
+    return `[${[...off].join()}] ${switchedOffBy ?? `no: ${problem ?? ''}`}`;
+  }
+
+  const cases = [
+    ['switches all off', [inGroup('a'), inGroup('b'), buildDevice('c')], /^\[a,b\] a, b$/],
+    ['keeps devices without a group as alternatives', [buildDevice('a'), buildDevice('b')], /^\[a\] a$/],
+    ['is no proof when one fails', [inGroup('a'), inGroup('broken')], /^\[a\] no: fence device broken: /],
+    [
+      'is no proof when one is on again',
+      [inGroup('a-bouncing'), inGroup('b')],
+      /no: .*a-bouncing: it is on again/,
+    ],
+    [
+      'is not used when one is unconfirmed',
+      [inGroup('a'), inGroup('b', 'power', 2)],
+      /^\[\] no: .*b: .*not confirmed/,
+    ],
+    [
+      'is not used when its name is misspelt',
+      [inGroup('a'), inGroup('b', 'pwoer')],
+      /^\[\] no: .*no other device/,
+    ],
+    ['gives way to the next device', [inGroup('a'), buildDevice('c'), inGroup('d-broken')], /^\[a,c\] c$/],
+    [
+      'gives way to the next group',
+      [inGroup('a-broken'), inGroup('b', 'other'), inGroup('c'), inGroup('d', 'other')],
+      /^\[b,d\] b, d$/,
+    ],
+  ] as const;
+  for (const [name, devices, want] of cases) it(name, async () => assert.match(await cut(devices), want));
+
+  it('is confirmed only with a partner on the same member', async () => {
+    const judge = (member: string): Promise<string> => {
+      const partner = { ...inGroup('b'), spec: { ...inGroup('b').spec, member } };
+      const world = {
+        getMember: () => lost,
+        isAlive: () => true,
+        listDevices: () => [inGroup('good'), partner],
+      };
+      return runStep(confirmed, inGroup('good'), { ...openHost(), ...unlinked, ...world });
+    };
+    assert.match(await judge('a'), /Confirmed/);
+    assert.match(await judge('z'), /GroupIncomplete/);
   });
 });

@@ -78,7 +78,7 @@ describe('reconcilers/healing/member-healing', () => {
     const both = [undefined, '/dev/watchdog'].map((watchdog) => buildMember('a', { spec: { watchdog } }));
     assert.deepEqual(
       both.map((member) => judgeMember(member, usual)?.boundSeconds),
-      [118, 138],
+      [118, 158],
     );
   });
 
