@@ -96,7 +96,9 @@ spec:
                   maxLength: 64
                   pattern: ^[A-Za-z0-9_-]+$
                 credentialsSecretName:
-                  description: A Secret in muster-system with the keys accessKeyId and secretAccessKey, for S3.
+                  description: >-
+                    A Secret in muster-system with the keys accessKeyId and secretAccessKey, for S3, and sessionToken if
+                    they are temporary. It is read at the start of each backup.
                   type: string
                   minLength: 1
                   maxLength: 253

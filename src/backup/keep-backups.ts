@@ -90,15 +90,19 @@ async function run(
   const { clusterId, clock, events } = deps;
   const { to, region, credentialsSecretName = '', keySecretName, keep = keptBackups } = stored.spec;
   if (!isBucket(to)) await deps.probeDirectory(to, signal);
-  const shelf = await openShelf(to, async () => ({
-    accessKeyId: await readSecret(deps, credentialsSecretName, 'accessKeyId', signal),
-    secretAccessKey: await readSecret(deps, credentialsSecretName, 'secretAccessKey', signal),
-    region,
-  }));
+  const shelf = await openShelf(to, async () => {
+    // One read: the three values are only valid together.
+    const { need, find } = await readSecret(deps, credentialsSecretName, signal);
+    const [accessKeyId, secretAccessKey] = [need('accessKeyId'), need('secretAccessKey')];
+    return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };
+  });
   const key =
     keySecretName === undefined
       ? undefined
-      : await parseKey(await readSecret(deps, keySecretName, 'key', signal), `Secret ${keySecretName}`);
+      : await parseKey(
+          (await readSecret(deps, keySecretName, signal)).need('key'),
+          `Secret ${keySecretName}`,
+        );
   const { name } = stored.metadata;
   const label = {
     ...({ format: labelFormat, id: running.id, clusterId, schedule: name, state: 'Unfinished' } as const),
@@ -149,11 +153,14 @@ async function report(
 async function readSecret(
   { clusterApi }: BackupDeps,
   name: string,
-  key: string,
   signal: AbortSignal,
-): Promise<string> {
+): Promise<{ readonly find: (key: string) => string | undefined; readonly need: (key: string) => string }> {
   const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal);
-  const text = decodeSecretText(secret?.data?.[key]).trim();
-  if (text === '') throw new Error(`there is no Secret ${name} in ${systemNamespace} with the key "${key}"`);
-  return text;
+  const find = (key: string): string | undefined => decodeSecretText(secret?.data?.[key]).trim() || undefined;
+  const need = (key: string): string => {
+    const text = find(key);
+    if (text !== undefined) return text;
+    throw new Error(`there is no Secret ${name} in ${systemNamespace} with the key "${key}"`);
+  };
+  return { find, need };
 }

@@ -15,9 +15,15 @@ export function readBucketAccess(environment: NodeJS.ProcessEnv): BucketAccess {
   const {
     AWS_ACCESS_KEY_ID: accessKeyId,
     AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_SESSION_TOKEN: sessionToken,
     AWS_REGION: region,
   } = environment;
   if (!accessKeyId || !secretAccessKey)
     throw new Error('a bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment');
-  return { accessKeyId, secretAccessKey, region: region || undefined };
+  return {
+    accessKeyId,
+    secretAccessKey,
+    ...(sessionToken ? { sessionToken } : {}),
+    region: region || undefined,
+  };
 }

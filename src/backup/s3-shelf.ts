@@ -1,24 +1,35 @@
 import { S3mini, type UploadPart } from 's3mini';
 import { systemClock } from '../base/clock.ts';
+import { systemCodeOf } from '../base/system-code-of.ts';
+import { createS3Fetch, EmbeddedS3Error } from './s3-fetch.ts';
+import { cutIntoParts } from './s3-parts.ts';
 import type { BucketAccess, Chunks, Shelf } from './shelf.ts';
 
-const firstPartBytes = 16 * 1024 * 1024;
-// An object has at most 10,000 parts, and its size is not known beforehand: growing so, they hold 1.6 TiB.
-const partsOfOneSize = 500;
+// The errors that S3 tells clients to retry, whatever their status.
+const transientCodes = [
+  'InternalError',
+  'OperationAborted',
+  'RequestTimeout',
+  'ServiceUnavailable',
+  'SlowDown',
+];
 const retryAfterMs = [1_000, 10_000];
 const abortLimitMs = 30_000;
 
 /** `place` is `https://HOST/BUCKET`, perhaps with a folder behind it. */
-export function openS3Shelf(place: string, { region = 'us-east-1', ...keys }: BucketAccess): Shelf {
+export function openS3Shelf(place: string, access: BucketAccess): Shelf {
+  const { accessKeyId, secretAccessKey, region = 'us-east-1', sessionToken = '' } = access;
+  // Checked here, because the error of an invalid header would quote the token.
+  if (/[^!-~]/.test(sessionToken))
+    throw new Error('the session token has spaces or characters outside ASCII');
   const { origin, pathname } = new URL(place);
   const [bucket, ...folders] = pathname.split('/').filter((part) => part !== '');
   if (bucket === undefined) throw new Error(`${place} names no bucket: write https://HOST/BUCKET`);
   const root = folders.map((folder) => `${decodeURIComponent(folder)}/`).join('');
-  // The library takes no signal but by way of its fetch.
   const connect = (signal: AbortSignal): S3mini =>
     new S3mini({
-      ...{ ...keys, region, endpoint: `${origin}/${bucket}` },
-      fetch: (url, init) => fetch(url, { ...init, signal, redirect: 'manual' }),
+      ...{ accessKeyId, secretAccessKey, region, endpoint: `${origin}/${bucket}` },
+      fetch: createS3Fetch(access, signal),
     });
   async function list(prefix: string, signal: AbortSignal): Promise<readonly string[]> {
     const found = await retried(
@@ -55,6 +66,7 @@ async function upload(
   const bucket = connect(signal);
   const parts: UploadPart[] = [];
   let uploadId: string | undefined;
+  let sizeBytes = 0;
   try {
     for await (const { bytes, isLast } of cutIntoParts(chunks)) {
       if (uploadId === undefined && isLast) {
@@ -62,9 +74,17 @@ async function upload(
         return;
       }
       const id = (uploadId ??= await retried(() => bucket.getMultipartUploadId(key), signal));
-      parts.push(await retried(() => bucket.uploadPart(key, id, bytes, parts.length + 1), signal));
+      parts.push(await retried(() => uploadPart(bucket, key, id, bytes, parts.length + 1), signal));
+      sizeBytes += bytes.length;
     }
-    await bucket.completeMultipartUpload(key, uploadId ?? '', parts);
+    await retried(() => bucket.completeMultipartUpload(key, uploadId ?? '', parts), signal).catch(
+      async (error: unknown) => {
+        // An earlier attempt, whose answer was lost, may have completed the upload.
+        const stored =
+          systemCodeOf(error) === 'NoSuchUpload' && (await bucket.getContentLength(key).catch(() => 0));
+        if (stored !== sizeBytes) throw error;
+      },
+    );
   } catch (error) {
     // Its parts would be kept, and paid for, where no listing shows them.
     if (uploadId !== undefined)
@@ -75,31 +95,36 @@ async function upload(
   }
 }
 
-async function* cutIntoParts(chunks: Chunks): AsyncGenerator<{ bytes: Buffer; isLast: boolean }> {
-  let held: Uint8Array[] = [];
-  let heldBytes = 0;
-  let count = 0;
-  for await (const chunk of chunks) {
-    if (heldBytes >= firstPartBytes * (1 + Math.floor(count / partsOfOneSize))) {
-      yield { bytes: Buffer.concat(held), isLast: false };
-      [held, heldBytes, count] = [[], 0, count + 1];
-    }
-    held.push(chunk);
-    heldBytes += chunk.length;
-  }
-  yield { bytes: Buffer.concat(held), isLast: true };
+async function uploadPart(
+  bucket: S3mini,
+  key: string,
+  id: string,
+  bytes: Buffer,
+  number: number,
+): Promise<UploadPart> {
+  const part = await bucket.uploadPart(key, id, bytes, number);
+  if (part.etag === '') throw new Error(`S3 returned no ETag for part ${number}`);
+  return part;
 }
 
-/** Among thousands of requests, S3 fails a few on purpose. What it refuses is not asked again. */
+/** S3 fails a few requests among thousands by design. A refusal is not retried. */
 async function retried<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
   for (const waitMs of retryAfterMs) {
     try {
       return await ask();
     } catch (error) {
-      const status = error instanceof Error && 'status' in error ? Number(error.status) : 500;
-      if (status < 500 && status !== 429) throw error;
+      signal.throwIfAborted();
+      if (!isTransient(error)) throw error;
       await systemClock.sleep(waitMs, signal);
     }
   }
   return ask();
+}
+
+function isTransient(error: unknown): boolean {
+  if (transientCodes.includes(systemCodeOf(error) ?? '')) return true;
+  if (error instanceof EmbeddedS3Error) return false;
+  // Without a status, no whole answer has arrived.
+  const status = error instanceof Error && 'status' in error ? Number(error.status) : 500;
+  return status >= 500 || status === 429;
 }

@@ -15,6 +15,8 @@ export interface Shelf {
 export interface BucketAccess {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
+  /** Of temporary credentials. */
+  readonly sessionToken?: string | undefined;
   readonly region?: string | undefined;
 }
 

@@ -28,7 +28,7 @@ export interface BackupScheduleSpec {
    */
   region?: string | undefined;
   /**
-   * A Secret in muster-system with the keys accessKeyId and secretAccessKey, for S3.
+   * A Secret in muster-system with the keys accessKeyId and secretAccessKey, for S3, and sessionToken if they are temporary. It is read at the start of each backup.
    */
   credentialsSecretName?: string | undefined;
   /**

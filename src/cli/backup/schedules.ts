@@ -58,6 +58,8 @@ export async function createSchedule(
   const {
     metadata: { uid = '' },
   } = await clusterApi.create(backupSchedules, wanted, signal);
+  if ('sessionToken' in access)
+    console.error(`AWS_SESSION_TOKEN expires: keep Secret ${secretName} in ${systemNamespace} up to date`);
   if (Object.keys(stringData).length > 0) {
     const ownerReferences = [{ apiVersion: wanted.apiVersion, kind: wanted.kind, name, uid }];
     const metadata = { namespace: systemNamespace, name: secretName, ownerReferences };

@@ -11,7 +11,7 @@ import {
 
 const places = `
 A place is a directory, or a bucket of S3 as https://HOST/BUCKET/FOLDER with AWS_ACCESS_KEY_ID,
-AWS_SECRET_ACCESS_KEY and perhaps AWS_REGION in the environment.`;
+AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN and AWS_REGION in the environment.`;
 
 /** `muster backup …`. */
 export function addBackupCommands(program: Command): void {

@@ -1,0 +1,53 @@
+import { fetchOutbound } from '../base/net/outbound/fetch-outbound.ts';
+import { briefLine } from '../base/plain-line.ts';
+import { addSessionToken } from './s3-session-token.ts';
+import type { BucketAccess } from './shelf.ts';
+
+// The server is silent while a part is sent to it, and may be while it joins the parts.
+const idleMs = { reading: 60_000, writing: 15 * 60_000 };
+// A page of a listing has 1,000 keys of at most 1 KiB.
+const maxXmlBytes = 16 * 1024 * 1024;
+// S3 sends spaces ahead of the result to keep the connection open.
+const rootPattern = /^(?:\s|<\?[^>]*>|<!--[^>]*>)*<(\w+)/;
+
+/** An error that S3 sent with a status of success, because it had sent the status before it knew the outcome. */
+export class EmbeddedS3Error extends Error {
+  override readonly name = 'EmbeddedS3Error';
+  readonly code: string;
+
+  constructor(status: number, xml: string) {
+    const read = (element: string): string =>
+      briefLine(new RegExp(`<${element}>([^<]*)<`, 'i').exec(xml)?.[1] ?? '', 200);
+    super(
+      `S3 returned ${status} with the error ${read('Code') || 'Unknown'}: ${read('Message') || 'no message'}`,
+    );
+    this.code = read('Code');
+  }
+}
+
+/** The `fetch` of s3mini, which itself knows no signal, no session token and no error inside a 200. */
+export function createS3Fetch(
+  { sessionToken = '', secretAccessKey }: BucketAccess,
+  signal: AbortSignal,
+): typeof fetch {
+  return async (input, { method = 'GET', body = null, ...init } = {}) => {
+    const url = new URL(input instanceof Request ? input.url : input);
+    const signed = { method, url, headers: new Headers(init.headers) };
+    const headers =
+      sessionToken === '' ? signed.headers : addSessionToken(signed, sessionToken, secretAccessKey);
+    // The content of an object is streamed, and may be anything.
+    const isContent = method === 'GET' && url.search === '';
+    const response = await fetchOutbound(url, {
+      ...{ method, headers, body, signal, redirect: 'manual' },
+      idleMs: method === 'PUT' || method === 'POST' ? idleMs.writing : idleMs.reading,
+      ...(isContent ? {} : { mostBytes: maxXmlBytes }),
+    });
+    if (isContent || !response.ok || response.body === null) return response;
+    const xml = await response.text();
+    const root = rootPattern.exec(xml)?.[1]?.toLowerCase();
+    if (root === 'error') throw new EmbeddedS3Error(response.status, xml);
+    if (method === 'POST' && url.searchParams.has('uploadId') && root !== 'completemultipartuploadresult')
+      throw new Error(`S3 returned ${response.status} without confirming that the upload is complete`);
+    return new Response(xml, response);
+  };
+}

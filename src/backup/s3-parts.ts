@@ -1,0 +1,55 @@
+import type { Chunks } from './shelf.ts';
+
+const mebibyte = 1024 * 1024;
+
+export interface PartLimits {
+  /** The part size of an object that is no larger than `largeBytes`. */
+  readonly smallBytes: number;
+  /** The part size of any other object, and the most that is held in memory. */
+  readonly largeBytes: number;
+  readonly maxParts: number;
+}
+
+/** S3 allows 10,000 parts, which makes 1.6 TiB. */
+const s3Limits: PartLimits = { smallBytes: 16 * mebibyte, largeBytes: 168 * mebibyte, maxParts: 10_000 };
+
+export interface Part {
+  /** Valid until the next part is asked for. */
+  readonly bytes: Buffer;
+  readonly isLast: boolean;
+}
+
+/**
+ * Yields parts that all have the same size but the last, as Cloudflare R2 requires. The length of the stream is unknown, so
+ * one large part is read ahead before the size is chosen.
+ */
+export async function* cutIntoParts(chunks: Chunks, limits = s3Limits): AsyncGenerator<Part> {
+  const { smallBytes, largeBytes, maxParts } = limits;
+  let buffer = Buffer.allocUnsafe(smallBytes);
+  let [filled, count] = [0, 0];
+  for await (const chunk of chunks) {
+    for (let offset = 0; offset < chunk.length;) {
+      if (filled === largeBytes) {
+        count += 1;
+        if (count === maxParts)
+          throw new Error(`too large for S3: the limit is ${maxParts} parts of ${largeBytes / mebibyte} MiB`);
+        yield { bytes: buffer, isLast: false };
+        filled = 0;
+      } else if (filled === buffer.length) {
+        // Not Buffer.concat: it fills the rest with zeros, which makes all of it resident.
+        const larger = Buffer.allocUnsafe(largeBytes);
+        larger.set(buffer);
+        buffer = larger;
+      }
+      const piece = chunk.subarray(offset, offset + buffer.length - filled);
+      buffer.set(piece, filled);
+      filled += piece.length;
+      offset += piece.length;
+    }
+  }
+  const partBytes = count === 0 ? smallBytes : largeBytes;
+  let start = 0;
+  for (; filled - start > partBytes; start += partBytes)
+    yield { bytes: buffer.subarray(start, start + partBytes), isLast: false };
+  yield { bytes: buffer.subarray(start, filled), isLast: true };
+}
