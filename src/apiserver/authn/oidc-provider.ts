@@ -1,66 +1,128 @@
-import { createRemoteJWKSet, customFetch } from 'jose';
-import { Agent, fetch as undiciFetch } from 'undici';
+import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose';
 import type { ClusterOidc } from '../../api/generated/cluster.ts';
+import { systemClock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import { asObject, asText, asTexts, type JsonObject } from '../../base/json-object.ts';
+import { fetchOutbound, type OutboundInit } from '../../base/net/outbound/fetch-outbound.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import { createKeyCache, type KeyCacheDeps } from './oidc-keys.ts';
+
+type Form = Readonly<Record<string, string>>;
+type Settings = Readonly<Pick<ClusterOidc, 'caBundle' | 'issuerURL'>>;
 
 /** An identity provider, as it describes itself. */
 export interface Provider {
-  readonly keys: ReturnType<typeof createRemoteJWKSet>;
+  readonly keys: JWTVerifyGetKey;
   readonly authorizationUrl: string | undefined;
   /** Absent where it does not say which it has. */
   readonly scopes: readonly unknown[] | undefined;
   /** Exchanges the code that a browser has brought for an ID token, which is not verified yet. */
-  redeem(form: Readonly<Record<string, string>>): Promise<string>;
+  redeem(form: Form, clientSecret?: string): Promise<string>;
 }
 
-type Configuration = Partial<
-  Record<'authorization_endpoint' | 'issuer' | 'jwks_uri' | 'token_endpoint', string>
-> & { readonly scopes_supported?: unknown };
+interface Answer {
+  readonly status: number;
+  /** Empty unless it is a JSON object. */
+  readonly body: JsonObject;
+}
 
 const answerMs = 5_000;
 const mostBytes = 1024 * 1024;
 
-export async function discoverProvider({ issuerURL, caBundle }: Readonly<ClusterOidc>): Promise<Provider> {
-  const dispatcher = new Agent({
-    allowH2: false,
-    maxResponseSize: mostBytes,
-    connect: { ...(caBundle === undefined ? {} : { ca: caBundle }), timeout: answerMs },
-  });
-  const ask = (url: string, init: Parameters<typeof undiciFetch>[1] = {}) =>
-    undiciFetch(url, { ...init, dispatcher, signal: AbortSignal.timeout(answerMs) });
-  const url = `${issuerURL.replace(/\/$/, '')}/.well-known/openid-configuration`;
-  const response = await ask(url);
-  if (!response.ok) throw new Error(`${url} answered ${response.status}`);
-  const configuration = (await response.json()) as Configuration; // what is no URL fails where it is used
-  const {
-    issuer,
-    jwks_uri: keysUrl,
-    token_endpoint: tokenUrl = '',
-    scopes_supported: scopes,
-  } = configuration;
-  if (issuer !== issuerURL || keysUrl === undefined) {
-    throw new Error(`${url} is not the configuration of the issuer ${issuerURL}`);
-  }
-  return {
-    keys: createRemoteJWKSet(new URL(keysUrl), {
-      timeoutDuration: answerMs,
-      // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- undici's own Response has the same shape
-      [customFetch]: (keys: string) => ask(keys),
-    }),
-    authorizationUrl: configuration.authorization_endpoint,
-    scopes: Array.isArray(scopes) ? scopes : undefined,
-    async redeem(form) {
-      if (!tokenUrl.startsWith('https://'))
-        throw new Error('the provider names no token_endpoint with https');
-      const answer = await ask(tokenUrl, {
-        method: 'POST',
-        body: new URLSearchParams(form),
-        redirect: 'error',
-      });
-      // A parser's message would quote the answer, with its tokens.
-      const body = (await answer.json().catch(() => null)) as { id_token?: unknown; error?: unknown } | null;
-      if (answer.ok && typeof body?.id_token === 'string') return body.id_token;
-      const why = typeof body?.error === 'string' ? body.error.slice(0, 100) : 'no ID token';
-      throw new Error(`${tokenUrl} answered ${answer.status}: ${why}`);
-    },
+export async function discoverProvider(
+  settings: Settings,
+  cacheDeps: Omit<KeyCacheDeps, 'fetchKeys'> = { clock: systemClock, onStale: () => undefined },
+): Promise<Provider> {
+  let configuration = await fetchConfiguration(settings);
+  const fetchKeys = async (): Promise<JSONWebKeySet> => {
+    const url = asText(configuration['jwks_uri']);
+    const { status, body } = await ask(url, settings);
+    if (status !== 200 || !Array.isArray(body['keys']))
+      throw new Error(`${url} answered ${status} without keys`);
+    return body as unknown as JSONWebKeySet; // createLocalJWKSet validates it
   };
+  // A provider that has moved its keys would otherwise look as if it were down, and its former keys would stay valid.
+  const fetchMovedKeys = async (error: unknown): Promise<JSONWebKeySet> => {
+    const before = configuration['jwks_uri'];
+    configuration = await fetchConfiguration(settings).catch(() => configuration);
+    if (configuration['jwks_uri'] === before) throw error;
+    return fetchKeys();
+  };
+  const { authorization_endpoint: authorizationUrl, scopes_supported: scopes } = configuration;
+  return {
+    keys: createKeyCache({ ...cacheDeps, fetchKeys: () => fetchKeys().catch(fetchMovedKeys) }),
+    authorizationUrl: typeof authorizationUrl === 'string' ? authorizationUrl : undefined,
+    scopes: Array.isArray(scopes) ? scopes : undefined,
+    redeem: (form, clientSecret) => redeem(configuration, settings, form, clientSecret),
+  };
+}
+
+async function fetchConfiguration(settings: Settings): Promise<JsonObject> {
+  const { issuerURL } = settings;
+  const url = `${issuerURL.replace(/\/$/, '')}/.well-known/openid-configuration`;
+  const { status, body } = await ask(url, settings);
+  if (status !== 200) throw new Error(`${url} answered ${status}`);
+  if (body['issuer'] !== issuerURL || !URL.canParse(asText(body['jwks_uri'])))
+    throw new Error(`${url} is not the configuration of the issuer ${issuerURL}`);
+  return body;
+}
+
+async function redeem(
+  configuration: JsonObject,
+  settings: Settings,
+  form: Form,
+  secret: string | undefined,
+): Promise<string> {
+  const url = asText(configuration['token_endpoint']);
+  if (!url.startsWith('https://')) throw new Error('the provider names no token_endpoint with https');
+  const methods = asTexts(configuration['token_endpoint_auth_methods_supported']);
+  const problems = new Set<string>();
+  for (const init of listAttempts(form, secret, methods)) {
+    const { status, body } = await ask(url, settings, { ...init, method: 'POST', redirect: 'error' });
+    if (status === 200 && typeof body['id_token'] === 'string') return body['id_token'];
+    const said = [body['error'], body['error_description']].map(asText).filter((text) => text !== '');
+    const why = said.map((text) => (secret === undefined ? text : text.replaceAll(secret, '***'))).join(': ');
+    problems.add(`${status}: ${briefLine(why, 500) || 'no ID token'}`);
+    if (status !== 401 && body['error'] !== 'invalid_client') break;
+  }
+  throw new Error(`${url} answered ${[...problems].join('; then ')}`);
+}
+
+/** A provider lists the methods of all its clients and may accept only one from ours. Basic is the default (RFC 6749, 2.3.1). */
+function listAttempts(
+  form: Form,
+  secret: string | undefined,
+  methods: readonly string[],
+): readonly OutboundInit[] {
+  if (secret === undefined) return [{ body: new URLSearchParams(form) }];
+  const pair = [form['client_id'] ?? '', secret].map((text) => encodeURIComponent(text)).join(':');
+  const attempts = Object.entries({
+    client_secret_basic: {
+      body: new URLSearchParams(form),
+      headers: { authorization: `Basic ${btoa(pair)}` },
+    },
+    client_secret_post: { body: new URLSearchParams({ ...form, client_secret: secret }) },
+  });
+  const listed = attempts.filter(([method]) => methods.includes(method));
+  return (listed.length > 0 ? listed : attempts).map(([, init]) => init);
+}
+
+async function ask(url: string, { caBundle }: Settings, init: OutboundInit = {}): Promise<Answer> {
+  using deadline = createDeadline(systemClock, answerMs, `waiting for ${url}`);
+  const response = await fetchOutbound(url, {
+    ...init,
+    caBundle,
+    mostBytes,
+    gzip: true,
+    signal: deadline.signal,
+  });
+  const text = await response.text().catch((cause: unknown) => {
+    throw new Error(`reading ${url}`, { cause });
+  });
+  try {
+    return { status: response.status, body: asObject(JSON.parse(text)) };
+  } catch {
+    // The parser's message would quote the answer, with its tokens.
+    return { status: response.status, body: {} };
+  }
 }

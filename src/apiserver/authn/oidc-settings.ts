@@ -1,7 +1,9 @@
+import { decodeSecretText } from '../../api/formats/secret-text.ts';
+import { systemNamespace } from '../../api/names.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { storagePrefix } from '../registry/storage-key.ts';
+import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { asText, isJsonObject, valueAt } from '../../base/json-object.ts';
 import type { OidcSettings } from './oidc.ts';
 
 const clusterKey = `${storagePrefix('muster.dev', 'clusters')}cluster`;
@@ -18,6 +20,21 @@ export function createOidcSettings(store: StoreReader): () => OidcSettings | und
     }
     return held.settings;
   };
+}
+
+/** Returns undefined for a public client. Throws if the Secret that the settings name is missing. */
+export function readClientSecret(
+  store: StoreReader,
+  { clientSecretName: name }: OidcSettings,
+): string | undefined {
+  if (name === undefined) return undefined;
+  const entry = store.get(storageKey(storagePrefix('', 'secrets'), { namespace: systemNamespace, name }));
+  const encoded = valueAt(entry && decodeStoredJson(entry.value), ['data', 'clientSecret']);
+  const secret = decodeSecretText(asText(encoded)).trim();
+  if (secret !== '') return secret;
+  throw new Error(
+    `spec.oidc.clientSecretName: there is no Secret ${name} in ${systemNamespace} with the key "clientSecret"`,
+  );
 }
 
 function readSettings(cluster: unknown): OidcSettings | undefined {

@@ -23,11 +23,13 @@ export interface OidcIssuer extends TokenIssuer {
 
 // Only signatures with a public key: a secret shared with the provider would be no proof of who signed.
 const algorithms = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'EdDSA'];
+// As in Kubernetes, for nbf alone: the provider's clock may be ahead, but a token never outlives its exp.
+const notBeforeToleranceSeconds = 300;
 const reserved = 'system:';
 
 /**
  * OpenID Connect ID tokens, as Kubernetes takes them. The provider's keys are fetched when a token asks for one that
- * is not known yet, and kept; while the provider is away, what is known goes on working.
+ * is not known yet, and every ten minutes; while the provider is down, the known keys keep working.
  */
 export function createOidcIssuer({ settings, clock, logger }: OidcDeps): OidcIssuer {
   const held: { for?: string; provider?: Promise<Provider> } = {};
@@ -36,7 +38,11 @@ export function createOidcIssuer({ settings, clock, logger }: OidcDeps): OidcIss
     const identity = JSON.stringify([current.issuerURL, current.caBundle]);
     if (held.for !== identity || held.provider === undefined) {
       held.for = identity;
-      held.provider = discoverProvider(current).catch((error: unknown) => {
+      const onStale = (error: unknown): void => {
+        const fields = { issuer: current.issuerURL, reason: describeError(error) };
+        logger.info(fields, "cannot refresh the identity provider's keys; the known ones stay in use");
+      };
+      held.provider = discoverProvider(current, { clock, onStale }).catch((error: unknown) => {
         // The next token tries again; one answer that was lost must not lock everybody out.
         delete held.provider;
         throw error;
@@ -57,8 +63,10 @@ export function createOidcIssuer({ settings, clock, logger }: OidcDeps): OidcIss
           issuer: current.issuerURL,
           audience: current.clientID,
           currentDate: new Date(clock.now()),
+          clockTolerance: notBeforeToleranceSeconds,
           requiredClaims: ['exp'],
         });
+        if ((payload.exp ?? 0) * 1_000 <= clock.now()) throw new Error('the token has expired');
         return userOf(payload, current);
       } catch (error) {
         logger.info({ issuer: current.issuerURL, reason: describeError(error) }, 'an ID token was refused');

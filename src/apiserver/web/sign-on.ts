@@ -6,6 +6,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { isSameSecret } from '../../base/is-same-secret.ts';
 import type { Logger } from '../../base/logger.ts';
 import { readCookie } from '../../base/net/read-cookie.ts';
+import { readClientSecret } from '../authn/oidc-settings.ts';
 import type { OidcIssuer, OidcSettings } from '../authn/oidc.ts';
 import type { Answer } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
@@ -36,7 +37,7 @@ const purpose = 'sign-on';
 const lifeMs = 12 * 3_600_000;
 const mostNextLength = 1_500; // a cookie holds 4 kB
 
-/** The code flow of OpenID Connect with PKCE, as a public client. */
+/** The code flow of OpenID Connect with PKCE, and with a client secret if the settings name one. */
 export function startSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answer> {
   return orBackToLogin(deps, async () => {
     const settings = requireSettings(deps);
@@ -84,13 +85,14 @@ export function finishSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answ
     }
     await requireQuorum(exchange, deps);
     const provider = await deps.oidc.discover(settings);
-    const token = await provider.redeem({
+    const form = {
       grant_type: 'authorization_code',
       code,
       client_id: settings.clientID,
       redirect_uri: attempt.callback,
       code_verifier: attempt.verifier,
-    });
+    };
+    const token = await provider.redeem(form, readClientSecret(deps.store, settings));
     const user = await deps.oidc.verify(token);
     const claims = decodeJwt(token);
     if (claims['nonce'] !== attempt.nonce) throw new Error('the ID token is of another attempt');

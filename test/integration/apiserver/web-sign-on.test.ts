@@ -15,6 +15,7 @@ describe('apiserver: single sign-on to the web page', function () {
   let provider: Server;
   /** By the code that the provider has given out. */
   const granted = new Map<string, { readonly asked: URLSearchParams; readonly claims: object }>();
+  const client: { secret: string | null } = { secret: null };
 
   before(async () => {
     bench = await startWebBench();
@@ -25,6 +26,7 @@ describe('apiserver: single sign-on to the web page', function () {
     await once(provider, 'listening');
     const issuer = `https://127.0.0.1:${(provider.address() as AddressInfo).port}`;
     const redeem = async (form: URLSearchParams): Promise<object> => {
+      if (form.get('client_secret') !== client.secret) return { error: 'invalid_client' };
       const { asked, claims } = granted.get(form.get('code') ?? '') ?? {};
       granted.delete(form.get('code') ?? '');
       const challenge = createHash('sha256')
@@ -116,6 +118,31 @@ describe('apiserver: single sign-on to the web page', function () {
       assert.match(location, want);
       assert.doesNotMatch(String(answer.headers['set-cookie']), /__Host-muster=/);
     }
+  });
+
+  it('sends the client secret of the Secret that the settings name', async () => {
+    const name = (clientSecretName: string | null) =>
+      bench.admin.send(
+        'PATCH',
+        `${musterPath}/clusters/cluster`,
+        { spec: { oidc: { clientSecretName } } },
+        merge,
+      );
+    const signOn = async (): Promise<string> => (await finish(await begin('/ui/'))).location;
+    await name('idp');
+    assert.match(await signOn(), /has failed/, 'the Secret is missing');
+    const secret = { metadata: { name: 'idp' }, stringData: { clientSecret: 'hunter2\n' } };
+    const { code, text: said } = await bench.admin.send(
+      'POST',
+      '/api/v1/namespaces/muster-system/secrets',
+      secret,
+    );
+    assert.equal(code, 201, said);
+    client.secret = 'hunter2';
+    assert.equal(await signOn(), '/ui/');
+    await name(null);
+    assert.match(await signOn(), /has failed/);
+    client.secret = null;
   });
 
   it('outlasts the ID token, for twelve hours, and follows the settings', async () => {

@@ -1,0 +1,49 @@
+import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose';
+import type { Clock } from '../../base/clock.ts';
+
+export interface KeyCacheDeps {
+  readonly fetchKeys: () => Promise<JSONWebKeySet>;
+  readonly clock: Pick<Clock, 'now'>;
+  /** A refresh has failed, and the known keys stay in use. */
+  readonly onStale: (error: unknown) => void;
+}
+
+// A key that the provider has withdrawn is accepted for at most this long.
+const maxAgeMs = 10 * 60_000;
+// Anyone can send a token with an unknown key, and must not be able to flood the provider that way.
+const cooldownMs = 30_000;
+
+/** Caches a provider's keys. Unlike jose's remote key set, it drops them only when the provider has sent new ones. */
+export function createKeyCache({ fetchKeys, clock, onStale }: KeyCacheDeps): JWTVerifyGetKey {
+  let keys: JWTVerifyGetKey | undefined;
+  let pending: Promise<JWTVerifyGetKey> | undefined;
+  let [fetchedAtMs, triedAtMs] = [-Infinity, -Infinity];
+  // The wall clock can be set back.
+  const isOlder = (atMs: number, limitMs: number): boolean => Math.abs(clock.now() - atMs) >= limitMs;
+
+  async function load(): Promise<JWTVerifyGetKey> {
+    triedAtMs = clock.now();
+    try {
+      keys = createLocalJWKSet(await fetchKeys());
+      fetchedAtMs = clock.now();
+    } catch (error) {
+      if (keys === undefined) throw error;
+      onStale(error);
+    }
+    return keys;
+  }
+  const refresh = (): Promise<JWTVerifyGetKey> => (pending ??= load().finally(() => (pending = undefined)));
+
+  return async (header, token) => {
+    // Only the request that starts a refresh waits for it, so a provider that hangs does not hold up the others.
+    const isDue = isOlder(fetchedAtMs, maxAgeMs) && isOlder(triedAtMs, cooldownMs);
+    const current = keys === undefined || isDue ? await refresh() : keys;
+    try {
+      return await current(header, token);
+    } catch (error) {
+      const mayAsk = pending !== undefined || isOlder(triedAtMs, cooldownMs);
+      if (!(error instanceof errors.JWKSNoMatchingKey) || !mayAsk) throw error;
+      return (await refresh())(header, token);
+    }
+  };
+}
