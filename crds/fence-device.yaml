@@ -48,11 +48,6 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-        - name: Group
-          type: string
-          description: The devices that must all succeed together.
-          jsonPath: .spec.group
-          priority: 1
       schema:
         openAPIV3Schema:
           description: >-

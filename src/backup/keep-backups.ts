@@ -154,12 +154,12 @@ async function readSecret(
   { clusterApi }: BackupDeps,
   name: string,
   signal: AbortSignal,
-): Promise<{ readonly find: (key: string) => string | undefined; readonly need: (key: string) => string }> {
+): Promise<{ readonly find: (key: string) => string; readonly need: (key: string) => string }> {
   const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal);
-  const find = (key: string): string | undefined => decodeSecretText(secret?.data?.[key]).trim() || undefined;
+  const find = (key: string): string => decodeSecretText(secret?.data?.[key]).trim();
   const need = (key: string): string => {
     const text = find(key);
-    if (text !== undefined) return text;
+    if (text !== '') return text;
     throw new Error(`there is no Secret ${name} in ${systemNamespace} with the key "${key}"`);
   };
   return { find, need };

@@ -1,6 +1,6 @@
 import { fetchOutbound } from '../base/net/outbound/fetch-outbound.ts';
 import { briefLine } from '../base/plain-line.ts';
-import { addSessionToken } from './s3-session-token.ts';
+import { addSessionToken, type SignedRequest } from './s3-session-token.ts';
 import type { BucketAccess } from './shelf.ts';
 
 // The server is silent while a part is sent to it, and may be while it joins the parts.
@@ -42,12 +42,16 @@ export function createS3Fetch(
       idleMs: method === 'PUT' || method === 'POST' ? idleMs.writing : idleMs.reading,
       ...(isContent ? {} : { mostBytes: maxXmlBytes }),
     });
-    if (isContent || !response.ok || response.body === null) return response;
-    const xml = await response.text();
-    const root = rootPattern.exec(xml)?.[1]?.toLowerCase();
-    if (root === 'error') throw new EmbeddedS3Error(response.status, xml);
-    if (method === 'POST' && url.searchParams.has('uploadId') && root !== 'completemultipartuploadresult')
-      throw new Error(`S3 returned ${response.status} without confirming that the upload is complete`);
-    return new Response(xml, response);
+    return isContent ? response : checkResult(signed, response);
   };
+}
+
+async function checkResult({ method, url }: SignedRequest, response: Response): Promise<Response> {
+  if (!response.ok || response.body === null) return response;
+  const xml = await response.text();
+  const root = rootPattern.exec(xml)?.[1]?.toLowerCase();
+  if (root === 'error') throw new EmbeddedS3Error(response.status, xml);
+  if (method === 'POST' && url.searchParams.has('uploadId') && root !== 'completemultipartuploadresult')
+    throw new Error(`S3 returned ${response.status} without confirming that the upload is complete`);
+  return new Response(xml, response);
 }

@@ -29,12 +29,11 @@ export async function* cutIntoParts(chunks: Chunks, limits = s3Limits): AsyncGen
   let [filled, count] = [0, 0];
   for await (const chunk of chunks) {
     for (let offset = 0; offset < chunk.length;) {
+      if (filled === largeBytes && count + 1 === maxParts)
+        throw new Error(`too large for S3: the limit is ${maxParts} parts of ${largeBytes / mebibyte} MiB`);
       if (filled === largeBytes) {
-        count += 1;
-        if (count === maxParts)
-          throw new Error(`too large for S3: the limit is ${maxParts} parts of ${largeBytes / mebibyte} MiB`);
         yield { bytes: buffer, isLast: false };
-        filled = 0;
+        [filled, count] = [0, count + 1];
       } else if (filled === buffer.length) {
         // Not Buffer.concat: it fills the rest with zeros, which makes all of it resident.
         const larger = Buffer.allocUnsafe(largeBytes);

@@ -15,8 +15,8 @@ export interface Shelf {
 export interface BucketAccess {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
-  /** Of temporary credentials. */
-  readonly sessionToken?: string | undefined;
+  /** Of temporary credentials. Empty counts as absent. */
+  readonly sessionToken?: string;
   readonly region?: string | undefined;
 }
 

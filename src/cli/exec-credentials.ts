@@ -89,6 +89,10 @@ function findStatusProblem(status: Readonly<Record<string, unknown>>): string | 
     return 'printed a status field that is not a string';
   const [token = '', cert = '', key = '', expiry = ''] = values;
   if (expiry !== '' && Number.isNaN(Date.parse(expiry))) return 'printed an invalid expirationTimestamp';
+  return findCredentialProblem(token, cert, key);
+}
+
+function findCredentialProblem(token: string, cert: string, key: string): string | undefined {
   if (/[^ -~]/.test(token)) return 'printed a token with characters that an HTTP header cannot hold';
   if (cert === '' && key === '')
     return token === '' ? 'printed no token and no client certificate' : undefined;

@@ -147,14 +147,19 @@ function readCurrent(
   // As in kubectl, credentials in the file take precedence over the plugin.
   if (plugin === undefined || (tokenFile ?? credentials.token ?? credentials.certPem) !== undefined)
     return { current };
-  const info = {
-    server,
-    'tls-server-name': tlsServerName,
-    'certificate-authority-data': Buffer.from(caPem).toString('base64'),
-    config:
-      findNamed(findRaw('cluster', cluster.name)?.fields, 'extensions', execExtension)?.['extension'] ?? null,
+  return {
+    current,
+    plugin: { ...plugin, cluster: describeCluster(current, findRaw('cluster', cluster.name)) },
   };
-  return { current, plugin: { ...plugin, cluster: info } };
+}
+
+function describeCluster({ server, serverName, caPem }: ApiEndpoint, raw: RawEntry | undefined): object {
+  return {
+    server,
+    'tls-server-name': serverName,
+    'certificate-authority-data': Buffer.from(caPem).toString('base64'),
+    config: findNamed(raw?.fields, 'extensions', execExtension)?.['extension'] ?? null,
+  };
 }
 
 function readUserSettings(kubeConfig: KubeConfig, findRaw: FindRaw): UserSettings {

@@ -7,7 +7,6 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { failoverCondition, fencingReason, isStandbyOf, noEstate } from '../../api/link/failover.ts';
 import { isMereReplica, readReplicaState, replicatedAtAnnotation } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { compareText } from '../../base/compare-text.ts';
 import { findUnusable, groupFenceDevices } from '../healing/fence-groups.ts';
 
 export interface FailoverFacts {
@@ -59,13 +58,10 @@ export function judgeFailover(link: ClusterLink, facts: FailoverFacts): Failover
     );
   const devices = new Map(members.map((member) => [member, listDevices(link, member, facts)]));
   const bare = members.find((member) => devices.get(member)?.length === 0);
-  const hasGroups = facts.devices.some(
-    ({ spec }) => spec.remote?.member === bare && spec.group !== undefined,
-  );
   if (bare !== undefined)
     return unarmed(
       'NoFenceDevice',
-      `member ${bare} of cluster ${metadata.name} has no FenceDevice that is Ready${hasGroups ? ' with all others of its group' : ''}`,
+      `member ${bare} of cluster ${metadata.name} has no FenceDevice that is Ready${describeGroups(bare, facts)}`,
     );
   // Once hosts may be off, an old copy is better than none.
   const stale = isFencing(link) ? undefined : findStale(namespaces, maxAgeSeconds, facts);
@@ -74,6 +70,11 @@ export function judgeFailover(link: ClusterLink, facts: FailoverFacts): Failover
   if (findSilence(link) === undefined) return armed('Armed', `takes over ${what}`);
   if (facts.silentMs < afterSeconds * 1_000) return armed('Waiting', `takes over ${what}`);
   return { ...armed(fencingReason, `switches off ${members.join(', ')}`), takeover: { namespaces, devices } };
+}
+
+function describeGroups(member: string, { devices }: FailoverFacts): string {
+  const hasGroups = devices.some(({ spec }) => spec.remote?.member === member && spec.group !== undefined);
+  return hasGroups ? ' with all others of its group' : '';
 }
 
 function listDevices({ metadata }: ClusterLink, member: string, { devices }: FailoverFacts): FenceDevice[] {

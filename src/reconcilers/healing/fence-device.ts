@@ -32,10 +32,8 @@ export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
     const { remote, member = remote?.member ?? '' } = device.spec;
     const isAlive = (): boolean =>
       remote === undefined ? deps.isAlive(member) : listAnswering(getLink(remote.cluster)).includes(member);
-    const missing = findMissing(device, deps);
+    const missing = findMisconfigured(device, deps);
     if (missing !== undefined) return missing;
-    const incomplete = device.spec.group && findGroupProblem(device, deps.listDevices());
-    if (incomplete) return wait('GroupIncomplete', incomplete);
     const untried = isConfirmed(device)
       ? good
       : (findStranger(device, deps) ?? wait('MemberOffline', `it is tried when member ${member} is online`));
@@ -62,6 +60,11 @@ function findMissing(
   return deps.getLink(remote.cluster)
     ? undefined
     : blocked('LinkNotFound', `link "${remote.cluster}" does not exist`, true);
+}
+
+function findMisconfigured(device: FenceDevice, deps: ConfirmedDeps): Outcome | undefined {
+  const problem = device.spec.group === undefined ? undefined : findGroupProblem(device, deps.listDevices());
+  return findMissing(device, deps) ?? (problem === undefined ? undefined : wait('GroupIncomplete', problem));
 }
 
 /** A device that is alone in its group switches only part of the host's power: the others are missing or misspelt. */

@@ -140,7 +140,11 @@ describe('backup/s3-shelf', function () {
     const bucket = new S3mini({
       ...{ ...keys, endpoint: place, region: 'eu-west-1' },
       fetch(url, { method = 'GET', headers } = {}) {
-        requests.push({ method, url: new URL(url as string), headers: new Headers(headers) });
+        requests.push({
+          method,
+          url: new URL(url instanceof Request ? url.url : url),
+          headers: new Headers(headers),
+        });
         return Promise.resolve(new Response(''));
       },
     });
