@@ -8,7 +8,7 @@ import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { findTraces, prepareMoves } from '../support/workloads/moves.ts';
 
-/** Those of `docs/cases/storage.md` that no other test covers. */
+/** Those of `test/cases/storage.md` that no other test covers. */
 describe('long: what LXD tests of storage', function () {
   this.timeout(300_000);
   const cluster = useTestCluster({ name: 'lxdstor', subnet: 213, members: 1, prepare: prepareMoves });

@@ -7,7 +7,7 @@ import { root } from '../../../scripts/root.ts';
 const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
 
 describe('docs', () => {
-  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: root })) {
+  for (const page of globSync(['*.md', 'docs/**/*.md', 'test/cases/*.md'], { cwd: root })) {
     it(`${page} names files that are there`, () => {
       const text = readFileSync(path.join(root, page), 'utf8');
       const named = [
@@ -22,11 +22,11 @@ describe('docs', () => {
   }
 
   for (const page of [
-    'docs/cases/instances.md',
+    'test/cases/instances.md',
     'docs/how-to/maintenance.md',
-    'docs/cases/networks.md',
-    'docs/cases/storage.md',
-    'docs/cases/web.md',
+    'test/cases/networks.md',
+    'test/cases/storage.md',
+    'test/cases/web.md',
   ]) {
     it(`${page} quotes tests that are there`, () => {
       const quoted = [...read(page).matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/(test\/[^)]+)\)/g)];
@@ -39,8 +39,8 @@ describe('docs', () => {
     });
   }
 
-  it('docs/cases/machines.md quotes tests that are there', () => {
-    const rows = [...read('docs/cases/machines.md').matchAll(/`(\S+\.ts)` +\| (.+?) +\|$/gm)];
+  it('test/cases/machines.md quotes tests that are there', () => {
+    const rows = [...read('test/cases/machines.md').matchAll(/`(\S+\.ts)` +\| (.+?) +\|$/gm)];
     assert.notEqual(rows.length, 0);
     assert.deepEqual(
       rows.filter(([, file = '', words = '']) => !read(`test/${file}`).includes(words)).map(([row]) => row),
