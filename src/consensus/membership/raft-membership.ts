@@ -161,6 +161,7 @@ export class RaftMembership implements Membership {
       if (node.role === role) return;
       if (role !== 'voter') await this.#leaveOffice(peer, database, signal);
       await changeRole(database, node, role, signal);
+      this.#options.keeper.recountVoters();
       this.#options.logger.info({ member: name, from: node.role, to: role }, 'changed a database role');
     });
   }

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-import { systemClock } from '../../../src/base/clock.ts';
+import { systemClock, type Clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { DatabaseConnection } from '../../../src/consensus/engine/database.ts';
 import { startEngine, type Engine } from '../../../src/consensus/engine/engine.ts';
@@ -30,6 +30,8 @@ export interface EngineCluster {
 export interface EngineClusterOptions {
   /** Certificates that members present instead of the ones that the others expect of them. */
   readonly impostors?: ReadonlyMap<string, IssuedCertificate>;
+  /** The clock of the first node's engine. */
+  readonly firstClock?: Clock;
   /** When the certificates were made. */
   readonly issuedAtMs?: number;
   /** The address under which the others find the member that listens on `port`. */
@@ -58,7 +60,7 @@ export async function startEngineCluster(
       socketPath: path.join(directory, 'engine.sock'),
       raft: { tls: options.impostors?.get(id) ?? certificate, peers: [] },
       failureDomain: 0,
-      clock: systemClock,
+      clock: (index === 0 ? options.firstClock : undefined) ?? systemClock,
       logger: silentLogger,
     });
     const drop = (socket: Socket): void => {

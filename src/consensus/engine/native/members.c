@@ -189,6 +189,16 @@ bool members_command(char *line)
 	return false;
 }
 
+size_t members_count(void)
+{
+	size_t count;
+
+	pthread_mutex_lock(&lock);
+	count = n_members;
+	pthread_mutex_unlock(&lock);
+	return count;
+}
+
 bool member_by_id(unsigned long long id, struct member *found)
 {
 	bool is_known = false;

@@ -19,6 +19,7 @@ struct member {
 /* Takes a line of musterd: "identity CERT KEY" (PEM in base64) or "members ID,NAME,HOST,PORT,KEY ...". */
 bool members_command(char *line);
 
+size_t members_count(void);
 bool member_by_id(unsigned long long id, struct member *found);
 bool member_by_key(const char *key, struct member *found);
 

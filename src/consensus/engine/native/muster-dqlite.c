@@ -304,7 +304,7 @@ static int run(struct options *options, const sigset_t *signals)
 	puts("{\"state\":\"ready\"}");
 	fflush(stdout);
 
-	orders_follow(signals);
+	orders_follow(signals, options->listen_path);
 
 	unlink(options->listen_path);
 	pthread_create(&thread, NULL, exit_when_late, NULL);

@@ -21,10 +21,13 @@
 #include "members.h"
 #include "raft-streams.h"
 #include "sockets.h"
+#include "voters.h"
 
 #define READ_BYTES 4096
 /* Four pulses of musterd. Waited in two halves, so that a pause of the whole host counts for no more than one. */
 #define HUNG_MS 12000
+/* With fewer, there is no majority without the leader. */
+#define VOTERS_FOR_FAILOVER 3
 /* Thousands of members, or many times the largest hello. */
 #define MAX_LINE_BYTES (1024 * 1024)
 
@@ -184,7 +187,15 @@ static bool read_channel(int fd)
 	return true;
 }
 
-void orders_follow(const sigset_t *signals)
+/* A node that does not answer is taken to have as many voters as there are members. */
+static bool can_fail_over(const char *socket_path)
+{
+	int voters = count_voters(socket_path);
+
+	return (voters < 0 ? members_count() : (size_t)voters) >= VOTERS_FOR_FAILOVER;
+}
+
+void orders_follow(const sigset_t *signals, const char *socket_path)
 {
 	struct pollfd watched[3] = {
 		{.fd = STDIN_FILENO, .events = POLLIN},
@@ -200,7 +211,7 @@ void orders_follow(const sigset_t *signals)
 			return;
 		}
 		silences = ready == 0 ? silences + 1 : 0;
-		if (silences == 2) {
+		if (silences >= 2 && can_fail_over(socket_path)) {
 			complain("musterd has stood still for %d s: stopping, so that another member can lead", HUNG_MS / 1000);
 			return;
 		}

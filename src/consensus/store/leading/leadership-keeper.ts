@@ -40,6 +40,12 @@ const hurryMs = 5_000;
 const idleLeaderlessPollMs = 250;
 // The node answers from memory; a second means that it is gone or stuck.
 const pollLimitMs = 1_000;
+// A leader that no other member could replace keeps its term while the node is merely slow, as on a starved host. It asks more
+// than once, because after a pause of this process the timer fires before the answer is read.
+const irreplaceablePoll = { limitMs: 20_000, attempts: 3 };
+const votersForFailover = 3;
+// An outdated count only changes how soon a node that hangs is noticed: Raft refuses the writes of a former leader in any case.
+const recountVotersMs = 10_000;
 const stopLimitMs = 5_000;
 
 /**
@@ -54,6 +60,8 @@ export class LeadershipKeeper {
   #term: LeadingTerm | undefined;
   #databaseLeaderId: string | undefined;
   #isHandingOver = false;
+  #isIrreplaceable = false;
+  #votersCountedMs = -Infinity;
   #wake: (() => void) | undefined;
   #isLookWanted = false;
   #leaderlessSinceMs: number | undefined;
@@ -120,12 +128,9 @@ export class LeadershipKeeper {
     }
   }
 
-  async #connection(): Promise<DatabaseConnection> {
-    if (this.#pollConnection === undefined || this.#pollConnection.closed) {
-      const { clock, database } = this.#options;
-      using deadline = createDeadline(clock, pollLimitMs, 'connecting to the database');
-      this.#pollConnection = await database.connect(deadline.signal);
-    }
+  async #connection(signal: AbortSignal): Promise<DatabaseConnection> {
+    if (this.#pollConnection === undefined || this.#pollConnection.closed)
+      this.#pollConnection = await this.#options.database.connect(signal);
     return this.#pollConnection;
   }
 
@@ -193,6 +198,7 @@ export class LeadershipKeeper {
 
   async #look(): Promise<void> {
     const leaderId = await this.#askDatabase();
+    if (this.#closing.signal.aborted) return;
     const isLeader = leaderId === this.#options.self.id;
     if (isLeader && this.#term === undefined && !this.#isHandingOver) await this.#startTerm();
     else if (!isLeader && this.#term !== undefined) {
@@ -205,19 +211,49 @@ export class LeadershipKeeper {
   }
 
   async #askDatabase(): Promise<string | undefined> {
-    using deadline = createDeadline(this.#options.clock, pollLimitMs, 'asking the database who leads');
-    try {
-      return (await (await this.#connection()).leader(deadline.signal))?.id;
-    } catch (error) {
-      // The helper may be restarting; a member that cannot ask its node does not lead.
-      this.#options.logger.debug({ cause: describeError(error) }, 'the database does not answer');
-      return undefined;
+    const { clock, logger } = this.#options;
+    const isPatient = this.#term !== undefined && this.#isIrreplaceable;
+    const { limitMs, attempts } = isPatient ? irreplaceablePoll : { limitMs: pollLimitMs, attempts: 1 };
+    for (let attempt = 1; ; attempt += 1) {
+      using deadline = createDeadline(clock, limitMs, 'asking the database who leads', this.#closing.signal);
+      try {
+        return await this.#readLeaderId(deadline.signal);
+      } catch (error) {
+        // The helper may be restarting; a member that cannot ask its node does not lead.
+        logger.debug({ cause: describeError(error) }, 'the database does not answer');
+        if (attempt === attempts || !deadline.signal.aborted) return undefined;
+      }
     }
+  }
+
+  async #readLeaderId(signal: AbortSignal): Promise<string | undefined> {
+    const { clock, self } = this.#options;
+    const connection = await this.#connection(signal);
+    const leaderId = (await connection.leader(signal))?.id;
+    const isCountDue =
+      this.#term === undefined || clock.monotonicMs() - this.#votersCountedMs >= recountVotersMs;
+    if (leaderId === self.id && isCountDue) {
+      const voters = (await connection.cluster(signal)).filter(({ role }) => role === 'voter');
+      this.#isIrreplaceable = voters.length < votersForFailover;
+      this.#votersCountedMs = clock.monotonicMs();
+    }
+    return leaderId;
+  }
+
+  /** Call after a change of roles: until the next count, this member gives up its term as promptly as any leader. */
+  recountVoters(): void {
+    this.#isIrreplaceable = false;
+    this.#votersCountedMs = -Infinity;
+    this.lookNow();
   }
 
   async #startTerm(): Promise<void> {
     const { logger, targets } = this.#options;
-    const term = await LeadingTerm.start({ ...this.#options, onLost: (cause) => this.#lost(cause) });
+    const term = await LeadingTerm.start({
+      ...this.#options,
+      isIrreplaceable: () => this.#isIrreplaceable,
+      onLost: (cause) => this.#lost(cause),
+    });
     // Closing began while the log was loaded.
     if (this.#closing.signal.aborted) {
       await term.end(new ConsensusError('Closed', 'leading while shutting down'), { release: true });

@@ -24,6 +24,8 @@ export interface LeadingTermOptions {
   readonly compaction: CompactionLimits;
   readonly counters: StoreCounters;
   readonly findRefusal: FindRefusal;
+  /** Whether the other voters are too few to elect a leader without this member. */
+  readonly isIrreplaceable: () => boolean;
   readonly onLost: (cause: unknown) => void;
 }
 
@@ -53,7 +55,7 @@ export class LeadingTerm implements CommitTarget {
     term: number,
   ) {
     const { clock, state, logger } = options;
-    const log = new LogTable({ term, database, clock });
+    const log = new LogTable({ term, database, clock, isIrreplaceable: options.isIrreplaceable });
     this.leader = options.self.name;
     this.startedMs = clock.monotonicMs();
     this.settledRevision = state.revision;

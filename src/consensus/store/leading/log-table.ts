@@ -19,6 +19,8 @@ export type Run = readonly [first: number, last: number];
 const stride = 128;
 // Without a quorum dqlite fails a statement when the leader steps down, well before this.
 const statementLimitMs = 5_000;
+// Where no other member could take over, a timeout only makes a starved host load its log again.
+const irreplaceableLimitMs = 60_000;
 // Its only use is to spare the next term a tenth of a second.
 const releaseLimitMs = 300;
 
@@ -35,12 +37,15 @@ export class LogTable implements TermLog {
   readonly term: number;
   readonly #database: DatabaseConnection;
   readonly #clock: Clock;
+  readonly #isIrreplaceable: () => boolean;
 
   constructor(options: {
     readonly term: number;
     readonly database: DatabaseConnection;
     readonly clock: Clock;
+    readonly isIrreplaceable?: () => boolean;
   }) {
+    this.#isIrreplaceable = options.isIrreplaceable ?? (() => false);
     this.term = options.term;
     this.#database = options.database;
     this.#clock = options.clock;
@@ -85,7 +90,7 @@ export class LogTable implements TermLog {
 
   /** The first `limit` rows from a position on, up to a revision, in order. */
   async look(from: number, lastRevision: number, limit: number): Promise<readonly LoggedKey[]> {
-    using deadline = createDeadline(this.#clock, statementLimitMs, 'looking for superseded rows');
+    using deadline = createDeadline(this.#clock, this.#limitMs, 'looking for superseded rows');
     const sql = `SELECT position, key, operation FROM log
       WHERE position >= ? AND position < ? ORDER BY position LIMIT ${limit}`;
     const { rows } = await this.#database.query(
@@ -111,6 +116,10 @@ export class LogTable implements TermLog {
     if (rowsAffected === 0) throw this.#fenced();
   }
 
+  get #limitMs(): number {
+    return this.#isIrreplaceable() ? irreplaceableLimitMs : statementLimitMs;
+  }
+
   get #ifTerm(): string {
     return `(SELECT value FROM meta WHERE name = 'term') = ${this.term}`;
   }
@@ -123,7 +132,7 @@ export class LogTable implements TermLog {
     sql: string,
     params: readonly SqlValue[],
     doing: string,
-    limitMs = statementLimitMs,
+    limitMs = this.#limitMs,
   ): Promise<ExecResult> {
     using deadline = createDeadline(this.#clock, limitMs, doing);
     return await this.#database.exec(sql, params, deadline.signal);
