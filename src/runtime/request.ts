@@ -1,6 +1,7 @@
 import { apiError } from '../api/api-error.ts';
 import { systemClock, type Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
+import { systemCodeOf } from '../base/system-code-of.ts';
 import { openApiConnection, type ApiConnection, type ApiEndpoint } from './api-connection.ts';
 import { refusalFrom, unreachable } from './to-api-error.ts';
 
@@ -32,7 +33,7 @@ export function createRequester(options: RequesterOptions): Requester {
     const { method, path } = apiRequest;
     const doing = `${method} ${path} at ${server}`;
     using deadline = createDeadline(clock, deadlineMs, doing, signal);
-    const answer = await exchange(options, apiRequest, deadline.signal).catch((error: unknown) => {
+    const answer = await exchangeWithRetries(options, apiRequest, deadline.signal).catch((error: unknown) => {
       signal.throwIfAborted();
       if (deadline.signal.aborted) throw apiError('Timeout', `${doing}: no answer in ${deadlineMs} ms`);
       throw unreachable(doing, error);
@@ -59,6 +60,25 @@ export async function requestOnce<T>(
   } finally {
     connection.close();
   }
+}
+
+const resetRetryDelaysMs = [0, 100, 300, 1_000];
+
+/** A server may close an idle connection just as a request is sent on it. Only a GET is safe to send again. */
+async function exchangeWithRetries(
+  options: RequesterOptions,
+  apiRequest: ApiRequest,
+  signal: AbortSignal,
+): ReturnType<typeof exchange> {
+  for (const delayMs of apiRequest.method === 'GET' ? resetRetryDelaysMs : []) {
+    try {
+      return await exchange(options, apiRequest, signal);
+    } catch (error) {
+      if (systemCodeOf(error) !== 'ECONNRESET' && systemCodeOf(error) !== 'EPIPE') throw error;
+      await options.clock.sleep(delayMs, signal);
+    }
+  }
+  return exchange(options, apiRequest, signal);
 }
 
 async function exchange(
