@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isApiError } from '../../api/api-error.ts';
 import { members, storagePools } from '../../api/generated/resources.ts';
@@ -18,6 +18,7 @@ import { readHeldMember } from './read-held-member.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Daemon } from './daemon.ts';
 import type { BootstrapPlan, InitPlan, JoinPlan } from './plan.ts';
+import { waitUntilOnline, type StartupProbe } from './wait-until-online.ts';
 
 export interface CarryOutDeps {
   readonly daemon: Daemon;
@@ -27,8 +28,8 @@ export interface CarryOutDeps {
   readonly isPartOfMore?: true;
 }
 
-const readyMs = 60_000;
-const lookEveryMs = 200;
+const applyMs = 5 * 60_000;
+const applyAdvice = 'Create the rest by hand, or with "muster init --preseed FILE", which can be repeated';
 
 /** Does what the plan says. What is there already is left as it is, so that it can be repeated. */
 export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void> {
@@ -56,7 +57,7 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
       await daemon.run(['join', ...common, ...describeOwnParts(plan), '--token', '-'], await findToken(plan));
   }
   if (!(await isServing(deps))) tell(`musterd ${await daemon.start(dataDir)}.`);
-  await waitUntilOnline(name, deps);
+  await awaitMember(plan, deps);
   if (plan.kind === 'bootstrap') await putObjects(plan, deps);
   if (deps.isPartOfMore === true) {
     tell(`${name} is a member.`);
@@ -70,10 +71,12 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
 
 /** The pool "local" is in every new cluster, and stays what and where it is first made: the member has to know that before. */
 function describeFirst({ name, objects }: BootstrapPlan): readonly string[] {
-  const isLocal = ({ kind, metadata }: KubernetesObject): boolean =>
-    kind === storagePools.kind && metadata.name === 'local';
-  const local = objects.find(isLocal) as StoragePool | undefined; // by its kind
+  const local = objects.find(isLocalPool) as StoragePool | undefined; // by its kind
   return ['--name', name, ...(local === undefined ? [] : ['--pool-spec', JSON.stringify(local.spec)])];
+}
+
+function isLocalPool({ kind, metadata }: KubernetesObject): boolean {
+  return kind === storagePools.kind && metadata.name === 'local';
 }
 
 function describeOwnParts({ memberConfig }: JoinPlan): readonly string[] {
@@ -107,48 +110,86 @@ async function isServing({ dataDir }: CarryOutDeps): Promise<boolean> {
   ).catch(() => false);
 }
 
-async function waitUntilOnline(name: string, { dataDir, tell }: CarryOutDeps): Promise<void> {
+async function awaitMember(plan: InitPlan, { dataDir, tell }: CarryOutDeps): Promise<void> {
+  const name = nameOf(plan);
   tell('Waiting for the member to come up…');
-  await withCluster(
-    kubeconfigOf(dataDir),
-    async ({ clusterApi, signal }) => {
-      for (let problem = ''; ;) {
-        try {
-          const member = await clusterApi.get(members, { name }, signal);
-          if (member?.status?.state === 'Online') return;
-          problem = member === undefined ? 'it has no Member object yet' : 'it is not Online yet';
-        } catch (error) {
-          if (!isApiError(error))
-            throw new Error(`${name} did not come up: ${problem || describeError(error)}`, { cause: error });
-          problem = describeError(error);
-        }
-        await sleep(lookEveryMs, undefined, { signal }).catch(() => {
-          throw new Error(`${name} did not come up within ${readyMs / 1_000} s: ${problem}`);
-        });
-      }
-    },
-    readyMs,
+  const probe = async (): Promise<StartupProbe> => ({
+    problem: await findStartupProblem(name, dataDir),
+    activity: await readLastWrite(path.join(dataDir, 'dqlite')),
+  });
+  const failure = await waitUntilOnline({ probe, clock: systemClock, tell });
+  if (failure === undefined) return;
+  throw new Error(
+    `${name} ${failure}. It keeps starting in the background unless musterd has failed; "musterd status" shows its state. ${describeAnswers(plan)}`,
   );
+}
+
+/** The pool "local" and a joining member's answers are part of the data directory; everything else needs the API. */
+function describeAnswers(plan: InitPlan): string {
+  const pending = plan.kind === 'bootstrap' ? listPending(plan) : [];
+  return pending.length === 0
+    ? 'No answers are left to apply'
+    : `The answers for its name, its address and the pool "local" were applied, but not: ${pending.join(', ')}. ${applyAdvice}`;
+}
+
+function listPending({ objects, trustPassword, maasServer }: BootstrapPlan): readonly string[] {
+  return [
+    ...objects.filter((object) => !isLocalPool(object)).map((object) => `${object.kind} ${keyOf(object)}`),
+    ...(trustPassword === undefined ? [] : ['the trust password']),
+    ...(maasServer === undefined ? [] : ['the MAAS server']),
+  ];
+}
+
+function findStartupProblem(name: string, dataDir: string): Promise<string | undefined> {
+  return withCluster(kubeconfigOf(dataDir), async ({ clusterApi, signal }) => {
+    const member = await clusterApi.get(members, { name }, signal);
+    if (member?.status?.state === 'Online') return undefined;
+    return member === undefined ? 'it has no Member object yet' : 'it is not Online yet';
+  }).catch((error: unknown) => {
+    if (!isApiError(error)) throw error;
+    return describeError(error);
+  });
+}
+
+/** The database creates and removes files all the time, so one that cannot be read is skipped. */
+async function readLastWrite(directory: string): Promise<string> {
+  const names = await readdir(directory).catch(() => []);
+  const files = await Promise.all(
+    names.map((name) => stat(path.join(directory, name)).catch(() => undefined)),
+  );
+  return String(Math.max(0, ...files.map((file) => file?.mtimeMs ?? 0)));
 }
 
 async function putObjects(
   { name, objects, trustPassword, maasServer, maasMachine }: BootstrapPlan,
   { dataDir, tell }: CarryOutDeps,
 ): Promise<void> {
-  await withCluster(kubeconfigOf(dataDir), async ({ clusterApi, signal }) => {
-    for (const object of objects) {
-      const result = await putObject(clusterApi, object, signal);
-      tell(`${object.kind} ${keyOf(object)}: ${result === 'unchanged' ? 'as it should be' : result}`);
-    }
-    if (trustPassword !== undefined)
-      tell(`Trust password: ${await storeTrustPassword(clusterApi, trustPassword, signal)}`);
-    if (maasServer !== undefined) {
-      await storeMaasServer(clusterApi, maasServer, signal);
-      tell(`MAAS server: ${maasServer.url}`);
-    }
-    if (maasMachine !== undefined) {
-      const patch = { metadata: { annotations: { [maasMachineAnnotation]: maasMachine } } };
-      await clusterApi.mergePatch(members, { name }, patch, {}, signal);
-    }
+  await withCluster(
+    kubeconfigOf(dataDir),
+    async ({ clusterApi, signal }) => {
+      for (const object of objects) {
+        const result = await putObject(clusterApi, object, signal);
+        tell(`${object.kind} ${keyOf(object)}: ${result === 'unchanged' ? 'as it should be' : result}`);
+      }
+      if (trustPassword !== undefined)
+        tell(`Trust password: ${await storeTrustPassword(clusterApi, trustPassword, signal)}`);
+      if (maasServer !== undefined) {
+        await storeMaasServer(clusterApi, maasServer, signal);
+        tell(`MAAS server: ${maasServer.url}`);
+      }
+      if (maasMachine !== undefined) {
+        const patch = { metadata: { annotations: { [maasMachineAnnotation]: maasMachine } } };
+        await clusterApi.mergePatch(members, { name }, patch, {}, signal);
+      }
+    },
+    applyMs,
+  ).catch((cause: unknown) => {
+    const isLate =
+      isApiError(cause, 'ServiceUnavailable', 'Timeout') ||
+      (cause instanceof Error && cause.name === 'TimeoutError');
+    if (!isLate) throw cause;
+    throw new Error(`${name} is running, but only the answers listed above were applied. ${applyAdvice}`, {
+      cause,
+    });
   });
 }

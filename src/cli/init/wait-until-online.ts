@@ -1,0 +1,45 @@
+import type { Clock } from '../../base/clock.ts';
+
+/** What one check of a starting member has found. */
+export interface StartupProbe {
+  /** Why the member is not online; undefined once it is. */
+  readonly problem: string | undefined;
+  /** Changes while the member works, such as the time of its last write to the database. */
+  readonly activity: string;
+}
+
+export interface StartupWait {
+  readonly probe: () => Promise<StartupProbe>;
+  readonly clock: Clock;
+  readonly tell: (line: string) => void;
+}
+
+const stalledMs = 2 * 60_000;
+const startupLimitMs = 10 * 60_000;
+const pollMs = 200;
+const reportEveryMs = 30_000;
+
+/** Waits as long as the member makes progress. Returns undefined once it is online, and otherwise why the wait ended. */
+export async function waitUntilOnline({ probe, clock, tell }: StartupWait): Promise<string | undefined> {
+  const startMs = clock.monotonicMs();
+  // Alternating between two known states is not progress.
+  const seen = new Set<string>();
+  let progressMs = startMs;
+  let reportedMs = startMs;
+  for (;;) {
+    const { problem, activity } = await probe();
+    if (problem === undefined) return undefined;
+    const nowMs = clock.monotonicMs();
+    const state = `${problem}\n${activity}`;
+    if (!seen.has(state)) progressMs = nowMs;
+    seen.add(state);
+    const seconds = Math.round((nowMs - startMs) / 1_000);
+    if (nowMs - progressMs >= stalledMs || nowMs - startMs >= startupLimitMs)
+      return `did not come up within ${seconds} s: ${problem}`;
+    if (nowMs - reportedMs >= reportEveryMs) {
+      reportedMs = nowMs;
+      tell(`Still waiting after ${seconds} s: ${problem}`);
+    }
+    await clock.sleep(pollMs);
+  }
+}
