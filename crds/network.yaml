@@ -73,7 +73,7 @@ spec:
               description: Always Network.
               type: string
             metadata:
-              description: The name is also the name of the interface on each member, hence at most 15 characters.
+              description: The name is also the name of the interface on each member, hence at most 15 characters. A bridge named lo, all or default gets a generated interface name.
               type: object
               properties:
                 name:

@@ -3,7 +3,7 @@ import type { Network, NetworkStatusNode } from '../../api/generated/network.ts'
 import { hasTunnels, isJoinedBridge } from '../../api/network/network.ts';
 import { parentOn } from '../../api/network/parent-network.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec, TunnelSpec } from './driver.ts';
-import { networkHwaddr, networkInterfaceName } from './names.ts';
+import { networkHwaddr, networkInterfaceName, networkLabel } from './names.ts';
 
 /** A network as this member's driver needs it: settings, the addresses that were chosen, the member's own part. */
 export function buildNetworkSpec(network: Network, memberName: string): NetworkSpec {
@@ -22,7 +22,7 @@ export function buildNetworkSpec(network: Network, memberName: string): NetworkS
   return {
     name,
     uid,
-    interface: networkInterfaceName(name),
+    interface: networkLabel(name, network.spec.type),
     hwaddr: node?.hwaddr ?? bridge.hwaddr ?? networkHwaddr(uid),
     mtu: bridge.mtu,
     dns: { domain: dns.domain, hasNames: dns.mode !== 'none', search: dns.search },

@@ -16,13 +16,15 @@ export async function enableForwarding(
   await writeSysctl(commands, [forwardingFiles[family]], '1', signal);
 }
 
-/** The gateway would give itself an address from what it tells the others. */
-export async function ignoreOwnAdvertisements(
+/** On any bridge, an instance could otherwise give the host an IPv6 route. With IPv6, the gateway would also hear itself. */
+export async function ignoreAdvertisements(
   commands: CommandRunner,
   networkInterface: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await writeSysctl(commands, [`/proc/sys/net/ipv6/conf/${networkInterface}/accept_ra`], '0', signal);
+  // The file is missing where the kernel has no IPv6, or the MTU is too small for it.
+  const file = `/proc/sys/net/ipv6/conf/${networkInterface}/accept_ra`;
+  await commands.run({ program: 'sh', args: ['-c', '[ ! -e "$1" ] || echo 0 >"$1"', 'sh', file] }, signal);
 }
 
 /** A host that forwards ignores router advertisements, and would lose its own IPv6 route, unless told otherwise. */

@@ -3,6 +3,7 @@ import type { Network } from '../../../src/api/generated/network.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
+import { networkInterfaceName } from '../../../src/hostagent/network/names.ts';
 import { buildTunnelGuard } from '../../../src/hostagent/ovn/tunnels.ts';
 import { buildNetwork } from '../../support/build-objects.ts';
 import { describeJoinedBridge } from '../../support/contracts/joined-bridge-contract.ts';
@@ -41,6 +42,19 @@ describe('host: bridges', () => {
     await host.remove(network);
     assert.deepEqual(host.listFiles(), []);
   });
+
+  for (const name of ['default', 'all', 'lan'])
+    it(`create an IPv4-only network named ${name}, which ignores router advertisements`, async () => {
+      using lab = openBridgeLab(broker, 1);
+      const [host = assert.fail()] = lab.hosts;
+      const network = buildNetwork(name, { uid: 'u1', status: { ipv4Address: '10.9.0.1/24' } });
+      await host.keep(network);
+      assert.equal(
+        lab.run('m1', `cat /proc/sys/net/ipv6/conf/${networkInterfaceName(name)}/accept_ra`).trim(),
+        '0',
+      );
+      await host.remove(network);
+    });
 
   describe('by themselves', function () {
     this.bail(true);

@@ -9,7 +9,7 @@ import { describeError } from '../../../base/describe-error.ts';
 import type { DeviceSpec, NicSpec } from '../../device/driver.ts';
 import { buildNetworkHost } from '../../device/nic.ts';
 import { withPort } from '../../device/with-port.ts';
-import { networkInterfaceName } from '../../network/names.ts';
+import { networkInterfaceName, networkLabel } from '../../network/names.ts';
 import type { InstanceObservation, InstanceStep } from '../driver.ts';
 import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
 import type { InstanceWorld } from './resolve-instance.ts';
@@ -68,7 +68,10 @@ export function isWithdrawn(
   world: CardWorld,
   listNetworks: () => readonly Network[],
 ): boolean {
-  const isPluggedInto = (name: string) => networkInterfaceName(name) === (card.network ?? card.bridge);
+  const isPluggedInto = (name: string) =>
+    card.network === undefined
+      ? networkInterfaceName(name) === card.bridge
+      : networkLabel(name, 'ovn') === card.network;
   const [device = '', { nic } = { nic: undefined }] =
     [...expandPresent(instance, world.getProfile).devices].find(
       ([name]) => deviceId(instance.metadata.uid ?? '', name) === card.id,

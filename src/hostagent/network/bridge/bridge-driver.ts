@@ -16,7 +16,7 @@ import type {
   NetworkStep,
   Piece,
 } from '../driver.ts';
-import { enableForwarding, parseForwarding } from '../forwarding.ts';
+import { enableForwarding, ignoreAdvertisements, parseForwarding } from '../forwarding.ts';
 import { networkInterfaceName } from '../names.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
@@ -52,6 +52,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const books = new Map<string, () => Promise<AddressBook>>();
   const services = new Map<string, DnsmasqProcess>();
   const turns = new Turns();
+  const secured = new Set<string>();
   const keptPolicies = new Map<string, BridgePolicies>();
   const toolsOf = ({ name }: Pick<NetworkRef, 'name'>): BridgeTools => {
     const directory = join(deps.directory, name);
@@ -79,7 +80,12 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     type: 'bridge',
     render: (spec) => renderBridge(spec, toolsOf(spec).directory),
     observe: (network, signal) => observe(toolsOf(network), network, signal),
-    apply(network, step, signal) {
+    async apply(network, step, signal) {
+      // Release 0.2 left advertisements on for IPv4-only bridges, and a bridge that is as wanted is not configured again.
+      if (step.action === 'guardPorts' && !secured.has(network.uid)) {
+        await ignoreAdvertisements(commands, network.interface, signal);
+        secured.add(network.uid);
+      }
       const act = (): Promise<void> => apply(toolsOf(network), network, step, signal);
       // An instance that starts and the network's own pass would write the files of one card at the same time.
       return step.action === 'putHost' ? turns.take(step.host.id, signal, act) : act();

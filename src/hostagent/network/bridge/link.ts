@@ -2,7 +2,7 @@ import { hostOfCidr } from '../../../base/net/subnets.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, SubnetSpec } from '../driver.ts';
-import { ignoreOwnAdvertisements } from '../forwarding.ts';
+import { ignoreAdvertisements } from '../forwarding.ts';
 import { networkHwaddr } from '../names.ts';
 import { bridgeGroup } from '../nft-table.ts';
 import {
@@ -66,9 +66,7 @@ export async function putLink(
   const lines = [...(found === undefined ? [create] : []), ...configureLines(network, wanted, found)];
   const text = lines.map((line) => `${line}\n`).join('');
   await commands.run({ program: 'ip', args: ['-batch', '-'], input: { kind: 'text', text } }, signal);
-  if (wanted.addresses.some((address) => address.includes(':'))) {
-    await ignoreOwnAdvertisements(commands, network.interface, signal);
-  }
+  await ignoreAdvertisements(commands, network.interface, signal);
 }
 
 function configureLines(

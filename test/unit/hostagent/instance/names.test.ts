@@ -5,7 +5,11 @@ import {
   parseInstanceHostName,
   volumeName,
 } from '../../../../src/hostagent/instance/names.ts';
-import { networkHwaddr, networkInterfaceName } from '../../../../src/hostagent/network/names.ts';
+import {
+  networkHwaddr,
+  networkInterfaceName,
+  networkLabel,
+} from '../../../../src/hostagent/network/names.ts';
 
 describe('hostagent/instance/names', () => {
   it('reads back what it writes', () => {
@@ -38,8 +42,13 @@ describe('hostagent/instance/names', () => {
   });
 
   it('keeps a network’s name where the kernel takes it', () => {
-    const names = ['muster0', 'lo', 'a-network-with-a-long-name'].map(networkInterfaceName);
+    const names = ['muster0', 'lo', 'default', 'all', 'a-network-with-a-long-name'].map(networkInterfaceName);
     assert.equal(names[0], 'muster0');
     assert(names.slice(1).every((name) => /^mb[0-9a-f]{12}$/.test(name)));
+  });
+
+  it('keeps the label of a network named default that is not a bridge', () => {
+    assert.equal(networkLabel('default', 'ovn'), 'default');
+    assert.equal(networkLabel('default', 'bridge'), networkInterfaceName('default'));
   });
 });
