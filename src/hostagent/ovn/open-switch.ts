@@ -26,7 +26,7 @@ export interface MarkedRow {
 
 export const integrationBridge = 'br-int';
 export const switchDaemons = ['vswitchd', 'switch-database'];
-const hostsDirectory = '/run/openvswitch';
+export const hostsDirectory = '/run/openvswitch';
 
 /** The id of a daemon that the host's own services run. Not one of another network namespace, as test hosts see them. */
 export async function findHostDaemon(pidFile: string): Promise<number | undefined> {

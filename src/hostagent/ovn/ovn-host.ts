@@ -11,10 +11,11 @@ import { dropTable, loadRules } from '../network/nft-table.ts';
 import { listLinks } from '../network/list-links.ts';
 import { keepChassis, removeChassis, type ChassisWish } from './chassis.ts';
 import { findProgram } from '../exec/find-program.ts';
-import { stopDaemon, type OvnTools } from './daemons.ts';
+import { findDaemon, stopDaemon, type OvnTools } from './daemons.ts';
 import { removeDatabases } from './databases.ts';
 import { listTables } from './host-network.ts';
-import { findHostSwitch, keepOwnSwitch, switchDaemons, type Switch } from './open-switch.ts';
+import { HostSwitchWatch } from './host-switch-watch.ts';
+import { findHostSwitch, hostsDirectory, keepOwnSwitch, switchDaemons, type Switch } from './open-switch.ts';
 import {
   buildDetour,
   buildTunnelGuard,
@@ -41,11 +42,13 @@ export class OvnHost {
   readonly tools: OvnTools;
   state: ChassisState = { kind: 'waiting', message: 'waits for OVN to start' };
   #guardsLoaded = 0;
+  readonly #hostSwitch: HostSwitchWatch;
   readonly #turns = new Turns();
   readonly #hasModule: () => Promise<boolean>;
 
   constructor(tools: OvnTools) {
     this.tools = tools;
+    this.#hostSwitch = new HostSwitchWatch(tools.clock, hostsDirectory);
     this.#hasModule = readOnce(
       async () =>
         (await loadModule(tools.commands, 'openvswitch', new AbortController().signal)) !== 'missing',
@@ -110,11 +113,22 @@ export class OvnHost {
     };
   }
 
-  /** Starts one where none runs. */
-  openSwitch(signal: AbortSignal): Promise<Switch> {
-    const open = async () => {
+  /** Starts one where none runs. Throws `Busy` while the host's own is restarting, unless the switch is needed only for a moment. */
+  openSwitch(signal: AbortSignal, { isTemporary = false } = {}): Promise<Switch> {
+    const open = async (): Promise<Switch> => {
       const hasModule = await this.#hasModule();
-      return (await findHostSwitch(this.tools, hasModule)) ?? keepOwnSwitch(this.tools, hasModule, signal);
+      const hosts = await findHostSwitch(this.tools, hasModule);
+      if (hosts !== undefined) {
+        this.#hostSwitch.noteRunning();
+        return hosts;
+      }
+      const hasOwn = (await findDaemon(this.tools, 'vswitchd')) !== undefined;
+      if (!isTemporary && !hasOwn && (await this.#hostSwitch.isExpectedBack()))
+        throw new HostError(
+          'Busy',
+          'opening the switch: waiting for the service openvswitch-switch to come back',
+        );
+      return keepOwnSwitch(this.tools, hasModule, signal);
     };
     return this.#turns.take('switch', signal, open);
   }
@@ -127,7 +141,7 @@ export class OvnHost {
     if (!(await isThere(directory))) return;
     // Its interfaces outlast a switch, which therefore has to run to remove them.
     if ((await findProgram('ovs-vswitchd')) !== undefined) {
-      const vswitch = await this.openSwitch(signal);
+      const vswitch = await this.openSwitch(signal, { isTemporary: true });
       await removeChassis(tools, vswitch, signal);
       await keepUplinks(
         { commands, vswitch, links: await listLinks(commands, signal), tables: new Map() },
