@@ -94,6 +94,8 @@ export interface ApiServerDeps {
   readonly healthChecks?: Readonly<Record<string, HealthCheck>>;
   /** Why this member is Blocked, if it is: then it answers the cluster's own programs, and nobody else. */
   readonly findBlock?: () => string | undefined;
+  /** Resolves once the stored status of this member's instances can be trusted. Users' reads of instances wait for it. */
+  readonly awaitInstanceStatus?: (signal: AbortSignal) => Promise<void>;
   /** Whether the key still belongs to the member; without it, every certificate of the CA counts. */
   readonly isMemberKey?: (memberName: string, publicKeySha256: string) => boolean;
 }
@@ -298,6 +300,7 @@ function buildShared(
     signCertificate: deps.signCertificate,
     audit: deps.audit === undefined ? noAuditLog : createAuditLog(deps.audit, { clock, logger, dropped }),
     firstSight: createFirstSight(store),
+    awaitInstanceStatus: deps.awaitInstanceStatus,
     findBlock: deps.findBlock ?? (() => undefined),
     extraRoutes: [...(deps.extraRoutes ?? []), createWebRoute({ ...deps, ...logins })],
     pathHandlers: [

@@ -32,6 +32,7 @@ export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authentic
   readonly audit: AuditLog;
   readonly firstSight: FirstSight;
   readonly findBlock: () => string | undefined;
+  readonly awaitInstanceStatus: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly pathHandlers: readonly PathHandler[];
   readonly extraRoutes: readonly ExtraRoute[];
   /** By their plural in Muster's own group. */
@@ -160,6 +161,7 @@ async function answerResource(
   if (query !== undefined) return answerQuery(exchange, query, { info, user, deps });
   const kind = deps.registry.find(info.group, info.version, info.resource);
   if (kind === undefined || !isScopeRight(kind, info)) return unknownPath;
+  if (showsInstanceStatus(info, user)) await deps.awaitInstanceStatus?.(exchange.signal);
   const context: ResourceContext = {
     ...{ exchange, info, kind, user },
     representation: chooseShape(exchange, info, isReview(kind)),
@@ -168,6 +170,13 @@ async function answerResource(
   };
   const answer = await dispatch(deps, context);
   return answer.kind === 'written' ? undefined : showAnswer(answer, context, deps.clock);
+}
+
+/** The cluster's own programs are exempt: the host agent has to read a status to correct it. */
+function showsInstanceStatus(info: ResourceRequest, user: User): boolean {
+  const { group, resource, verb } = info;
+  const isInstance = group === '' ? resource === 'pods' : group === musterGroup && resource === 'instances';
+  return isInstance && ['get', 'list', 'watch'].includes(verb) && levelOf(user, info) !== 'cluster';
 }
 
 /** Paths with a namespace are for kinds that have one; without it, only whole collections of them can be meant. */

@@ -3,6 +3,7 @@ import { isAborted, pause } from '../runtime/backoff.ts';
 import { createImportJobs } from './image/import-jobs.ts';
 import { createInformers } from './informers.ts';
 import { ownerOfVolume } from './instance/names.ts';
+import { correctStaleReports } from './instance/status/correct-stale-reports.ts';
 import { Arrivals } from './move/arrivals.ts';
 import { createJobs } from './jobs.ts';
 import { keyOfVolumeId } from './volume/volume-id.ts';
@@ -66,9 +67,18 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   });
   signal.addEventListener('abort', () => unsubscribe?.(), { once: true });
   logger.info({ member: memberName }, 'the host agent works');
+  // Only the instances' passes wait for it: run leases, for one, must be renewed at once.
+  const verified = correctStaleReports(
+    { ...deps, driver: host.instances },
+    informers.instances.list(),
+    signal,
+  ).then(deps.onStatusVerified);
   await Promise.all([
     addLeftovers(deps, loops, signal),
-    ...Object.values(loops).map(({ queue }) => queue.run(signal)),
+    ...Object.values(loops).map(async ({ queue }) => {
+      if (queue === loops.instances.queue) await verified;
+      await queue.run(signal);
+    }),
   ]);
   await Promise.all([jobs.ended(), importJobs.ended(), arrivals.ended(), fetches.ended()]);
   // Another member may have the address at once, and not only when this one has been silent for long enough.

@@ -23,6 +23,8 @@ export interface HostAgentDeps extends AgentTools {
   readonly isReady: (signal: AbortSignal) => Promise<boolean>;
   /** Absent where there is no database to look after. */
   readonly databaseDisk?: DatabaseDisk;
+  /** Called once no instance of this host is reported as running unless it does. */
+  readonly onStatusVerified?: () => void;
   /** Gets the agent's view of the pools, which also answers while the cluster does not. */
   readonly sharePools?: (pools: AgentInformers['pools']) => void;
 }

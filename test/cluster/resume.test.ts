@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 
+import { stopInstances } from '../../scripts/lab/host-leftovers.ts';
 import { findMember } from '../../scripts/lab/member-process.ts';
 import { findProcessesIn, findProcessesOf, sendSignal, waitUntilGone } from '../../scripts/lab/processes.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
@@ -56,6 +57,36 @@ describe('cluster: stop and resume', function () {
     await open().lab.up(3);
     await assertAllRun(open());
     assert.deepEqual(await readPlacements(open()), before);
+  });
+
+  it('reports no instance as running from before its host went down', async () => {
+    const { lab } = open();
+    const placements = await readPlacements(open());
+    const host = (await lab.listMembers()).find(({ name }) => Object.values(placements).includes(name));
+    assert(host !== undefined);
+    const readOwn = async (): Promise<string> => {
+      const path = '{range .items[*]}{.status.state}/{.status.pid} {end}';
+      const selector = `--field-selector=status.member=${host.name}`;
+      return open().kubectl([
+        'get',
+        'instances',
+        selector,
+        `-o=jsonpath=${path}`,
+        `--server=https://${host.address}`,
+      ]);
+    };
+    const before = (await readOwn()).trim().split(' ');
+    assert(before.every((one) => /^Running\/\d+$/.test(one)));
+    await open().kill(host);
+    await stopInstances(host);
+    const starting = lab.up(3);
+    const first = await eventually('its first answer', 60_000, readOwn);
+    await starting;
+    assert.deepEqual(
+      first.split(' ').filter((one) => before.includes(one)),
+      [],
+    );
+    await assertAllRun(open());
   });
 
   it('takes up what it was doing when every musterd was killed, and leaves what runs alone', async () => {

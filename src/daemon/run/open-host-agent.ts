@@ -45,6 +45,7 @@ import { createSnapshotContent } from '../../subresources/snapshot-content.ts';
 import { openHost } from '../open-host.ts';
 import type { MemberContext } from './member-context.ts';
 import { runTogether } from './run-together.ts';
+import { createStatusGate, type StatusGate } from './status-gate.ts';
 
 export interface HostAgentDeps {
   readonly clusterApi: ClusterApi;
@@ -60,6 +61,7 @@ export interface HostAgentPart {
   readonly subresources: readonly StreamedSubresource[];
   readonly usage: UsageReader;
   readonly askMember: ReturnType<typeof createAskMember>;
+  readonly awaitInstanceStatus: StatusGate['pass'];
   /** As they were last heard of. */
   listPools(): readonly StoragePool[];
   /** Makes this host match its objects until the signal aborts. Instances keep running. */
@@ -96,6 +98,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     sessionEvents?: EventRecorder;
   } = {};
   const open = openOnce(context, broker);
+  const gate = createStatusGate(context.clock);
   const stopping = new AbortController();
   const uploads = createUploads(context.clock);
   const findSurroundings = (): Surroundings | undefined => held.surroundings;
@@ -118,6 +121,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
   const usage = createUsageReader(serving);
   return {
     usage,
+    awaitInstanceStatus: gate.pass,
     askMember: createAskMember({ clock: context.clock, find: findSurroundings }),
     listPools: () => held.pools?.list() ?? [],
     subresources: [
@@ -170,7 +174,10 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     async run(deps, signal) {
       held.deps = deps;
       held.surroundings = openSurroundings(context, deps);
-      const host = (held.host = await open());
+      const host = (held.host = await open().catch((error: unknown) => {
+        gate.open(); // a host that cannot be opened verifies nothing
+        throw error;
+      }));
       const either = AbortSignal.any([signal, stopping.signal]);
       await waitForKinds(context, deps.clusterApi, either);
       if (isAborted(either)) return;
@@ -178,7 +185,12 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       const sessionEvents = (held.sessionEvents = createAgentEvents(context, deps.clusterApi));
       held.work = runTogether(either, [
         (until) =>
-          runAgent(context, deps, { host, uploads, sharePools: (pools) => (held.pools = pools) }, until),
+          runAgent(
+            context,
+            deps,
+            { host, uploads, onStatusVerified: gate.open, sharePools: (pools) => (held.pools = pools) },
+            until,
+          ),
         (until) => sessionEvents.run(until),
         (until) => keepHistory(usage, context, until),
       ]);
@@ -265,7 +277,7 @@ function openSurroundings({ identity }: MemberContext, deps: HostAgentDeps): Sur
 async function runAgent(
   context: MemberContext,
   { clusterApi, endpoint, peers, disk }: HostAgentDeps,
-  own: Pick<AgentDeps, 'host' | 'sharePools' | 'uploads'>,
+  own: Pick<AgentDeps, 'host' | 'onStatusVerified' | 'sharePools' | 'uploads'>,
   signal: AbortSignal,
 ): Promise<void> {
   const { clock, random, version, featureLevels, config } = context;

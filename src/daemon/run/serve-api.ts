@@ -35,7 +35,10 @@ export interface ServeApiDeps {
   readonly record: StoredExchange;
   /** Speaks for the cluster. */
   readonly clusterApi: ClusterApi;
-  readonly hostAgent: Pick<HostAgentPart, 'askMember' | 'listPools' | 'subresources' | 'usage'>;
+  readonly hostAgent: Pick<
+    HostAgentPart,
+    'askMember' | 'awaitInstanceStatus' | 'listPools' | 'subresources' | 'usage'
+  >;
 }
 
 /** Serves the API at this member's port, with the routes by which members and hosts that join speak to one another. */
@@ -88,6 +91,7 @@ export async function serveApi(
     otherMembers: { listNames: () => peers.list().map(({ name }) => name), ask: hostAgent.askMember },
     healthChecks: { disk: () => checkDisk(consensus.disk.report), release: checkRelease },
     findBlock: checkRelease,
+    awaitInstanceStatus: hostAgent.awaitInstanceStatus,
     isMemberKey: (name, sha256) => peers.findByName(name)?.publicKeySha256 === sha256,
   });
   starting.defer(() => apiServer.close());
