@@ -1,5 +1,7 @@
 import { join } from 'node:path';
 import type { Clock } from '../base/clock.ts';
+import type { HostSettings } from '../base/host-checks/check-host-settings.ts';
+import { readHostSettings } from '../base/host-checks/read-host-settings.ts';
 import { CephHost } from './ceph/ceph-host.ts';
 import type { CommandRunner } from './exec/command.ts';
 import { createSessionRunner } from './exec/session-runner.ts';
@@ -76,6 +78,8 @@ export interface Host {
   readonly bgp: BgpSpeaker;
   /** Absent where networks are simulated. */
   readonly findObstacles?: FindObstacles;
+  /** Absent where instances are simulated. */
+  readonly readSettings?: (signal: AbortSignal) => Promise<HostSettings>;
   readonly places: HostPlaces;
   /** Absent where volumes have no files. */
   readonly fill?: (filling: Filling, tell: Tell, signal: AbortSignal) => Promise<boolean>;
@@ -104,6 +108,8 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     commands,
     places,
     imageStore,
+    readSettings: (signal) =>
+      readHostSettings(dataDir, (args) => commands.run({ program: 'modprobe', args }, signal)),
     findInRegistry: createRegistryFinder({ commands, sessions, clock, directory: places.pulls }),
     ids,
     fill: (...given) => fillFromFolder(trees, ...given),

@@ -85,6 +85,12 @@ describe('long: the package stops instances when the host shuts down', function 
     assert.doesNotMatch(await host.run('journalctl -u muster -o cat'), /left-over process|remains running/);
   });
 
+  it('is checked by muster doctor', async () => {
+    const { stdout } = await host.try('muster doctor');
+    assert.match(stdout, /^ok +shutdown /m);
+    assert.equal(stdout.match(/^WARN +lxcfs /gm)?.length, 1);
+  });
+
   it('stops them in order while musterd is running', assertOrderlyReboot);
 
   it('stops them in order after musterd has crashed', async () => {
@@ -117,6 +123,7 @@ describe('long: the package stops instances when the host shuts down', function 
   it('has musterd stop them where the unit is masked', async () => {
     await host.run(`ln -s /dev/null /run/systemd/system/${unit}; systemctl daemon-reload`);
     await host.run(`systemctl stop ${unit}; rm -rf /run/muster-shutdown`);
+    assert.match((await host.try('muster doctor')).stdout, /^WARN +shutdown .*not active/m);
     await assertOrderlyReboot();
   });
 });

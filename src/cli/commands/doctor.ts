@@ -1,11 +1,14 @@
 import { isApiError } from '../../api/api-error.ts';
+import type { Member } from '../../api/generated/member.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { checkHostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, type Finding } from '../doctor/finding.ts';
 import { judgeCluster, quorumHelp } from '../doctor/judge-cluster.ts';
+import { judgeHostChecks } from '../doctor/judge-host-checks.ts';
 import { judgeHost } from '../doctor/judge-host.ts';
 import { isNoQuorum, readCluster } from '../doctor/read-cluster.ts';
-import { readHost } from '../doctor/read-host.ts';
+import { readHost, readLocalSettings } from '../doctor/read-host.ts';
 import { NoClusterNamed } from '../kubeconfig-files.ts';
 import { formatWhole } from '../output.ts';
 import type { GlobalFlags } from '../program/flags.ts';
@@ -26,24 +29,35 @@ export async function examine(flags: DoctorFlags): Promise<void> {
 }
 
 export async function listFindings(flags: Omit<DoctorFlags, 'output'>): Promise<readonly Finding[]> {
-  return [...judgeHost(await readHost(flags.dataDir)), ...(await examineCluster(flags))];
+  const host = await readHost(flags.dataDir);
+  const [settings, { findings, members }] = await Promise.all([
+    readLocalSettings(flags.dataDir),
+    examineCluster(flags),
+  ]);
+  const ownName = host.member?.name;
+  const instanceCount = members.find(({ metadata }) => metadata.name === ownName)?.status?.instanceCount ?? 0;
+  const local = checkHostSettings(settings, instanceCount);
+  return [...judgeHost(host), ...findings, ...judgeHostChecks({ local, ownName, members })];
 }
 
-async function examineCluster({ kubeconfig }: GlobalFlags): Promise<readonly Finding[]> {
+async function examineCluster({
+  kubeconfig,
+}: GlobalFlags): Promise<{ readonly findings: readonly Finding[]; readonly members: readonly Member[] }> {
   try {
     const reading = await withCluster(kubeconfig, readCluster, patienceMs);
-    return judgeCluster(reading);
+    return { findings: judgeCluster(reading), members: reading.members };
   } catch (error) {
-    if (error instanceof NoClusterNamed || isApiError(error, 'Forbidden')) {
-      return [{ subject: 'cluster', state: 'unknown', message: `not looked at: ${error.message}` }];
-    }
-    if (isNoQuorum(error)) {
-      const message = 'the member that was asked has reached no majority of the voters since it started';
-      return [
-        bad('database', `${message}; "musterd cluster list-database" on its host names them`, quorumHelp),
-      ];
-    }
-    const help = 'look at the member of the kubeconfig, or name another one';
-    return [bad('cluster', `does not answer: ${describeError(error)}`, help)];
+    return { findings: [judgeFailure(error)], members: [] };
   }
+}
+
+function judgeFailure(error: unknown): Finding {
+  if (error instanceof NoClusterNamed || isApiError(error, 'Forbidden'))
+    return { subject: 'cluster', state: 'unknown', message: `not looked at: ${error.message}` };
+  if (isNoQuorum(error)) {
+    const message = 'the member that was asked has reached no majority of the voters since it started';
+    return bad('database', `${message}; "musterd cluster list-database" on its host names them`, quorumHelp);
+  }
+  const help = 'look at the member of the kubeconfig, or name another one';
+  return bad('cluster', `does not answer: ${describeError(error)}`, help);
 }

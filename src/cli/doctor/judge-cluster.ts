@@ -85,9 +85,13 @@ function judgeWithoutQuorum({ members, unreachable }: ClusterReading): readonly 
 function judgeQuorum({ cluster, members }: ClusterReading): Finding {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
   const online = voters.filter((voter) => !isUnheard(voter));
-  const leader = cluster?.status?.leader ?? 'nobody';
+  const leader = cluster?.status?.leader;
   const survives = online.length - (Math.floor(voters.length / 2) + 1);
-  const message = `${leader} leads; ${online.length} of ${voters.length} voters are online`;
+  const message = `${leader ?? 'nobody'} leads; ${online.length} of ${voters.length} voters are online`;
+  if (leader === undefined || online.length === 0) {
+    const help = 'a member that has just started needs a moment; if this lasts, read the log of musterd';
+    return (online.length === 0 ? bad : warning)('database', message, help);
+  }
   if (survives >= 1 || members.length < 3) return good('database', message);
   const help = 'bring the voters that are offline back: the loss of one more stops every change';
   return warning('database', message, help);
@@ -195,8 +199,13 @@ function judgeHealth(object: Conditioned): readonly Finding[] {
 }
 
 /** What is not as it is wanted, said by the objects themselves. */
-function judgeDrift({ instances, others }: ClusterReading): readonly Finding[] {
+function judgeDrift({ instances, members, others }: ClusterReading): readonly Finding[] {
   const objects: readonly Conditioned[] = [...instances, ...others];
+  // A cluster that works has at least one Member, so an empty answer is from before its objects were written or loaded.
+  if (members.length === 0 && objects.length === 0)
+    return [
+      { subject: 'objects', state: 'unknown', message: 'not checked: the member has none to show yet' },
+    ];
   const notReady = objects.flatMap((object) => {
     const ready = findCondition(object.status, 'Ready');
     return ready?.status === 'True' ? [] : [{ object, message: ready?.message ?? 'nothing is known of it' }];

@@ -1,6 +1,10 @@
+import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { access, constants, open, readFile, rm, statfs } from 'node:fs/promises';
 import { connect } from 'node:net';
+import { promisify } from 'node:util';
+import type { HostSettings } from '../../base/host-checks/check-host-settings.ts';
+import { readHostSettings } from '../../base/host-checks/read-host-settings.ts';
 import { makeFolder } from '../../base/make-folder.ts';
 import type { HostReading } from './judge-host.ts';
 
@@ -24,6 +28,7 @@ const forApplications: typeof programs = [
 ];
 const syncRounds = 15;
 const connectMs = 2_000;
+const modprobeMs = 10_000;
 
 /** Looks at this host; changes nothing but a file that it removes again. */
 export async function readHost(dataDir: string): Promise<HostReading> {
@@ -41,6 +46,15 @@ export async function readHost(dataDir: string): Promise<HostReading> {
     member,
     isListening: member === undefined ? undefined : await answers(member.address),
   };
+}
+
+export function readLocalSettings(dataDir: string): Promise<HostSettings> {
+  // An ordinary user's PATH lacks the directories of modprobe.
+  const options = { env: { PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` }, timeout: modprobeMs };
+  return readHostSettings(
+    dataDir,
+    async (args) => (await promisify(execFile)('modprobe', args, options)).stdout,
+  );
 }
 
 async function findMissing(wanted: typeof programs): Promise<readonly string[]> {

@@ -83,6 +83,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
   const reconcileMember = createMemberAgent({
     ...deps,
     members: informers.members,
+    readSettings: host.readSettings,
     limitInstances: () => host.instances.limitTogether(),
     strays,
     strayVolumes: ofVolumes.strays,

@@ -3,6 +3,8 @@ import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import { members as resource } from '../../api/generated/resources.ts';
+import { checkHostSettings, type HostSettings } from '../../base/host-checks/check-host-settings.ts';
+import { hostCheckTypes } from '../../base/host-checks/host-check.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
@@ -22,6 +24,7 @@ export interface MemberAgentDeps extends AgentTools {
   readonly strays: Pick<StrayList, 'list'>;
   readonly strayVolumes: Pick<StrayVolumes, 'list'>;
   readonly readFacts: (signal: AbortSignal) => Promise<HostFacts>;
+  readonly readSettings?: ((signal: AbortSignal) => Promise<HostSettings>) | undefined;
 }
 
 const resyncMs = 60_000;
@@ -43,6 +46,9 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
     };
     const bound = describeBound(await deps.limitInstances());
     say(draft, draft.status, boundCondition, bound, deps.clock.now());
+    const settings = await deps.readSettings?.(signal);
+    signal.throwIfAborted(); // an aborted modprobe looks like a missing module
+    if (settings !== undefined) reportHostChecks(draft, settings, deps.clock.now());
     const told = [
       ...(databaseDisk === undefined
         ? []
@@ -70,6 +76,17 @@ function describeBound(problems: readonly string[]): Saying {
   if (problems.length === 0) return { status: 'True', reason: 'Limited', message: '' };
   const message = `instances could take what the host itself needs: ${problems.join('; ')}`;
   return { status: 'False', reason: 'NotLimited', message };
+}
+
+function reportHostChecks(draft: Member, settings: HostSettings, nowMs: number): void {
+  const status = (draft.status ??= {});
+  const checks = checkHostSettings(settings, status.instanceCount ?? 0);
+  const obsolete: readonly string[] = hostCheckTypes.filter((type) =>
+    checks.every((check) => check.type !== type),
+  );
+  status.conditions = status.conditions?.filter(({ type }) => !obsolete.includes(type));
+  for (const { type, isMet, reason, message } of checks)
+    say(draft, status, type, { status: isMet ? 'True' : 'False', reason, message }, nowMs);
 }
 
 function reportStrays(

@@ -24,7 +24,13 @@ const soundHost: HostReading = {
   isListening: true,
 };
 const soundCluster: ClusterReading = {
-  cluster: undefined,
+  cluster: {
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'Cluster',
+    metadata: { name: 'cluster' },
+    spec: {},
+    status: { leader: 'n1' },
+  },
   members: ['n1', 'n2', 'n3'].map((name) =>
     buildMember(name, { status: { state: 'Online', databaseRole: 'voter', message: 'Fully operational' } }),
   ),
@@ -121,11 +127,17 @@ describe('cli/doctor', () => {
   });
   const clusters: readonly [string, Partial<ClusterReading>, readonly RegExp[]][] = [
     ['a sound cluster', {}, []],
+    ['a database without a leader', { cluster: undefined }, [/^warning database: nobody leads; 3 of 3/]],
+    [
+      'a member that has no objects yet',
+      { cluster: undefined, members: [], instances: [] },
+      [/^bad database: nobody leads; 0 of 0/, /^unknown objects: not checked/],
+    ],
     [
       'a voter that is away',
       { members: [n1, n2, offline] },
       [
-        /^warning database: nobody leads; 2 of 3 voters are online$/,
+        /^warning database: n1 leads; 2 of 3 voters are online$/,
         /^bad member n3: Offline: No heartbeat since/,
       ],
     ],
@@ -183,6 +195,7 @@ describe('cli/doctor', () => {
         cluster: {
           ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'cluster' }, spec: {} },
           status: {
+            leader: 'n1',
             conditions: [buildCondition('ACMECertificateIssued', { status: 'False', message: 'no' })],
           },
         },

@@ -1,0 +1,44 @@
+import { readFile } from 'node:fs/promises';
+import { release } from 'node:os';
+import { isThere } from '../is-there.ts';
+import { isLxcfsRunning, lxcfsDirectory } from '../lxcfs.ts';
+import { readShutdownUnitState } from '../shutdown-unit.ts';
+import { checkedModules, checkedSysctls, type HostSettings } from './check-host-settings.ts';
+
+/** Runs modprobe with these arguments and returns its output; rejects if it fails. */
+export type RunModprobe = (args: readonly string[]) => Promise<string>;
+
+/** Changes nothing, and loads no module. */
+export async function readHostSettings(dataDir: string, modprobe: RunModprobe): Promise<HostSettings> {
+  const sysctls = new Map<string, number>();
+  for (const name of checkedSysctls) {
+    const text = await readFile(`/proc/sys/${name.replaceAll('.', '/')}`, 'utf8').catch(() => undefined);
+    if (text !== undefined) sysctls.set(name, Number(text));
+  }
+  const isLocked = sysctls.get('kernel.modules_disabled') === 1;
+  const missingModules: string[] = [];
+  // Without module support, everything that the kernel has is built in, and most of that leaves no trace in /sys/module.
+  const isModular = await isThere('/proc/modules');
+  for (const { name, evidence } of checkedModules) {
+    if (await isThere(evidence ?? `/sys/module/${name}`)) continue;
+    const isAvailable = isModular ? await canLoad(modprobe, name, isLocked) : evidence === undefined;
+    if (!isAvailable) missingModules.push(name);
+  }
+  return {
+    sysctls,
+    missingModules,
+    kernel: release(),
+    shutdownUnit: await readShutdownUnitState(dataDir),
+    lxcfs: { directory: lxcfsDirectory(), isRunning: await isLxcfsRunning() },
+  };
+}
+
+async function canLoad(modprobe: RunModprobe, name: string, isLocked: boolean): Promise<boolean> {
+  try {
+    // Prints nothing for a module that is built in, and the command for one that modprobe.d replaces by a command.
+    const steps = await modprobe(['--dry-run', '--verbose', name]);
+    return isLocked ? steps.trim() === '' : !/^install \S*\b(true|false)\s*$/m.test(steps);
+  } catch {
+    return false;
+  }
+}
