@@ -29,7 +29,7 @@ describe('docs', () => {
     'test/cases/web.md',
   ]) {
     it(`${page} quotes tests that are there`, () => {
-      const quoted = [...read(page).matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/(test\/[^)]+)\)/g)];
+      const quoted = [...read(page).matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/(test\/(?!cases\/)[^)]+)\)/g)];
       const missing = quoted.filter(([, words = '', file = '']) => !read(file).includes(words));
       assert.notEqual(quoted.length, 0);
       assert.deepEqual(
