@@ -66,7 +66,7 @@ for (const system of systems) await system.addImage(image, imageFile);
 for (const { name, measure } of chosen) {
   const figures = await measure();
   const [load = 0] = loadavg();
-  const text = `${figures}\n\nOn ${availableParallelism()} processors; the machine's load average at the end was ${load.toFixed(1)}.`;
+  const text = `${figures}\n\nOn ${availableParallelism()} CPUs; the host's load average at the end was ${load.toFixed(1)}.`;
   console.log(`\n${text}\n`);
   if (!quick && !alone) await writeSection(name, text);
 }

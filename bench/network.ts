@@ -177,16 +177,16 @@ const plugged = [
   ['plain veth, by one `ip -batch`', '', '', formatFigure((await time(() => plain.plugMany(100))) / 100)],
 ];
 for (const { title, network } of kinds) {
-  console.log(`100 cards: ${title}`);
+  console.log(`100 NICs: ${title}`);
   const [few, all] = [await timeLaunch(network, 1), await timeLaunch(network, cardsEach)];
   plugged.push([title, ...[few, all, (all - few) / (owners * (cardsEach - 1))].map(formatFigure)]);
 }
 
-const report = `# Networks, beside plain links
+const report = `# Networks compared with plain Linux links
 
-Written by \`npm run bench:network\`. Two members in network namespaces of one machine, so a processor is the limit of every path, and no wire.
+Written by \`npm run bench:network\`. Two members in network namespaces of one host, so every path is limited by the CPU and not by a physical link.
 One TCP stream for ${seconds} s and a hundred pings between two containers; the median of ${rounds} rounds, taken in turns. Ports of bridges and of OVN are bound to their addresses.
-OVN runs on the userspace datapath where the kernel lacks Open vSwitch, which says nothing about its speed with one that has it.
+OVN runs on the userspace datapath where the kernel lacks Open vSwitch, so its figures do not predict those of the kernel datapath.
 
 ## Within a member
 
@@ -196,13 +196,13 @@ ${formatPaths('within: ', 'plain bridge')}
 
 ${formatPaths('between: ', 'the members’ own wire')}
 
-## Setting up 100 cards
+## Setting up 100 NICs
 
-Milliseconds until ${owners} containers on one member run, with one card each and with ${cardsEach}; one sample.
+Milliseconds until ${owners} containers on one member run, with one NIC each and with ${cardsEach}; one sample.
 
-${formatMarkdownTable(['', `${owners} cards`, '100 cards', 'for each card'], plugged)}
+${formatMarkdownTable(['', `${owners} NICs`, '100 NICs', 'per NIC'], plugged)}
 
-On ${availableParallelism()} processors; the machine's load average at the end was ${(loadavg()[0] ?? 0).toFixed(1)}.
+On ${availableParallelism()} CPUs; the host's load average at the end was ${(loadavg()[0] ?? 0).toFixed(1)}.
 `;
 console.log(`\n${report}`);
 if (!quick) await writeFile(path.join(import.meta.dirname, '../docs/benchmarks/network.md'), report);

@@ -102,7 +102,7 @@ const figures = `${formatFigures(names, rows)}
 
 ![Each row of the table as Muster's figure divided by that of LXD and of Incus](peers.svg)
 
-On ${availableParallelism()} processors, in ${Math.round(performance.now() / 60_000)} minutes; the machine's load average before the run was ${loadBefore.toFixed(1)}.${failed.map((name) => ` The part "${name}" failed.`).join('')}`;
+On ${availableParallelism()} CPUs, in ${Math.round(performance.now() / 60_000)} minutes; the host's load average before the run was ${loadBefore.toFixed(1)}.${failed.map((name) => ` The part "${name}" failed.`).join('')}`;
 const before = await readFile(path.join(reports, 'peers.md'), 'utf8');
 const page = replaceRegion(
   replaceRegion(before, 'figures', figures),

@@ -118,20 +118,20 @@ const header = [
   'placed a CPU second',
   'placed a second',
   'wanted',
-  'at rest, % of a core',
+  'idle, % of a core',
   '1 % lost, % of a core',
 ];
-const text = `# Placement, measured
+const text = `# Placement throughput
 
-Written by \`npm run bench:placement\`; ${cpus().length} cores (${cpus()[0]?.model ?? ''}), load average ${formatFigure(loadavg()[1] ?? 0)}. With a load above 1
-other programs ran beside it, which lowers the figure by the clock and, by sharing caches and cores, also that by CPU time.
+Written by \`npm run bench:placement\`; ${cpus().length} cores (${cpus()[0]?.model ?? ''}), load average ${formatFigure(loadavg()[1] ?? 0)}. A load above 1 means that
+other programs were running. That lowers the wall-clock rate and, through shared caches and cores, the rate per CPU second.
 
-All controllers run as on a leader, with their caches, queues and Events, under virtual time (\`test/support/controllers/simulator.ts\`). A placement is the
-whole way from the new object to its member in the status. **The API is one in memory and members are simulated**: HTTPS, validation, Raft and
-the hosts are not in these figures. [What limits a real cluster](../how-to/placement.md#how-far-one-cluster-goes).
+All controllers run as on a leader, with their caches, queues and Events, under virtual time (\`test/support/controllers/simulator.ts\`). A placement lasts
+from the creation of an instance until its status names a member. **The API is in memory and the members are simulated**, so the figures exclude
+HTTPS, validation, Raft and the hosts. [What limits a real cluster](../how-to/placement.md#how-far-one-cluster-goes).
 
-Every instance reserves memory and belongs to one of ${applications} applications, among which its rule holds. Every decision looks at all members.
-The last two columns are half a minute each: with nothing to do, and while one member in a hundred goes offline.
+Every instance reserves memory and belongs to one of ${applications} applications, and its rule applies within that application. Every decision considers all members.
+The last two columns cover 30 s each: idle, and while 1 % of the members go offline.
 
 ${formatMarkdownTable(header, rows)}
 `;

@@ -66,9 +66,9 @@ const figures = columns.map((column) => ({
 }));
 const rows = [
   ['first load after gzip, kB', 'firstLoadKb', '100'],
-  ['largest later part after gzip, kB', 'lazyPartKb', '150'],
+  ['largest lazy-loaded chunk after gzip, kB', 'lazyPartKb', '150'],
   ['until the first rows, ms', 'firstRowsMs', '1,000'],
-  [`until all ${formatFigure(count)} are there, ms`, 'allRowsMs', ''],
+  [`until all ${formatFigure(count)} are loaded, ms`, 'allRowsMs', ''],
   ['from a write to its pixels, ms', 'writeToPixelMs', '100'],
   ['main thread for a scrolled frame, ms', 'frameCpuMs', '10'],
   ['changes a second meanwhile', 'changesPerSecond', ''],
@@ -79,7 +79,7 @@ const table = formatMarkdownTable(
   ['', ...Object.keys(links), 'limit'],
   rows.map(([what, key, limit]) => [what, ...figures.map((one) => formatFigure(one[key])), limit]),
 );
-const text = `${table}\n\nChromium ${browser.version()}, on ${availableParallelism()} processors that it shares with the member; the load average at the end was ${loadavg()[0]?.toFixed(1) ?? ''}.\n`;
+const text = `${table}\n\nChromium ${browser.version()}, on ${availableParallelism()} CPUs that it shares with the member; the load average at the end was ${loadavg()[0]?.toFixed(1) ?? ''}.\n`;
 report(text);
 if (!quick)
   await writeFile(

@@ -40,27 +40,26 @@ export async function writeApiReport(figures: ApiFigures, name: string): Promise
 function describe(figures: ApiFigures, name: string): string {
   const { calls, lists, later, kubectl, fanOut, memory, operations } = figures;
   const [cpu] = cpus();
-  return `# The API, measured
+  return `# API throughput and latency
 
 Written by \`npm run bench:api\` on ${new Date().toISOString().slice(0, 10)}; ${cpus().length} cores (${cpu?.model.trim() ?? 'unknown'}), shared by three
-members, their controllers and host agents, and the load. Everything goes through HTTPS to the member that leads, with a client
-certificate, authorization, admission, validation and three replicas on disk. The load comes from a process of its own,
-HTTP/2, up to 64 callers on a connection. The Instances name an image that does not exist: the controllers judge each of them and no
-host starts anything. "Wanted" is what Muster aims at.
+members, their controllers and host agents, and the load.
+Every request goes over HTTPS to the leader, with a client certificate, authorization, admission, validation and three replicas on disk.
+The load generator is a separate process that uses HTTP/2, with up to 64 callers per connection. The Instances name an image that does not exist,
+so the controllers reconcile them but no host starts them. "Wanted" is the target.
 
 ![Calls per second and latency by number of clients](${name}.svg)
 
 ## Single objects
 
-An update is a GET and a PUT. What a create of an Instance sets off (a verdict in its status, an Event) is written by the
-controllers meanwhile; a ConfigMap sets off nothing. One caller waits for each commit on the disks of two members; of many,
-those that come together share one.
+An update is a GET and a PUT. Creating an Instance also makes the controllers write a status and an Event; creating a ConfigMap causes no further writes.
+A single client waits for each commit to reach the disks of two members. Concurrent writes share a commit.
 
 ${callTable(calls)}
 
 ## Lists
 
-First 500 and then 10,000 Instances with a full status are there; a page has so many of them as the name says.
+The cluster holds first 500 and then 10,000 Instances with a full status. The name of each call gives its page size.
 
 ${callTable(lists)}
 
@@ -74,7 +73,7 @@ ${formatMarkdownTable(
 
 ## Watches
 
-100 writes a second; from before a write is sent until a watcher has its event.
+Time from sending a write until a watcher receives its event, at 100 writes per second.
 
 ${formatMarkdownTable(
   ['watchers', 'p50 ms', 'p99 ms', 'events', 'missing'],
@@ -86,14 +85,14 @@ ${formatMarkdownTable(
 
 ## The same after ${operations.toLocaleString('en-US')} writes
 
-What creates had left was deleted before, so that there is as much in the cluster as at first.
+The objects from the create calls are deleted first, so the cluster holds as many objects as at the start.
 
 ${callTable(later)}
 
 ## Memory and CPU
 
-Of each of the three members, all its processes together, musterd and the database; the first one leads. What the second
-row has more than the first is what 10,000 Instances cost, with the Event and the history of each.
+Per member, for musterd and the database together; the first member is the leader. The difference between the first two rows
+is the cost of 10,000 Instances, including their Events and history.
 
 ${formatMarkdownTable(
   ['when', 'MB', 'wanted', 'CPU seconds so far'],

@@ -45,10 +45,10 @@ export async function countPrograms(system: MusterSystem, image: string, isQuick
     system.launch(name, { ...launch, member }),
   );
   await discard(system, [...names, ...others]);
-  return `Programs that members start for one operation, as strace counts \`execve\`, without those that the container starts itself; and writes to the
-store, Events among them. The least of ${rounds} rounds, since members also look at their hosts at intervals.
+  return `Processes that members spawn for one operation, counted by strace as \`execve\`, excluding the container's own; and writes to the
+store, including Events. Each is the minimum of ${rounds} rounds, because members also poll their hosts.
 
-${formatMarkdownTable(['', 'programs on its member', 'on the others', 'writes'], rows)}`;
+${formatMarkdownTable(['', 'processes on its member', 'on the others', 'writes'], rows)}`;
 }
 
 interface Cost {

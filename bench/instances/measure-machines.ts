@@ -45,11 +45,10 @@ export async function measureMachines(
     'QEMU with its guest, PSS MB': qemu.pssBytes / names.length / 1e6,
   };
   const accelerator = await muster.readAccelerator(launch.member);
-  const lxd =
-    accelerator === 'kvm' ? 'not measured: the guest lacks its agent' : 'cannot without a working /dev/kvm';
+  const lxd = accelerator === 'kvm' ? 'not measured: the guest lacks its agent' : 'needs /dev/kvm';
   const rows = Object.entries(figures).map(([what, figure]) => [what, formatFigure(figure), lxd]);
   return `${names.length} virtual machines, one after the other: busybox on Debian's kernel under UEFI, with one CPU and 256MiB. Times are medians.
-What musterd itself holds for a machine is not counted.
+musterd's own memory for a VM is not counted.
 
 ${formatMarkdownTable(['', `Muster (${accelerator})`, 'LXD'], rows)}`;
 }

@@ -51,13 +51,13 @@ export async function measureMemory(
     await launchMany(system, launch, count);
     const after = await sampleHosts(system);
     const each = (field: 'pssBytes' | 'rssBytes') => (after[field] - before[field]) / count;
-    const bytes = [before.pssBytes, after.pssBytes, each('pssBytes'), each('rssBytes')];
+    const bytes = [after.pssBytes, each('pssBytes'), each('rssBytes')];
     return [system.name, ...bytes.map((one) => formatFigure(one / 1e6))];
   });
   const rows = await Promise.all(measuring);
-  return `Megabytes of all processes of all members outside the containers: daemons, helpers, monitors. PSS counts shared pages once.
+  return `Memory in MB of the daemons, helpers and monitors of all members, excluding the containers' own processes. PSS counts shared pages once.
 
-${formatMarkdownTable(['', 'PSS with none', `PSS with ${count}`, 'PSS for each', 'RSS for each'], rows)}`;
+${formatMarkdownTable(['', `PSS with ${count}`, 'PSS per container', 'RSS per container'], rows)}`;
 }
 
 /** Whether anything grows with use. */
@@ -99,8 +99,8 @@ export async function measureWear(system: MusterSystem, image: string, isQuick: 
     before = after;
   }
   await discard(system, names);
-  return `Muster with ${count} containers running and as many Events as it keeps, while three at a time go through a life of ${operationsPerLife} operations: launch, stop, start, eight
-execs, seven pushes, stop, delete. Figures of all members together; CPU is that of their lasting processes since the row before.
+  return `Muster with ${count} containers running and Events at their limit, while three more at a time go through a cycle of ${operationsPerLife} operations: launch, stop, start, eight
+execs, seven pushes, stop, delete. Figures are totals over all members; CPU is the time used by their long-running processes since the previous row.
 
 ${formatMarkdownTable(['operations', 'writes', 'Events', 'PSS MB', 'of it dqlite', 'processes', 'open files', 'CPU s', 'launch ms'], rows)}`;
 }

@@ -35,7 +35,7 @@ export async function measureTimes(
     const [ours = NaN, theirs = NaN] = ms;
     return [what, ...ms.map(formatFigure), formatFigure(Math.round((100 * ours) / theirs))];
   });
-  return `Milliseconds; of single operations the median of ${samples}.
+  return `Times in milliseconds. For single operations, the median of ${samples}.
 
 ${formatMarkdownTable(['', ...systems.map(({ name }) => name), '% of LXD'], cells)}`;
 }

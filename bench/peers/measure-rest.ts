@@ -26,7 +26,7 @@ export async function measureRest(
     }),
   );
   return [
-    { what: `${state}: processor`, unit: '% of a core', samples: costs.map(({ percent }) => [percent]) },
+    { what: `${state}: CPU`, unit: '% of a core', samples: costs.map(({ percent }) => [percent]) },
     { what: `${state}: memory`, unit: 'MB', samples: costs.map(({ megabytes }) => [megabytes]) },
   ];
 }

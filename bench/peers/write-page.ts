@@ -20,7 +20,7 @@ export function formatFigures(names: readonly string[], rows: readonly Row[]): s
     `${row.samples[0]?.length ?? 0}`,
   ]);
   const missed = findNotAhead(rows).join('; ') || 'none';
-  return `${formatMarkdownTable(header, cells)}\n\nRows in which Muster takes more than ${clearlyAhead} of what one of the others takes: ${missed}.`;
+  return `${formatMarkdownTable(header, cells)}\n\nRows in which Muster needs more than ${clearlyAhead} of the figure of LXD or Incus: ${missed}.`;
 }
 
 export function drawFigures(names: readonly string[], rows: readonly Row[]): string {

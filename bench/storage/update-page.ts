@@ -17,14 +17,15 @@ export function updatePage(
     return lines.map((line) => line.split(/ *\| */).slice(1, -1));
   };
   const tableOf = (names: readonly string[]): string => formatMarkdownTable(header, names.flatMap(cellsOf));
-  return `# Work on disks, beside LXD
+  return `# Storage operations compared with LXD
 
-Written by \`npm run bench:storage\`; \`-- --only dir,lvm\` renews only those rows. Milliseconds from the request until the API says that it is done, as the
-median of the samples, in which Muster and Debian's LXD take turns. The instance is stopped, and has as many MB as the row says, which cannot be compressed, from an image that was
-used in the pool before. Nothing changes between its snapshot and the restore. A clone is a new instance from that snapshot, and is what is deleted. "Load" is
-the machine's load average after that driver. The target is at most 100 % in each row; [ADR 124](../adr/0124-where-storage-is-slower-than-lxd.md) is about those above it.
+Written by \`npm run bench:storage\`; \`-- --only dir,lvm\` updates only those rows. Times are median milliseconds from the request until the API reports completion; Muster and Debian's LXD take turns.
 
-## On the machine itself
+The instance is stopped and holds the given amount of incompressible data, from an image that is already in the pool. Nothing changes between the snapshot and the restore.
+"Clone" creates an instance from that snapshot, and "delete" deletes it. "Load" is the host's load average after that driver.
+The target is at most 100 % in each row; [ADR 124](../adr/0124-where-storage-is-slower-than-lxd.md) explains the misses.
+
+## On the host
 
 Two members of each system. The files have 50 kB each, and a transfer is a clone on the other member.
 
@@ -32,13 +33,13 @@ ${tableOf(drivers.filter((name) => !emulatedDrivers.includes(name)))}
 
 ## In an emulated host
 
-One member of each system, both in one QEMU guest with one processor and no KVM. **These are not the times of any real host**: its clock counts each instruction as
-a nanosecond, and real time only while it waits. Flushing a disk costs nothing. Only the two columns of a row can be compared, and with one sample only roughly.
+One member of each system, both in one QEMU guest with one CPU and no KVM. **These are not the times of a real host**: the guest's clock counts each instruction as
+one nanosecond, and real time only while it waits. Disk flushes are free. Compare only the two columns of a row, and only roughly where there is one sample.
 
-- The files have 2 MB each, and a transfer is a clone in a second pool of the same driver on the same member. LXD is asked at its socket, Muster over TLS.
-- LVM is thin. It and ZFS lie in files. There is no udev. Node only interprets musterd, and but for \`create\` the sample is the first use of its code.
+- The files have 2 MB each, and a transfer is a clone in a second pool of the same driver on the same member. LXD is called on its Unix socket, Muster over TLS.
+- LVM uses a thin pool. LVM and ZFS are backed by files, and there is no udev. Node only interprets musterd, and except for \`create\`, the sample is the first run of that code.
 - Ceph has one OSD, outside the guest. Both map RBD with the kernel. LXD mounts CephFS with the kernel, Muster with \`ceph-fuse\`.
-- CephFS holds no instances in either system, so its rows are of a volume with the same files.
+- CephFS holds no instances in either system, so its rows measure a volume with the same files.
 
 ${tableOf(emulatedDrivers)}
 `;

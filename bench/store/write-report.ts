@@ -43,26 +43,25 @@ function describeFigures(
   { plan, writes, watches, lists, failovers, usage }: StoreFigures,
   name: string,
 ): string {
-  return `# The store beside etcd
+  return `# The store compared with etcd
 
-Written by \`npm run bench:store\` on ${new Date().toISOString().slice(0, 10)}; ${describeMachine()}. Compare the
-figures of one run with each other: another machine, or another disk, has others.
+Written by \`npm run bench:store\` on ${new Date().toISOString().slice(0, 10)}; ${describeMachine()}. Compare
+figures only within one run: they depend on the host and its disk.
 
-- **etcd**: three members (Debian's 3.4, its defaults), asked with Put, Range and Watch.
-- **Muster's store**: three members, written to with the protocol that members send their writes to the leader with,
-  the equal of Put.
-- **Muster's API**: the same three members, asked over HTTPS as kubectl does it: a PUT of a ConfigMap, a list, a
-  watch, with authentication, admission and validation. A Kubernetes cluster has an API server before its etcd for that.
+- **etcd**: three members (Debian's 3.4, default settings), using Put, Range and Watch.
+- **Muster's store**: three members, using the internal protocol that forwards writes to the leader. This is the equivalent of Put.
+- **Muster's API**: the same members over HTTPS, as kubectl uses them: a PUT of a ConfigMap, a list or a watch, with authentication, admission
+  and validation. In Kubernetes, the API server does this work in front of etcd.
 
-Both clusters run on the same three network namespaces, with their data on one disk, and with TLS and the same certificates
-on every connection; every write is on the disks of a majority before it is answered. While one is measured the other is
-idle. The load comes from a process of its own, with Node's HTTP/2 client and no library on top.
+Both clusters run in the same three network namespaces, with their data on one disk and TLS with the same certificates on every connection.
+A write is acknowledged once it is on the disks of a majority. One cluster is idle while the other is measured.
+The load generator is a separate process that uses Node's HTTP/2 client directly.
 
 ![Writes per second and latency by number of clients](${name}.svg)
 
 ## Writes
 
-Each client overwrites ten keys of its own, one write after the other, at the member that leads. ${plan.rounds} rounds of
+Each client overwrites its own ten keys sequentially, on the leader. ${plan.rounds} rounds of
 ${plan.durationMs / 1_000} s in which the systems take turns; each figure is the median of the rounds. "Of etcd" is the
 rate divided by etcd's in the same row group.
 
@@ -70,8 +69,8 @@ ${describeWrites(writes)}
 
 ## Watches
 
-100 writes/s to 100 keys; from before a write is sent until a watcher has its event. The watchers are spread over the
-three members, and share one connection to each. "Events" is what arrived, of all rounds the median.
+Time from sending a write until a watcher receives its event, at 100 writes/s to 100 keys. The watchers are spread over the
+three members and share one connection to each. "Events" is the median number received in a round.
 
 ${formatMarkdownTable(
   ['system', 'watchers', 'p50 ms', 'p99 ms', 'events'],
@@ -93,8 +92,8 @@ ${formatMarkdownTable(
 
 ## The leader is killed
 
-\`kill -9\`. The longest time that one client has no write acknowledged, which writes through the survivors, gives up a write
-after ${attemptMs} ms, and then asks the other one. [failover.md](failover.md) has more of it.
+\`kill -9\`. The longest time without an acknowledged write, for one client that writes through the surviving members. It times out
+after ${attemptMs} ms and then tries the other member.
 
 ${formatMarkdownTable(
   ['system', 'median ms', 'worst ms', 'kills'],
@@ -108,8 +107,8 @@ ${formatMarkdownTable(
 
 ## CPU and memory
 
-Of each of the three members, over ${plan.usageMs / 1_000} s: all its processes together, resident memory at the end as the
-kernel counts it for each. Muster's members do all that a cluster does meanwhile (API, controllers, host agent); etcd has none of that.
+Per member, for all its processes, over ${plan.usageMs / 1_000} s. Memory is the RSS at the end.
+Muster's members also run the API server, the controllers and the host agent; etcd has no equivalent.
 
 ${formatMarkdownTable(
   ['system', 'state', '% of a core', 'MB'],
@@ -139,8 +138,8 @@ function describeWrites(writes: readonly WriteFigures[]): string {
 }
 
 function describeMachine(): string {
-  const model = cpus()[0]?.model.trim() ?? 'unknown processor';
-  return `${cpus().length} cores (${model}), shared by all of it`;
+  const model = cpus()[0]?.model.trim() ?? 'unknown CPU';
+  return `${cpus().length} cores (${model}), shared by both clusters and the load`;
 }
 
 function etcdRate(writes: readonly WriteFigures[], { clients, valueBytes }: WriteFigures): number {
