@@ -27,7 +27,10 @@ describe('docs: the table of features', () => {
       rows.filter(({ number }, index) => number !== index + 1),
       [],
     );
-    const said = /of (\d+) things (\d+) are there, (\d+) partly, and (\d+) /.exec(page)?.slice(1).map(Number);
+    const said = /of (\d+) features (\d+) are supported, (\d+) partly, and (\d+) /
+      .exec(page)
+      ?.slice(1)
+      .map(Number);
     assert.deepEqual(said, [rows.length, count('yes'), count('partly'), count('no')]);
   });
 
