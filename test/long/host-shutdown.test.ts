@@ -85,6 +85,18 @@ describe('long: the package stops instances when the host shuts down', function 
     assert.doesNotMatch(await host.run('journalctl -u muster -o cat'), /left-over process|remains running/);
   });
 
+  it('moves a daemon out of the service that an earlier release has left there', async () => {
+    const readCgroups = (): Promise<string> => host.run('cat /proc/$(pgrep -x dnsmasq | head -1)/cgroup');
+    await host.run(`
+      for file in $(find /sys/fs/cgroup -path '*/system.slice/muster.service/cgroup.procs'); do
+        pgrep -x dnsmasq | head -1 >$file
+      done`);
+    assert.match(await readCgroups(), /muster\.service/);
+    await host.run('systemctl restart muster');
+    await waitForInstances();
+    assert.doesNotMatch(await readCgroups(), /muster\.service/);
+  });
+
   it('is checked by muster doctor', async () => {
     const { stdout } = await host.try('muster doctor');
     assert.match(stdout, /^ok +shutdown /m);
