@@ -10,8 +10,10 @@ import type { StoreReader } from '../../consensus/store/store.ts';
 
 /** Reads from this member's copy of the store, so it needs neither a watch nor a leader. */
 export function readProxySettings(store: StoreReader): ProxySettings {
-  const { credentialsSecretName: name, ...settings } =
-    viewStore(store).get(clusters, { name: clusterName })?.spec?.proxy ?? {};
+  const proxy = viewStore(store).get(clusters, { name: clusterName })?.spec?.proxy;
+  if (proxy === undefined) return {};
+  const { http, https, ignoreHosts, credentialsSecretName: name } = proxy;
+  const settings = { http, https, ignoreHosts };
   return name === undefined ? settings : { ...settings, readCredentials: () => readCredentials(store, name) };
 }
 

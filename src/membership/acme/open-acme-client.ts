@@ -1,8 +1,9 @@
-import { Agent } from 'node:https';
 import type { Client } from 'acme-client';
 import type { AcmeSettings } from '../../api/cluster/acme.ts';
 import type { Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
 import { isJsonObject } from '../../base/json-object.ts';
+import { fetchOutbound } from '../../base/net/outbound/fetch-outbound.ts';
 
 /** The authority has asked for a pause. */
 export class LimitedError extends Error {
@@ -15,7 +16,7 @@ export class LimitedError extends Error {
   }
 }
 
-export interface AcmeSession extends Disposable {
+export interface AcmeSession {
   readonly authority: Client;
   readonly createRequest: (domains: readonly string[], keyPem: string) => Promise<Buffer>;
 }
@@ -37,14 +38,29 @@ export async function openAcmeClient(
   await import('reflect-metadata');
   const { default: acme } = await import('acme-client');
   const { request, response } = acme.axios.interceptors;
-  const httpsAgent = new Agent(caBundle === undefined ? {} : { ca: caBundle });
   request.clear();
   response.clear();
   request.use((config) => {
     if (config.url?.startsWith('https://') !== true)
       throw new Error('the authority has named an address that is not https');
-    const limits = { timeout: requestMs, maxContentLength: mostBytes, maxRedirects: 0 };
-    return Object.assign(config, { httpsAgent, signal, proxy: false, ...limits });
+    config.adapter = async (sent) => {
+      const { url = '', method = 'GET' } = sent;
+      using deadline = createDeadline(clock, requestMs, `waiting for ${url}`, signal);
+      const answer = await fetchOutbound(url, {
+        ...{ method, caBundle, mostBytes, gzip: true, redirect: 'manual', signal: deadline.signal },
+        headers: sent.headers.toJSON(true),
+        body: typeof sent.data === 'string' ? sent.data : null,
+      });
+      const { status, statusText, headers } = answer;
+      return {
+        status,
+        statusText,
+        headers: Object.fromEntries(headers),
+        data: await answer.text(),
+        config: sent,
+      };
+    };
+    return config;
   });
   response.use((answer) => {
     const { status, headers } = answer;
@@ -59,7 +75,6 @@ export async function openAcmeClient(
     authority: new acme.Client({ directoryUrl: directoryURL, accountKey }),
     createRequest: async (domains, keyPem) =>
       (await acme.crypto.createCsr({ altNames: [...domains] }, keyPem))[1],
-    [Symbol.dispose]: () => httpsAgent.destroy(),
   };
 }
 

@@ -43,7 +43,7 @@ export async function orderCertificate(
     parent,
   );
   const { signal } = deadline;
-  using session = await openAcmeClient(settings, accountKey, deps.clock, signal);
+  const session = await openAcmeClient(settings, accountKey, deps.clock, signal);
   const { authority } = session;
   const ordering = { ...deps, settings, authority, signal };
   try {

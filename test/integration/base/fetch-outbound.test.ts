@@ -56,7 +56,7 @@ describe('base/net/fetchOutbound', () => {
     assert.equal((await (await fetchOutbound(server.url, { gzip: true })).text()).length, 1_000_000);
     assert.match(
       await readFailure(server.url, { gzip: true, mostBytes: 999_999 }),
-      /longer than 999999 bytes/,
+      /larger than 999999 bytes/,
     );
     assert.match(await readFailure(`${server.url}/bad`, { gzip: true }), /not valid gzip/);
   });

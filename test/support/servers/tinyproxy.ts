@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { findFreePort } from '../find-free-port.ts';
 
 /** Debian's tinyproxy. */
 export interface Tinyproxy extends AsyncDisposable {
@@ -28,7 +28,7 @@ export async function startTinyproxy(options: TinyproxyOptions = {}): Promise<Ti
     join(directory, 'config'),
     join(directory, 'hosts'),
   ];
-  const port = await findFreePort(address);
+  const port = await findFreePort();
   const lines = [`Port ${port}`, `Listen ${address}`, `LogFile "${log}"`, 'LogLevel Info', 'Timeout 60'];
   if (login !== undefined) lines.push(`BasicAuth ${login.username} ${login.password}`);
   await writeFile(config, `${lines.join('\n')}\n`);
@@ -53,10 +53,4 @@ export async function startTinyproxy(options: TinyproxyOptions = {}): Promise<Ti
       await rm(directory, { recursive: true });
     },
   };
-}
-
-async function findFreePort(address: string): Promise<number> {
-  await using server = createServer();
-  await once(server.listen(0, address), 'listening');
-  return (server.address() as AddressInfo).port;
 }

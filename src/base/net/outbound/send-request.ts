@@ -111,7 +111,7 @@ function limit(source: Readable, { mostBytes = Infinity }: OutboundLimits, idleM
     transform(chunk: Buffer, _, done) {
       bytes += chunk.length;
       done(
-        bytes > mostBytes ? new TooLongError(`the response is longer than ${mostBytes} bytes`) : null,
+        bytes > mostBytes ? new TooLongError(`the response is larger than ${mostBytes} bytes`) : null,
         chunk,
       );
     },

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { systemClock } from '../../../base/clock.ts';
+import { fetchOutbound } from '../../../base/net/outbound/fetch-outbound.ts';
 import { briefLine } from '../../../base/plain-line.ts';
 import { HostRefused } from '../host-source.ts';
 import type { MaasServer } from './maas-server.ts';
@@ -35,22 +36,14 @@ export function cleanMaasText({ key }: MaasServer, text: string): string {
 async function exchange(server: MaasServer, { path, form }: MaasRequest, limitMs: number) {
   const body = new FormData();
   for (const [name, value] of form ?? []) body.append(name, value);
-  const response = await fetch(`${server.url.replace(/(\/api\/2\.0)?\/*$/, '')}/api/2.0/${path}`, {
+  const response = await fetchOutbound(`${server.url.replace(/(\/api\/2\.0)?\/*$/, '')}/api/2.0/${path}`, {
     ...(form !== undefined && { method: 'POST', body }),
     headers: { accept: 'application/json', authorization: sign(server.key) },
     // The signature is the secret itself, and goes to nobody else.
     redirect: 'manual',
-    signal: AbortSignal.timeout(limitMs),
+    ...{ signal: AbortSignal.timeout(limitMs), idleMs: limitMs, gzip: true, mostBytes },
   });
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
-    // as fetch has it
-    bytes += chunk.length;
-    if (bytes > mostBytes) throw new Error(`the answer is larger than ${mostBytes} bytes`);
-    chunks.push(chunk);
-  }
-  return { status: response.status, text: Buffer.concat(chunks).toString() };
+  return { status: response.status, text: await response.text() };
 }
 
 /** PLAINTEXT of RFC 5849, 3.4.4; the consumer has no secret. */
