@@ -24,6 +24,10 @@ export function formatPlan(plan: Plan): string {
       'What --grant-host-access adds to spec.hostAccess of the Cluster:',
       grants.map((grant) => JSON.stringify(grant)),
     ),
+    ...section(
+      'What "take --all" writes to spec.proxy of the Cluster, unless that is set:',
+      plan.proxy === undefined ? [] : [JSON.stringify(plan.proxy)],
+    ),
     ...section('This has changed nothing. Next:', ['muster adopt take INSTANCE... | --all']),
   ];
   const documents = [

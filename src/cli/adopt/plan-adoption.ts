@@ -69,6 +69,7 @@ export function planAdoption(planning: Planning): Plan {
         ...projects.flatMap(({ shared }) => shared),
       ]),
     ],
+    proxy: inventory.proxy?.proxy,
     bridges: networks.bridges,
     images: projects.flatMap((one) => one.images),
     volumes: projects.flatMap((one) => one.volumes),

@@ -47,6 +47,8 @@ export interface Plan {
   readonly images: readonly (Planned & { readonly original: LxdImage })[];
   readonly volumes: readonly PlannedVolume[];
   readonly instances: readonly PlannedInstance[];
+  /** For the Cluster's `spec.proxy`; without credentials. */
+  readonly proxy?: object | undefined;
   /** What is left as a whole. */
   readonly others: readonly string[];
 }

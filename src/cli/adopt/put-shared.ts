@@ -3,6 +3,7 @@ import { namespaces } from '../../api/builtin.ts';
 import { clusterGroups, clusters, members, storagePools, networks } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName, defaultClusterGroup, defaultNamespace } from '../../api/names.ts';
+import { changeCluster } from '../members/change-cluster.ts';
 import { UsageError } from '../usage-error.ts';
 import { sourceLabel } from './marks.ts';
 import { formatOldName } from './names.ts';
@@ -59,6 +60,19 @@ export async function grantHostAccess(
   };
   await clusterApi.mergePatch(clusters, { name: clusterName }, patch, {}, signal);
   console.error(`added to spec.hostAccess of the Cluster: ${JSON.stringify(grant)}`);
+}
+
+/** Proxy settings that the Cluster already has are kept. */
+export async function adoptProxy(adoption: Adoption): Promise<void> {
+  const { clusterApi, inventory, signal } = adoption;
+  if (inventory.proxy === undefined) return;
+  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
+  if (Object.keys(cluster?.spec?.proxy ?? {}).length > 0) {
+    console.error('uses spec.proxy of the Cluster as it is');
+    return;
+  }
+  await changeCluster(adoption, {}, inventory.proxy);
+  console.error(`set spec.proxy of the Cluster: ${JSON.stringify(inventory.proxy.proxy)}`);
 }
 
 /** An old bridge is open only to what came from there, and a project may be newer than its Network. */

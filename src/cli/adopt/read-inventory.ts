@@ -9,6 +9,7 @@ import type {
   LxdVolume,
   PerMember,
 } from '../lxd/lxd-objects.ts';
+import { proxyKeys, translateProxyKeys, type ProxyChange } from '../lxd/proxy-keys.ts';
 import { UsageError } from '../usage-error.ts';
 import { LxdError, type LxdApi } from './lxd-api.ts';
 
@@ -38,6 +39,8 @@ export interface Inventory {
   readonly pools: readonly LxdPool[];
   readonly groups: readonly (Described & { readonly members?: readonly string[] | null })[];
   readonly projects: readonly OldProject[];
+  /** Absent if it has no proxy settings, or none that can be translated. */
+  readonly proxy?: ProxyChange | undefined;
   /** What is there besides, by kind and name. */
   readonly others: readonly string[];
 }
@@ -74,14 +77,27 @@ export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<I
   const projects = [];
   for (const project of await reader.list<Described>('/projects'))
     projects.push(await readProject(reader, project, pools));
-  const settings = Object.keys(config ?? {}).filter((key) => !key.endsWith('.https_address'));
+  const proxy = readProxy(config ?? {});
+  const settings = Object.keys(config ?? {}).filter(
+    (key) => !key.endsWith('.https_address') && (proxy === undefined || !proxyKeys.has(key)),
+  );
   return {
-    ...{ server, pools, projects, groups: isClustered ? await reader.list('/cluster/groups') : [] },
+    ...{ server, pools, projects, proxy, groups: isClustered ? await reader.list('/cluster/groups') : [] },
     others: [
       ...settings.map((key) => `server setting ${key}`),
       ...(await readOthers(reader, projects, pools)),
     ],
   };
+}
+
+function readProxy(config: Readonly<Record<string, unknown>>): ProxyChange | undefined {
+  try {
+    return translateProxyKeys(new Map(Object.entries(config).map(([key, value]) => [key, String(value)])));
+  } catch (error) {
+    // The plan then lists the keys as not taken over.
+    if (error instanceof UsageError) return undefined;
+    throw error;
+  }
 }
 
 type Reader = Awaited<ReturnType<typeof createReader>>;

@@ -18,7 +18,7 @@ import { withAdoption, type AdoptFlags, type Adoption } from '../adopt/open-adop
 import { planAdoption, withNeeds } from '../adopt/plan-adoption.ts';
 import { planHostAccess } from '../adopt/plan-host-access.ts';
 import type { Disk, Planned } from '../adopt/plan.ts';
-import { admitToBridges, grantHostAccess, joinGroups, putShared } from '../adopt/put-shared.ts';
+import { admitToBridges, adoptProxy, grantHostAccess, joinGroups, putShared } from '../adopt/put-shared.ts';
 import { readInventory } from '../adopt/read-inventory.ts';
 import { findUntaken, takeGroup, type TakeFlags } from '../adopt/take-group.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
@@ -64,7 +64,10 @@ export function take(
     if (flags.all !== true) for (const group of groups) await requireTakeable(adoption, group);
     await keepServerId(adoption);
     await putShared(adoption, needed);
-    if (flags.all === true) await joinGroups(adoption);
+    if (flags.all === true) {
+      await joinGroups(adoption);
+      await adoptProxy(adoption);
+    }
     await doEach(adoption, [
       ...groups.map((group) => async () => {
         await requireTakeable(adoption, group);

@@ -5,6 +5,8 @@ import { readSecret } from '../../base/read-secret.ts';
 import { findPasswordProblem, trustPasswordPlace } from '../../membership/client/trust-password.ts';
 import { formatYaml } from '../yaml.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import { translateProxyKeys } from '../lxd/proxy-keys.ts';
+import { changeCluster } from '../members/change-cluster.ts';
 import { clusterChangeFor, isClusterSetting, readClusterSetting } from '../members/cluster-setting-edit.ts';
 import { readKeyValues } from '../words/key-values.ts';
 import { changeMember, getMember } from '../members/member-access.ts';
@@ -52,7 +54,7 @@ export async function changeSettings(
       throw new UsageError(`give ${trustPasswordKey} on standard input`);
     await setTrustPassword(flags);
   } else if (isClusterSetting(target)) {
-    await changeCluster(readKeyValues([target, ...settings]), flags);
+    await changeClusterSettings(readKeyValues([target, ...settings]), flags);
   } else {
     if (settings.length === 0) throw new UsageError(`say what to set: ${target} KEY=VALUE`);
     await changeMemberSettings(target, readKeyValues(settings), flags);
@@ -67,7 +69,7 @@ export async function unsetSetting(
 ): Promise<void> {
   if (key !== undefined) await changeMemberSettings(target, new Map([[key, undefined]]), flags);
   else if (target === trustPasswordKey) await unsetTrustPassword(flags);
-  else if (isClusterSetting(target)) await changeCluster(new Map([[target, undefined]]), flags);
+  else if (isClusterSetting(target)) await changeClusterSettings(new Map([[target, undefined]]), flags);
   else throw new UsageError(`say what to unset: ${target} KEY`);
 }
 
@@ -91,11 +93,9 @@ async function changeMemberSettings(name: string, values: Values, flags: GlobalF
   );
 }
 
-async function changeCluster(values: Values, flags: GlobalFlags): Promise<void> {
-  const spec = clusterChangeFor(values);
-  await withCluster(flags.kubeconfig, ({ clusterApi, signal }) =>
-    clusterApi.mergePatch(clusters, { name: clusterName }, { spec }, {}, signal),
-  );
+async function changeClusterSettings(values: Values, flags: GlobalFlags): Promise<void> {
+  const [spec, proxy] = [clusterChangeFor(values), translateProxyKeys(values)];
+  await withCluster(flags.kubeconfig, (connection) => changeCluster(connection, spec, proxy));
 }
 
 async function setTrustPassword(flags: GlobalFlags): Promise<void> {

@@ -1,5 +1,5 @@
 import { isApiError } from '../../api/api-error.ts';
-import { namespaces } from '../../api/builtin.ts';
+import { namespaces, secrets } from '../../api/builtin.ts';
 import { clusters, networks, profiles, storagePools } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
@@ -11,6 +11,7 @@ const made: readonly Resource<KubernetesObject>[] = [
   namespaces,
   networks,
   profiles,
+  secrets,
   storagePools,
 ] as readonly Resource<KubernetesObject>[]; // only the paths matter here
 

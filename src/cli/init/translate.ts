@@ -9,9 +9,11 @@ import {
   networkKeys,
   profileKeys,
   readKey,
+  refuseClientSecret,
   setByPath,
   type KeyTable,
 } from '../lxd/key-tables.ts';
+import { proxyKeys, translateProxyKeys } from '../lxd/proxy-keys.ts';
 import type { Preseed, PreseedNetwork, PreseedPool, PreseedProfile, PreseedProject } from './preseed.ts';
 import { extractNetworks } from './extract-networks.ts';
 import { translatePoolConfig } from './translate-pool-config.ts';
@@ -29,7 +31,7 @@ type Values = Readonly<Record<string, string>>;
 export function translateObjects(preseed: Preseed, member: string): readonly KubernetesObject[] {
   const { profiles: withNetworks, specs } = extractNetworks(preseed);
   return [
-    clusterObject(preseed.config),
+    ...clusterObjects(preseed.config),
     ...preseed.storagePools.map((pool) => poolObject(pool, member)),
     ...preseed.networks.map((network) => networkObject(network, member)),
     ...[...specs].map(([name, spec]) => build(networks, name, spec)),
@@ -38,12 +40,19 @@ export function translateObjects(preseed: Preseed, member: string): readonly Kub
   ];
 }
 
-function clusterObject(config: Values): KubernetesObject {
+function clusterObjects(config: Values): readonly KubernetesObject[] {
+  for (const key of Object.keys(config)) refuseClientSecret(key);
+  const { proxy, secret } = translateProxyKeys(new Map(Object.entries(config))) ?? {};
   // What is no part of the Cluster is read by who plans: addresses are the member's, and the password and MAAS are secrets.
   const rest = Object.entries(config).filter(
-    ([key]) => !key.endsWith('.https_address') && key !== trustPasswordKey && !maasKeys.includes(key),
+    ([key]) =>
+      !key.endsWith('.https_address') &&
+      key !== trustPasswordKey &&
+      !maasKeys.includes(key) &&
+      !proxyKeys.has(key),
   );
-  return build(clusters, clusterName, translate(Object.fromEntries(rest), clusterKeys, 'config'));
+  const spec = { ...translate(Object.fromEntries(rest), clusterKeys, 'config'), ...(proxy && { proxy }) };
+  return [...(secret === undefined ? [] : [secret]), build(clusters, clusterName, spec)];
 }
 
 function poolObject(pool: PreseedPool, member: string): KubernetesObject {

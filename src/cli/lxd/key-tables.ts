@@ -1,3 +1,4 @@
+import { UsageError } from '../usage-error.ts';
 import { splitWords } from '../words/split-words.ts';
 import { ipv4SubnetForm, readIPv4Subnet } from './read-ipv4-subnet.ts';
 
@@ -51,6 +52,8 @@ const flags: ReadonlyMap<string, boolean> = new Map([
   ...['false', '0', 'no', 'off'].map((word) => [word, false] as const),
 ]);
 
+export const clientSecretKey = 'oidc.client.secret';
+
 export const clusterKeys: KeyTable = {
   takesUserKeys: false,
   keys: {
@@ -71,6 +74,14 @@ export const clusterKeys: KeyTable = {
     'images.remote_cache_expiry': integer('imagesCacheExpiryDays'),
   },
 };
+
+/** Throws for LXD's key of the OIDC client secret. No other `oidc.*` key is translated, and this one is useless alone. */
+export function refuseClientSecret(key: string): void {
+  if (key !== clientSecretKey) return;
+  throw new UsageError(
+    `${key} is not supported as a key: store it under clientSecret in a Secret in muster-system, and name that Secret in spec.oidc.clientSecretName of the Cluster`,
+  );
+}
 
 const leaseUnits: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 };
 

@@ -5,7 +5,8 @@ const settingsHelp = `
 Of a member: scheduler.instance, description, failure_domain, cluster.https_address, core.https_address, user.*
 Of the cluster, in place of a member: cluster.max_voters, cluster.max_standby, cluster.offline_threshold,
   cluster.healing_threshold, cluster.images_minimal_replica, cluster.join_token_expiry,
-  images.auto_update_interval, images.remote_cache_expiry, acme.*
+  images.auto_update_interval, images.remote_cache_expiry, acme.*,
+  core.proxy_http, core.proxy_https, core.proxy_ignore_hosts
 "core.trust_password" in place of a member is the trust password of the cluster; it is read from standard input.`;
 
 const load = () => import('../commands/settings.ts');
