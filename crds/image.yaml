@@ -140,7 +140,8 @@ spec:
                       description: >-
                         What the image is called there, such as debian/13 or 24.04: the newest version of it when it is
                         fetched, or the one that has spec.digest. It is the one for the architecture of the member that
-                        fetches it; debian/13/arm64 says another. In a registry it is NAME, NAME:TAG or NAME@sha256:DIGEST.
+                        fetches it; debian/13/arm64 says another. A fingerprint, or a unique prefix of one, names one version.
+                        In a registry it is NAME, NAME:TAG or NAME@sha256:DIGEST.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -229,7 +230,9 @@ spec:
                   type: string
                   format: date-time
                 properties:
-                  description: The properties in its metadata, such as os, release and description.
+                  description: >-
+                    The properties in its metadata, such as os, release and description, and the requirements of its product
+                    on the remote, such as requirements.nesting.
                   type: object
                   additionalProperties:
                     description: The value of the property.

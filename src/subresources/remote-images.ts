@@ -58,10 +58,10 @@ async function readList(clock: Clock, remote: ImageRemote): Promise<RemoteImageL
 export function findNewest(images: readonly RemoteImage[]): readonly RemoteImageEntry[] {
   const newest = new Map<string, RemoteImage>();
   for (const image of images) {
-    const key = `${image.architecture} ${image.aliases.join()}`;
+    const key = `${image.architecture} ${image.aliases.join() || image.description}`;
     if (image.version > (newest.get(key)?.version ?? '')) newest.set(key, image);
   }
-  return [...newest.values()].map(({ files, ...image }) => ({
+  return [...newest.values()].map(({ files, properties: _properties, ...image }) => ({
     ...image,
     sizeBytes: files.reduce((sum, file) => sum + file.sizeBytes, 0),
   }));

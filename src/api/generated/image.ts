@@ -66,7 +66,7 @@ export interface ImageSource {
    */
   remote?: string | undefined;
   /**
-   * What the image is called there, such as debian/13 or 24.04: the newest version of it when it is fetched, or the one that has spec.digest. It is the one for the architecture of the member that fetches it; debian/13/arm64 says another. In a registry it is NAME, NAME:TAG or NAME@sha256:DIGEST.
+   * What the image is called there, such as debian/13 or 24.04: the newest version of it when it is fetched, or the one that has spec.digest. It is the one for the architecture of the member that fetches it; debian/13/arm64 says another. A fingerprint, or a unique prefix of one, names one version. In a registry it is NAME, NAME:TAG or NAME@sha256:DIGEST.
    */
   alias?: string | undefined;
   /**
@@ -111,7 +111,7 @@ export interface ImageStatus {
    */
   createdAt?: string | undefined;
   /**
-   * The properties in its metadata, such as os, release and description.
+   * The properties in its metadata, such as os, release and description, and the requirements of its product on the remote, such as requirements.nesting.
    */
   properties?:
     | {

@@ -1,5 +1,9 @@
 import type { Image } from '../generated/image.ts';
 
+/** Ends the message of an import or update whose download was unusable. */
+export const permanentFailureNote =
+  'this failure is permanent: the image is downloaded again only when its source changes';
+
 /** The member that gets the image from its source; undefined until one is chosen. */
 export function importerOf({ spec: { source }, status }: Image): string | undefined {
   return source.member ?? status?.importer;

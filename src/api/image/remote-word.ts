@@ -7,10 +7,10 @@ export interface RemoteWord {
   readonly vm?: boolean | undefined;
 }
 
-/** `images:debian/13`, as LXD writes it. Undefined: the name of an Image. */
+/** `images:debian/13`, as LXD writes it; `ubuntu:` alone means the alias `default`. Undefined: the name of an Image. */
 export function parseRemoteWord(word: string): RemoteWord | undefined {
   const colon = word.indexOf(':');
-  return colon < 0 ? undefined : { remote: word.slice(0, colon), alias: word.slice(colon + 1) };
+  return colon < 0 ? undefined : { remote: word.slice(0, colon), alias: word.slice(colon + 1) || 'default' };
 }
 
 /** What `--vm` says of an image. */

@@ -4,7 +4,7 @@ import { isApiError } from '../../api/api-error.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { imageRemotes, images } from '../../api/generated/resources.ts';
-import { nameSource } from '../../api/image/image-source.ts';
+import { nameSource, permanentFailureNote } from '../../api/image/image-source.ts';
 import { nameRemoteImage, typeFor, type RemoteWord } from '../../api/image/remote-word.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
@@ -27,7 +27,6 @@ export async function requireRemoteImage(
   const { clusterApi, namespace, signal } = connection;
   const { remote, alias } = word;
   await requireExisting(connection, namespace, [['remote', imageRemotes, [remote]]]);
-  if (alias === '') throw new UsageError(`say which image of ${remote}, such as ${remote}:debian/13`);
   const { apiVersion, kind } = images;
   const wanted = {
     apiVersion,
@@ -63,7 +62,8 @@ export async function waitForImage({ clusterApi, signal }: Connection, image: Im
     if (isTrue(seen.status, readyCondition)) return seen;
     const { message = '', reason } = findCondition(seen.status, readyCondition) ?? {};
     if (isTrue(seen.status, 'Stalled')) {
-      const advice = `it is tried again from time to time; "muster image delete ${name}" gives up`;
+      const retry = message.endsWith(permanentFailureNote) ? '' : 'it is tried again from time to time; ';
+      const advice = `${retry}"muster image delete ${name}" gives up`;
       throw new Error(`${source}: ${message}; ${advice}`);
     }
     if (reason === 'NotImported') line.show(message);

@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { GitError, type GitRequest } from '../../api/cluster/git.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { findProxy } from '../../base/net/outbound/find-proxy.ts';
 import { resolveName } from '../../base/net/resolve-name.ts';
 import { isPublicAddress } from '../image/remote/is-public-address.ts';
 import { isBelow } from '../image/remote/open-url.ts';
@@ -12,6 +13,8 @@ export interface GitServer {
   readonly url: URL;
   /** All that git may know of the host's name; none where the url has an address. */
   readonly addresses: readonly string[];
+  /** Present if it is reached through a proxy. */
+  readonly proxied?: { readonly isNamed: boolean };
 }
 
 /** A tenant chooses the url, and this host reaches more than they do (ADR 52): what is not public, an administrator has to name. */
@@ -28,14 +31,33 @@ export async function findServer({
       'over http:// a password is sent only to the gitServers of the Cluster: use https://',
     );
   }
+  if (!usesProxy(url)) return { url, addresses: await findAddresses(url, isNamed, false) };
+  // Only the proxy needs to be able to resolve a server that an administrator has named.
+  if (!isNamed) await findAddresses(url, false, true);
+  return { url, addresses: [], proxied: { isNamed } };
+}
+
+function usesProxy(url: URL): boolean {
+  try {
+    return url.protocol !== 'ssh:' && findProxy(url) !== undefined;
+  } catch (error) {
+    throw new GitError('FetchFailed', describeError(error));
+  }
+}
+
+async function findAddresses(url: URL, isNamed: boolean, isProxied: boolean): Promise<readonly string[]> {
   const host = url.hostname.replace(/^\[|\]$/g, '');
-  const found = isIP(host) === 0 ? await lookUp(host, isNamed ? lookUpAsHost : resolveName) : [host];
+  const advice = 'an administrator can add its url to spec.gitServers of the Cluster';
+  const found =
+    isIP(host) === 0
+      ? await lookUp(host, isNamed ? lookUpAsHost : resolveName, isProxied ? `; ${advice}` : '')
+      : [host];
   const own = new Set(
     Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
   );
   const open = found.filter((address) => isNamed || (isPublicAddress(address) && !own.has(address)));
-  if (open.length > 0) return { url, addresses: isIP(host) === 0 ? open : [] };
-  const advice = 'an administrator can add its url to spec.gitServers of the Cluster';
+  // A proxy may pick any address of the name.
+  if (open.length >= (isProxied ? found.length : 1)) return isIP(host) === 0 ? open : [];
   throw new GitError('Misconfigured', `${host} is not on the public Internet; ${advice}`);
 }
 
@@ -53,10 +75,10 @@ function parseUrl(text: string): URL {
 /** With this host's own list of names. */
 const lookUpAsHost: typeof resolveName = (host) => lookup(host, { all: true });
 
-async function lookUp(host: string, resolve: typeof resolveName): Promise<readonly string[]> {
+async function lookUp(host: string, resolve: typeof resolveName, advice: string): Promise<readonly string[]> {
   try {
     return (await resolve(host)).map(({ address }) => address);
   } catch (error) {
-    throw new GitError('FetchFailed', `looking up ${host}: ${describeError(error)}`);
+    throw new GitError('FetchFailed', `looking up ${host}: ${describeError(error)}${advice}`);
   }
 }

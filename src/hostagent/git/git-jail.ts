@@ -3,11 +3,13 @@ import { existsSync } from 'node:fs';
 import { chown, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { GitError, type GitErrorReason, type GitRequest } from '../../api/cluster/git.ts';
+import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError, type HostError } from '../exec/host-error.ts';
 import { vmProgram } from '../exec/jail.ts';
+import { openGate, type Gate } from '../image/oci/gate.ts';
 import type { GitServer } from './find-server.ts';
 import { hostAuthorities, listHidden, renderEtc } from './render-etc.ts';
 
@@ -51,11 +53,13 @@ export async function openGitJail(
   const user = randomInt(users.first, users.end);
   const files = renderEtc(request, server, user);
   const home = await mkdtemp(join(folder, 'fetch-'));
-  const remove = (): Promise<void> => rm(home, { recursive: true, force: true });
-  await furnish(home, user, files).catch(async (error: unknown) => {
-    await remove();
-    throw error;
-  });
+  await using undo = new AsyncDisposableStack();
+  undo.defer(() => rm(home, { recursive: true, force: true }));
+  await furnish(home, user, files);
+  const gate = undo.use(await openProxyGate(server, join(home, 'etc'), user));
+  const network = gate?.doors.map((door) => `--door=${door}`) ?? ['--network'];
+  const proxies = gate === undefined ? [] : [`all_proxy=http://127.0.0.1:${gate.doors[0] ?? 0}`];
+  const held = undo.move();
   return {
     async run({ words, input = '', hasNetwork, program, ...step }) {
       const args = [
@@ -66,10 +70,10 @@ export async function openGitJail(
           '--',
         ],
         ...[vmProgram, 'jail', `--user=${user}`, `--disk=${home}/disk`, `--etc=${home}/etc`],
-        ...(hasNetwork === true ? ['--network'] : []),
+        ...(hasNetwork === true ? network : []),
         ...(existsSync(authorities) ? [`--show=${authorities}`] : []),
         ...(program === undefined ? [] : [`--program=${program}`]),
-        ...['--', 'env', ...environment, ...words],
+        ...['--', 'env', ...environment, ...proxies, ...words],
       ];
       const bounds = { timeoutMs: limits.seconds * 1_000, outputLimitBytes: limits.outputMiB * mebibyte };
       try {
@@ -79,11 +83,25 @@ export async function openGitJail(
         );
       } catch (error) {
         if (!isHostError(error)) throw error;
-        throw new GitError(step.reason, `${step.doing}: ${explain(error, listHidden(request.secret))}`);
+        const trouble = gate?.findTrouble();
+        const why =
+          trouble === undefined ? explain(error, listHidden(request.secret)) : describeError(trouble);
+        throw new GitError(step.reason, `${step.doing}: ${why}`);
       }
     },
-    [Symbol.asyncDispose]: remove,
+    [Symbol.asyncDispose]: () => held.disposeAsync(),
   };
+}
+
+/** The jail also runs a tenant's kustomization, so the credentials of the proxy stay outside it. */
+async function openProxyGate(
+  { url, proxied }: GitServer,
+  folder: string,
+  user: number,
+): Promise<Gate | undefined> {
+  return (
+    proxied && openGate({ folder, user, server: url, named: proxied.isNamed ? [url] : [], others: 'tenant' })
+  );
 }
 
 async function furnish(home: string, user: number, files: Readonly<Record<string, string>>): Promise<void> {

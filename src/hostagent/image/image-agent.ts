@@ -30,12 +30,19 @@ const progressEveryMs = 10_000;
 
 /** Imports, fetches and removes images, as the API wants them on this member. */
 export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
-  const deps: Deps = { ...agentDeps, arrivals: { begun: 0, running: 0 }, failures: new Map() };
+  const deps: Deps = {
+    ...agentDeps,
+    arrivals: { begun: 0, running: 0 },
+    failures: new Map(),
+    rejections: new Map(),
+  };
   const { images, jobs, memberName, store } = deps;
   return async (key, signal) => {
     const stored = images.get(key);
     if (stored === undefined) {
       await jobs.cancel(key);
+      deps.failures.delete(key);
+      deps.rejections.delete(key);
       await removeUnwanted(deps, signal);
       return undefined;
     }

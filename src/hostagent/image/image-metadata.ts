@@ -1,4 +1,5 @@
 import { toKernelArchitecture } from '../../api/image/architecture.ts';
+import { requirementPrefix } from '../../api/image/requirements.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
@@ -144,5 +145,11 @@ function toProperties(properties: unknown): Readonly<Record<string, string>> {
       ? [[key, String(value).slice(0, longestProperty)] as const]
       : [];
   });
-  return Object.fromEntries(texts.slice(0, mostProperties));
+  // The limit must not drop a requirement.
+  const { true: required = [], false: others = [] } = Object.groupBy(texts, ([key]) =>
+    String(key.startsWith(requirementPrefix)),
+  );
+  return Object.fromEntries(
+    texts.length > mostProperties ? [...required, ...others].slice(0, mostProperties) : texts,
+  );
 }

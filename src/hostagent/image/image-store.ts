@@ -188,7 +188,7 @@ async function receive(
             if (!(error instanceof HostError) || error.failed?.exitCode === undefined) throw error;
             const [said = ''] = error.failed.stderrTail.split('\n');
             throw new HostError(
-              error.code,
+              'NotSupported',
               `reading ${source.description}: it is damaged, or no archive with a metadata.yaml: ${said}`,
             );
           });

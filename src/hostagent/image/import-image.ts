@@ -3,6 +3,7 @@ import { isApiError } from '../../api/api-error.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
 import { nameSource } from '../../api/image/image-source.ts';
+import { pickRequirements } from '../../api/image/requirements.ts';
 import { keyOf, type ObjectName } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createDeadline } from '../../base/deadline.ts';
@@ -13,6 +14,12 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import type { Jobs, Tell } from '../jobs.ts';
 import { findWrongType } from './find-wrong-type.ts';
 import type { ContentSource, ImageStore, StoredImage } from './image-store.ts';
+import {
+  downloadUnlessRejected,
+  PermanentFailure,
+  type IdentifiedSource,
+  type Rejections,
+} from './rejected-sources.ts';
 import { tell, tellFailure } from './report-image.ts';
 
 /** Finds what the image comes from. `wantedDigest` chooses among several versions. */
@@ -23,9 +30,11 @@ export type OpenSource = (
   signal: AbortSignal,
 ) => Promise<ImageSource>;
 
-export interface ImageSource extends ContentSource {
+export interface ImageSource extends ContentSource, IdentifiedSource {
+  /** What the source says about the image. It overrides the properties in the image's own metadata. */
+  readonly properties?: Readonly<Record<string, string>> | undefined;
   /** What the content has to be, where the source itself says so. */
-  readonly digest?: string;
+  readonly digest?: string | undefined;
   /** Told how it went, where somebody waits for that. */
   readonly settle?: (error?: unknown) => void;
 }
@@ -39,6 +48,7 @@ export interface ImportDeps extends AgentTools {
   readonly arrivals: Arrivals;
   /** Of what comes over the network, by key: its server is not to be asked all the time. */
   readonly failures: Map<string, Failure>;
+  readonly rejections: Rejections;
 }
 
 /** Contents that are here to their last byte: what they are is wanted before any object says so. */
@@ -61,6 +71,8 @@ const progressEveryMs = 10_000;
 export const longestImportMs = 3 * 3_600_000;
 const firstRetryMs = 10_000;
 const lastRetryMs = 15 * 60_000;
+// Registries count a request for a manifest as a pull.
+const permanentRecheckMs = 3_600_000;
 export const mostReports = 5;
 const lastFileRetryMs = 60_000;
 
@@ -74,7 +86,7 @@ export async function importImage(
   const key = keyOf(stored);
   const failure = failures.get(key);
   const waitMs = (failure?.retryAtMs ?? 0) - clock.monotonicMs();
-  if (waitMs > 0 && isDeepStrictEqual(failure?.wish, wishOf(stored))) return { recheckMs: waitMs };
+  if (waitMs > 0 && isDeepStrictEqual(failure?.wish, attemptOf(stored))) return { recheckMs: waitMs };
   const request = { on: key, doing: `importing ${nameSource(stored)}`, wake: () => wake(key) };
   try {
     const progress = jobs.find(request);
@@ -94,7 +106,7 @@ export async function importImage(
     if (isApiError(error)) throw error;
     const isMissing = isHostError(error, 'NotFound');
     const retryMs =
-      isMissing && stored.spec.source.file !== undefined ? undefined : noteFailure(deps, stored);
+      isMissing && stored.spec.source.file !== undefined ? undefined : noteFailure(deps, stored, error);
     await tellFailure(deps, stored, error, signal, isMissing ? 'FileNotFound' : 'ImportFailed');
     if (retryMs !== undefined) {
       deps.logger.warn({ image: key, reason: describeError(error), retryMs }, 'importing an image failed');
@@ -104,14 +116,15 @@ export async function importImage(
   }
 }
 
-function noteFailure({ clock, failures }: ImportDeps, stored: Image): number {
-  const [key, wish] = [keyOf(stored), wishOf(stored)];
+function noteFailure({ clock, failures }: ImportDeps, stored: Image, error: unknown): number {
+  const [key, wish] = [keyOf(stored), attemptOf(stored)];
   const before = failures.get(key);
   const count = isDeepStrictEqual(before?.wish, wish) ? (before?.count ?? 0) + 1 : 0;
-  const retryMs = Math.min(
+  const backoffMs = Math.min(
     firstRetryMs * 2 ** count,
     stored.spec.source.file === undefined ? lastRetryMs : lastFileRetryMs,
   );
+  const retryMs = error instanceof PermanentFailure ? permanentRecheckMs : backoffMs;
   failures.set(key, { wish, count, retryAtMs: clock.monotonicMs() + retryMs });
   return retryMs;
 }
@@ -122,16 +135,19 @@ async function bring(
   tellProgress: Tell,
   signal: AbortSignal,
 ): Promise<void> {
-  const { arrivals, clock, failures, openSource, store } = deps;
+  const { arrivals, clock, failures, openSource } = deps;
   using deadline = createDeadline(clock, longestImportMs, `importing ${nameSource(stored)}`, signal);
   const wanted = stored.status?.digest ?? stored.spec.digest;
   if (await takeFromBeside(deps, stored, wanted, signal)) return;
   const source = await openSource(stored, wanted, tellProgress, deadline.signal);
   using arrival = holdArrival(arrivals);
   try {
-    const image = await store.add(arrival.watch(source), wanted ?? source.digest, deadline.signal);
-    const wrong = findWrongType(stored, image);
-    if (wrong !== undefined) throw new HostError('NotSupported', `checking ${source.description}: ${wrong}`);
+    const image = await addImage(
+      deps,
+      stored,
+      { ...arrival.watch(source), digest: wanted ?? source.digest },
+      deadline.signal,
+    );
     await report(
       deps,
       stored,
@@ -147,6 +163,22 @@ async function bring(
   }
 }
 
+/** Stores the content of the source, if it has the source's digest and the Image's type. */
+export function addImage(
+  { rejections, store }: ImportDeps,
+  stored: Image,
+  source: ImageSource,
+  signal: AbortSignal,
+): Promise<StoredImage> {
+  const add = async (): Promise<StoredImage> => {
+    const image = await store.add(source, source.digest, signal);
+    const wrong = findWrongType(stored, image);
+    if (wrong !== undefined) throw new HostError('NotSupported', `checking ${source.description}: ${wrong}`);
+    return { ...image, properties: { ...image.properties, ...source.properties } };
+  };
+  return downloadUnlessRejected(rejections, { image: stored, source }, add, signal);
+}
+
 /** From its beginning to its end, no content is removed here. */
 export function holdArrival(arrivals: Arrivals) {
   const own = { running: 0 };
@@ -158,7 +190,7 @@ export function holdArrival(arrivals: Arrivals) {
   return {
     begin,
     /** The same source, with whose last byte it begins. */
-    watch: (source: ContentSource): ContentSource => ({
+    watch: (source: ImageSource): ImageSource => ({
       ...source,
       open: async (signal) => (await source.open(signal)).once('end', begin),
     }),
@@ -176,18 +208,27 @@ async function takeFromBeside(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { namespace, uid } = stored.metadata;
-  const isThere = deps.images
+  const twins = deps.images
     .list()
-    .some(
+    .filter(
       ({ metadata, status }) =>
         metadata.namespace === namespace && metadata.uid !== uid && status?.digest === wanted,
     );
-  if (wanted === undefined || !isThere) return false;
+  if (wanted === undefined || twins.length === 0) return false;
   using arrival = holdArrival(deps.arrivals);
   arrival.begin();
   const known = await deps.store.find(wanted);
   if (known === undefined || findWrongType(stored, known) !== undefined) return false;
-  await report(deps, stored, known, 'another image of the namespace has the same content', signal);
+  // Those of a product are not stored with the content.
+  const requirements = twins.flatMap(({ status }) => Object.entries(pickRequirements(status?.properties)));
+  const properties = { ...known.properties, ...Object.fromEntries(requirements) };
+  await report(
+    deps,
+    stored,
+    { ...known, properties },
+    'another image of the namespace has the same content',
+    signal,
+  );
   return true;
 }
 
@@ -220,6 +261,11 @@ function isSameWish(stored: Image, current: Image | undefined): current is Image
 
 function wishOf({ metadata: { uid }, spec: { source, digest } }: Image): readonly unknown[] {
   return [uid, source, digest];
+}
+
+/** A new `spec.refresh` ends the wait after a failure. */
+function attemptOf(image: Image): readonly unknown[] {
+  return [...wishOf(image), image.spec.refresh];
 }
 
 function nameOf({ metadata: { name, namespace = 'default' } }: Image): ObjectName {

@@ -1,17 +1,22 @@
 import { Readable } from 'node:stream';
 import { toDebianArchitecture } from '../../api/image/architecture.ts';
 import type { ImageRemote } from '../../api/generated/image-remote.ts';
-import type { Image } from '../../api/generated/image.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Tell } from '../jobs.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { ImageSource, OpenSource } from './import-image.ts';
 import { openImportFile } from './import-file.ts';
 import { openRegistrySource, type Registries } from './oci/registry-source.ts';
-import { download, type WantedFile } from './remote/download.ts';
+import { download, identifyFile, type WantedFile } from './remote/download.ts';
 import { findFile, listRemoteImages } from './remote/list-remote-images.ts';
 import type { Web } from './remote/open-url.ts';
-import { chooseImage, type ImageType } from './remote/simplestreams.ts';
+import {
+  chooseImage,
+  matchFingerprint,
+  readFingerprint,
+  type ImageType,
+  type RemoteImage,
+} from './remote/simplestreams.ts';
 
 export interface SourceDeps {
   readonly web: Web;
@@ -42,46 +47,52 @@ export function createSourceOpener(deps: SourceDeps): OpenSource {
       const content = await openImportFile(deps.importDirectory, { namespace, file });
       return { description: `import/${namespace}/${file}`, open: () => Promise.resolve(content) };
     }
-    if (url !== undefined) return { description: url, open: openFiles(deps.web, [{ url, mostBytes }], tell) };
+    if (url !== undefined) return { description: url, ...openFiles(deps.web, [{ url, mostBytes }], tell) };
     if (snapshot !== undefined) return deps.publish(namespace, snapshot);
     const server = requireRemote(deps.web.listRemotes(), remote);
     if (server.spec.protocol === 'oci')
       return openRegistrySource(deps, { image, server, digest }, tell, signal);
     // It stays what it was, whichever member looks for it later.
     const architecture = toDebianArchitecture(image.status?.architecture ?? deps.architecture);
-    return findInRemote(
-      { ...deps, architecture },
-      { remote, alias, digest, type: image.spec.type ?? 'container' },
-      tell,
-      signal,
-    );
+    const type = image.spec.type ?? 'container';
+    const wanted = { remote: server, alias, architecture, digest, type, current: image.status?.digest };
+    return findInRemote(deps.web, wanted, tell, signal);
   };
 }
 
-interface RemoteWish extends Required<Pick<Image['spec']['source'], 'alias' | 'remote'>> {
+interface WantedImage {
+  readonly remote: ImageRemote;
   readonly alias: string;
-  readonly remote: string;
+  readonly architecture: string;
   readonly digest: string | undefined;
   readonly type: ImageType;
+  /** The digest that the Image has now. */
+  readonly current: string | undefined;
 }
 
 async function findInRemote(
-  { web, architecture }: SourceDeps,
-  { remote: name, alias, digest, type }: RemoteWish,
+  web: Web,
+  wanted: WantedImage,
   tell: Tell,
   signal: AbortSignal,
 ): Promise<ImageSource> {
-  const remote = requireRemote(web.listRemotes(), name);
+  const { remote, alias, digest, type, current } = wanted;
+  const name = `${remote.metadata.name}:${alias}`;
+  const list = (isFresh: boolean, of = type) => listRemoteImages({ ...web, isFresh }, remote, signal, of);
   tell('reading what it has');
-  const image = chooseImage(await listRemoteImages(web, remote, signal, type), {
-    alias,
-    architecture,
-    digest,
-  });
-  if (image === undefined) {
-    const which = digest === undefined ? `${type}s on ${architecture}` : `${type}s with the digest ${digest}`;
-    throw new HostError('NotSupported', `looking for ${alias} in remote ${name}: it has none for ${which}`);
-  }
+  const isUpdate = digest === undefined && current !== undefined;
+  const images = await list(isUpdate);
+  // A fingerprint never gets a newer version, even when the remote has dropped it or another image shares the prefix.
+  if (isUpdate && current.startsWith(readFingerprint(images, alias) ?? '-'))
+    return {
+      description: name,
+      digest: current,
+      open: () => Promise.reject(new Error(`${name} has no newer version`)),
+    };
+  // The cached list may predate the image.
+  const image = choose(images, wanted) ?? choose(await list(true), wanted);
+  if (image === undefined)
+    throw describeMissing(wanted, await list(false, type === 'container' ? 'virtual-machine' : 'container'));
   const files = image.files.map(({ path, sizeBytes }) => ({
     url: findFile(remote, path),
     sizeBytes,
@@ -89,11 +100,39 @@ async function findInRemote(
   }));
   const [first, second] = image.files;
   return {
-    description: `${name}:${alias}, version ${image.version}`,
+    description: `${name}, version ${image.version}`,
     digest: image.digest,
     metadataBytes: second === undefined ? undefined : first?.sizeBytes,
-    open: openFiles(web, files, tell),
+    properties: image.properties,
+    ...openFiles(web, files, tell, image.digest),
   };
+}
+
+function choose(images: readonly RemoteImage[], wanted: WantedImage): RemoteImage | undefined {
+  const { remote, alias, digest } = wanted;
+  const prefix = readFingerprint(images, alias);
+  if (prefix === undefined) return chooseImage(images, wanted);
+  const matches = matchFingerprint(images, prefix).filter(
+    (image) => (digest ?? image.digest) === image.digest,
+  );
+  if (matches.length <= 1) return matches[0];
+  const problem = `it is no alias, and ${matches.length} fingerprints start with it; give more digits`;
+  throw new HostError('NotSupported', `looking for ${alias} in remote ${remote.metadata.name}: ${problem}`);
+}
+
+function describeMissing(wanted: WantedImage, ofOtherType: readonly RemoteImage[]): HostError {
+  const { remote, alias, architecture, digest, type } = wanted;
+  const which = digest === undefined ? `${type}s on ${architecture}` : `${type}s with the digest ${digest}`;
+  const prefix = readFingerprint(ofOtherType, alias);
+  const other = type === 'container' ? 'a VM image: pass --vm' : 'a container image: leave out --vm';
+  const hint =
+    prefix !== undefined && matchFingerprint(ofOtherType, prefix).length === 1
+      ? `; it is the fingerprint of ${other}`
+      : '';
+  return new HostError(
+    'NotSupported',
+    `looking for ${alias} in remote ${remote.metadata.name}: it has none for ${which}${hint}`,
+  );
 }
 
 function requireRemote(remotes: readonly ImageRemote[], name: string): ImageRemote {
@@ -104,11 +143,29 @@ function requireRemote(remotes: readonly ImageRemote[], name: string): ImageRemo
 }
 
 /** All of them as one stream. */
-function openFiles(web: Web, files: readonly WantedFile[], tell: Tell): ImageSource['open'] {
-  return (signal) => {
-    async function* read(): AsyncGenerator<Buffer> {
-      for (const file of files) yield* download(web, file, tell, signal);
-    }
-    return Promise.resolve(Readable.from(read(), { objectMode: false }));
+function openFiles(
+  web: Web,
+  files: readonly WantedFile[],
+  tell: Tell,
+  digest = '',
+): Pick<ImageSource, 'identify' | 'open'> {
+  const identities = new Map<string, string>();
+  async function* read(signal: AbortSignal): AsyncGenerator<Buffer> {
+    for (const file of files)
+      yield* download(
+        web,
+        { ...file, onIdentified: (identity) => identities.set(file.url, identity) },
+        tell,
+        signal,
+      );
+  }
+  return {
+    open: (signal) => Promise.resolve(Readable.from(read(signal), { objectMode: false })),
+    async identify(signal) {
+      const parts = [digest];
+      for (const { url } of files)
+        parts.push(url, identities.get(url) ?? (await identifyFile(web, url, signal)));
+      return parts.join('\n');
+    },
   };
 }

@@ -1,6 +1,6 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf, isRefreshWanted } from '../../api/image/image-source.ts';
+import { importerOf, isRefreshWanted, permanentFailureNote } from '../../api/image/image-source.ts';
 
 /** What this member does next about one image. */
 export type ImagePlan = 'fetch' | 'import' | 'keep' | 'nothing' | 'remove';
@@ -38,7 +38,11 @@ export function isUpdateDue(image: Image, memberName: string, nowMs: number, int
   if (importerOf(image) !== memberName || metadata.deletionTimestamp !== undefined) return false;
   if (isRefreshWanted(image)) return true;
   if (spec.autoUpdate !== true || intervalMs === 0) return false;
-  const isFine = (findCondition(status, 'UpToDate')?.status ?? 'True') === 'True';
   const sinceMs = nowMs - Date.parse(status.checkedAt ?? metadata.creationTimestamp ?? '');
-  return sinceMs >= (isFine ? intervalMs : retryUpdateMs);
+  return sinceMs >= (isWorthRetrying(status) ? retryUpdateMs : intervalMs);
+}
+
+function isWorthRetrying(status: Image['status']): boolean {
+  const last = findCondition(status, 'UpToDate');
+  return last !== undefined && last.status !== 'True' && !last.message.endsWith(permanentFailureNote);
 }

@@ -11,7 +11,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { commitDraft, say } from '../agent-tools.ts';
 import type { Tell } from '../jobs.ts';
 import type { StoredImage } from './image-store.ts';
-import { holdArrival, longestImportMs, mostReports, type ImportDeps } from './import-image.ts';
+import { addImage, holdArrival, longestImportMs, mostReports, type ImportDeps } from './import-image.ts';
 import { isUpdateDue } from './plan.ts';
 import { describeContent } from './report-image.ts';
 
@@ -48,7 +48,7 @@ export async function updateImage(deps: UpdateDeps, stored: Image, signal: Abort
 }
 
 async function bringNewest(deps: UpdateDeps, stored: Image, tell: Tell, signal: AbortSignal): Promise<void> {
-  const { arrivals, clock, events, openSource, store } = deps;
+  const { arrivals, clock, events, openSource } = deps;
   using deadline = createDeadline(clock, longestImportMs, `updating from ${nameSource(stored)}`, signal);
   using arrival = holdArrival(arrivals);
   let newer: StoredImage | undefined;
@@ -56,7 +56,7 @@ async function bringNewest(deps: UpdateDeps, stored: Image, tell: Tell, signal: 
   try {
     const source = await openSource(stored, undefined, tell, deadline.signal);
     if (source.digest !== stored.status?.digest)
-      newer = await store.add(arrival.watch(source), source.digest, deadline.signal);
+      newer = await addImage(deps, stored, arrival.watch(source), deadline.signal);
     saying = {
       status: 'True',
       reason: newer === undefined ? 'Newest' : 'Updated',

@@ -4,6 +4,7 @@ import { imageType, instanceProfiles, instanceType } from '../../api/defaults.ts
 import { expandInstance, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { findDenied, sayDenied, type HostAccess } from '../../api/instance/host-access.ts';
+import { findUnmetRequirement } from '../../api/image/requirements.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -61,9 +62,12 @@ export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | u
     checkProfiles(instance, deps) ??
     checkImage(instance, deps) ??
     checkSchedule(instance) ??
-    (expansion.kind === 'expanded' ? checkExpanded(instance, expansion.instance, deps) : undefined) ??
-    (expansion.kind === 'expanded' ? checkAddresses(instance, expansion.instance, deps) : undefined) ??
-    (expansion.kind === 'expanded' ? checkAcls(instance, expansion.instance, deps) : undefined) ??
+    (expansion.kind === 'expanded'
+      ? (checkExpanded(instance, expansion.instance, deps) ??
+        checkRequirements(instance, expansion.instance, deps) ??
+        checkAddresses(instance, expansion.instance, deps) ??
+        checkAcls(instance, expansion.instance, deps))
+      : undefined) ??
     checkTargets(instance, deps)
   );
 }
@@ -95,6 +99,17 @@ function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Block
   const message = `image "${name}" is not ready: ${imageTrouble(image)}`;
   const isStalled = isTrue(image.status, 'Stalled');
   return { kind: 'blocked', reason: 'ImageNotReady', message, isStalled };
+}
+
+function checkRequirements(
+  instance: Instance,
+  expanded: ExpandedInstance,
+  { images }: ResolvedDeps,
+): Blocked | undefined {
+  const { image: name } = instance.spec;
+  const image = name === undefined ? undefined : images.get(name);
+  const unmet = image && findUnmetRequirement(image, instance, expanded);
+  return unmet === undefined ? undefined : blocked('ImageRequirementNotMet', unmet);
 }
 
 function checkSchedule({ spec: { snapshots } }: Instance): Blocked | undefined {

@@ -12,6 +12,7 @@ import {
   type GitRequest,
 } from '../../../src/api/cluster/git.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
+import { useProxySettings } from '../../../src/base/net/outbound/find-proxy.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createGitFetcher } from '../../../src/hostagent/git/git-fetcher.ts';
 import { isManifest } from '../../../src/manifests/read-directory.ts';
@@ -20,6 +21,7 @@ import { kubectlPath } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
 import { startGitServer, type GitServer, type TestRepository } from '../../support/servers/git-server.ts';
+import { startTinyproxy } from '../../support/servers/tinyproxy.ts';
 
 const { signal } = new AbortController();
 const configMap = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: one\n';
@@ -83,6 +85,31 @@ describe('hostagent/git', () => {
     });
     assert.deepEqual((await fetch({ path: 'gone' }))?.files, []);
     await refuses(fetch({ path: 'a/x.yaml' }), 'CommitRefused', /a\/x.yaml is no folder/);
+  });
+
+  it('fetches through a proxy from a server that only the proxy can resolve', async () => {
+    const login = { username: 'ann', password: 'hunter2' };
+    await using proxy = await startTinyproxy({ login, hosts: '127.0.0.1 git.muster.test' });
+    using _ = useProxySettings(() => ({
+      http: proxy.url,
+      https: proxy.url,
+      ignoreHosts: [],
+      readCredentials: () => login,
+    }));
+    const id = await repository.commit({ 'a.yaml': configMap });
+    const url = repository.url.replace('127.0.0.1', 'git.muster.test');
+    assert.equal((await fetch({ url }, { servers: [url] }))?.commit.id, id);
+    const requests = await proxy.listRequests();
+    assert(requests.includes(`POST ${url}/git-upload-pack`), requests.join());
+    await refuses(fetch({}, { servers: [] }), 'Misconfigured', /not on the public Internet/);
+    assert.deepEqual(await proxy.listRequests(), requests);
+    const secure = url.replace('http:', 'https:');
+    login.password = 'hunter3';
+    await refuses(
+      fetch({ url: secure }, { servers: [secure] }),
+      'FetchFailed',
+      /the proxy .* rejected the credentials$/,
+    );
   });
 
   it('follows a branch, a tag or a commit, and fetches none twice', async () => {

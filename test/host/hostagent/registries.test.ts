@@ -4,16 +4,20 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { load } from 'js-yaml';
 import type { Image } from '../../../src/api/generated/image.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
+import { useProxySettings } from '../../../src/base/net/outbound/find-proxy.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createSessionRunner } from '../../../src/hostagent/exec/session-runner.ts';
 import { createImageStore, type StoredImage } from '../../../src/hostagent/image/image-store.ts';
 import { createRegistryFinder } from '../../../src/hostagent/image/oci/pull-image.ts';
 import { openRegistrySource } from '../../../src/hostagent/image/oci/registry-source.ts';
 import { login, startRegistry, type LayerEntry, type TestRegistry } from '../../support/servers/registry.ts';
+import { startTinyproxy } from '../../support/servers/tinyproxy.ts';
+import { createSelfSigned } from '../../support/servers/web-server.ts';
 
 interface Wish {
   readonly from?: TestRegistry;
@@ -150,6 +154,59 @@ describe('host: images of a registry', () => {
     }
   });
 
+  it('logs in with an identity token', async () => {
+    registry.push('private/app:latest', { layers: [small] });
+    registry.intervene = (request, response) => {
+      if (request.method !== 'POST') return false;
+      void text(request).then((form) => {
+        const isKnown = new URLSearchParams(form).get('refresh_token') === 'renew me';
+        response.end(JSON.stringify({ access_token: isKnown ? 'known' : 'anybody' }));
+      });
+      return true;
+    };
+    assert.equal(
+      read(await bring('private/app', { credentials: { identitytoken: 'renew me' } }), 'hello'),
+      'world',
+    );
+  });
+
+  it('reports a server error as temporary', async () => {
+    registry.intervene = ({ url = '' }, response) =>
+      url.includes('/blobs/') && Boolean(response.writeHead(500).end());
+    await assert.rejects(bring('small'), /\[Unavailable\] fetching/);
+  });
+
+  for (const tls of [undefined, createSelfSigned()]) {
+    it(`pulls over ${tls ? 'https' : 'http'} through a proxy, which opens no other server`, async () => {
+      const credentials = { username: 'ann', password: 'hunter2' };
+      await using proxy = await startTinyproxy({ login: credentials, hosts: '127.0.0.1 oci.muster.test' });
+      using _ = useProxySettings(() => ({
+        http: proxy.url,
+        https: proxy.url,
+        ignoreHosts: [],
+        readCredentials: () => credentials,
+      }));
+      const behind = await startRegistry('127.0.0.1', tls);
+      try {
+        behind.push('small:latest', { layers: [small] });
+        const from = Object.assign(behind, { url: behind.url.replace('127.0.0.1', 'oci.muster.test') });
+        const wish = { from, ...(tls && { caBundle: tls.cert }) };
+        assert.equal(read(await bring('small', wish), 'hello'), 'world');
+        const location = stranger.url.replace('127.0.0.1', '0.0.0.0');
+        behind.intervene = ({ url = '' }, response) =>
+          url.includes('/manifests/') && Boolean(response.writeHead(307, { location }).end());
+        await assert.rejects(find('small', wish), /0\.0\.0\.0 is not on the public Internet/);
+        credentials.password = 'hunter3';
+        await assert.rejects(
+          find('small', wish),
+          /^(?!.*hunter).*(40[17]|rejected the credentials|unauthorized)/,
+        );
+      } finally {
+        await behind.close();
+      }
+    });
+  }
+
   it('says what is missing', async () => {
     await assert.rejects(find('small:2'), /manifest unknown/);
     registry.push(
@@ -236,7 +293,7 @@ describe('host: images of a registry', () => {
       const blobs = { count: 0 };
       registry.intervene = ({ url = '' }, response) =>
         url.includes('/blobs/') && (blobs.count += 1) > 1 && Boolean(response.end('something else'));
-      await assert.rejects(bring('small'), /fetching .*small:latest/);
+      await assert.rejects(bring('small'), /\[NotSupported\] fetching .*small:latest/);
     });
 
     it('ends a layer that unpacks to more than it may', async () => {
@@ -251,7 +308,7 @@ describe('host: images of a registry', () => {
       registry.push('odd:latest', { layers: [small], config: { Cmd: ['a\0b'] } });
       await assert.rejects(bring('odd'), /its Cmd is no list of texts/);
       registry.push('odd:latest', { layers: [[{ name: 'far', owner: 70_000 }]] });
-      await assert.rejects(bring('odd'), /unpacking .*far/);
+      await assert.rejects(bring('odd'), /\[NotSupported\] unpacking .*far.*owners above 65535/);
     });
 
     it('gives up a registry that stands still, and leaves nothing', async () => {

@@ -51,7 +51,12 @@ export async function listImages(
   const [first = '', ...rest] = words;
   const remote = parseRemoteWord(first);
   if (remote !== undefined) {
-    await listRemote(connection, remote.remote, [remote.alias, ...rest].filter(Boolean), output);
+    await listRemote(
+      connection,
+      remote.remote,
+      [first.slice(remote.remote.length + 1), ...rest].filter(Boolean),
+      output,
+    );
     return;
   }
   const { clusterApi, namespace, signal } = connection;

@@ -1,18 +1,22 @@
 import { once } from 'node:events';
 import { chown, open } from 'node:fs/promises';
 import { createServer as createProxy, type IncomingMessage } from 'node:http';
-import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { HostError } from '../../exec/host-error.ts';
-import { isPublicAddress } from '../remote/is-public-address.ts';
-import { lookUpPublic, refuseAddress } from '../remote/open-url.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { createDeadline } from '../../../base/deadline.ts';
+import { portOf } from '../../../base/net/outbound/choose-proxy.ts';
+import { findRoute, type Chooser } from '../remote/find-route.ts';
 
-/** All that skopeo has of the network: a proxy that holds it to ADR 52, wherever a registry or an image sends it. */
+/**
+ * The only network of a jailed skopeo, or of git behind a proxy: a local proxy that enforces ADR 52 wherever a server sends
+ * the program. It forwards to the configured proxy, whose credentials therefore never enter the jail.
+ */
 export interface Gate extends AsyncDisposable {
   /** The ports that lead here from the loopback of the jail. The first is that of the proxy. */
   readonly doors: readonly number[];
   readonly countBytes: () => number;
-  /** Why the last connection could not be made; skopeo learns no more than that it failed. */
+  /** Why the last connection could not be made; the program learns no more than that it failed. */
   readonly findTrouble: () => Error | undefined;
 }
 
@@ -20,61 +24,77 @@ export interface GateOrder {
   /** The /etc of the jail, and who runs in it. */
   readonly folder: string;
   readonly user: number;
-  readonly registry: URL;
+  readonly server: URL;
   /** The servers that an administrator has named. */
   readonly named: readonly URL[];
+  /** Who chose any other server. */
+  readonly others: Chooser;
+}
+
+/** A connection to a server, or to the proxy that forwards plain HTTP requests to it. */
+interface Far {
+  readonly socket: Socket;
+  /** Present if it leads to a proxy. */
+  readonly proxyHeaders?: Readonly<Record<string, string>>;
 }
 
 const stalledMs = 30_000;
 const mostConnections = 32;
 const ignore = (): undefined => undefined;
 
-export async function openGate({ folder, user, registry, named }: GateOrder): Promise<Gate> {
+export async function openGate(order: GateOrder): Promise<Gate> {
+  const { folder, user, server: main } = order;
   const sockets = new Set<Duplex>();
+  const closed = new AbortController();
   const seen: { bytes: number; trouble?: Error } = { bytes: 0 };
   const keep = <T extends Duplex>(socket: T): T => {
     sockets.add(socket);
     return socket.on('error', ignore).once('close', () => sockets.delete(socket));
   };
-  const dial = (url: URL | null): Socket | undefined => {
-    if (url === null) return undefined;
-    const host = url.hostname.replace(/^\[|\]$/g, '');
-    const isNamed = named.some((one) => one.hostname === url.hostname && portOf(one) === portOf(url));
-    if (!isNamed && isIP(host) !== 0 && !isPublicAddress(host)) {
-      seen.trouble = refuseAddress(host);
-      return undefined;
-    }
-    const far = connect({
-      host,
-      port: portOf(url),
-      timeout: stalledMs,
-      ...(isNamed ? {} : { lookup: lookUpPublic }),
-    });
-    far.once('timeout', () =>
-      far.destroy(new HostError('Unavailable', `${url.host} has not answered for ${stalledMs} ms`)),
-    );
-    // One that was made may be idle and no trouble at all. Of any other end skopeo has its own words.
-    const note = (error: Error): void => void (seen.trouble = error);
-    far.once('error', note).once('connect', () => far.off('error', note));
-    return keep(far).on('data', (chunk: Buffer) => (seen.bytes += chunk.length));
+  const serve = (
+    near: Duplex,
+    url: URL | null,
+    isTunnel: boolean,
+    use: (far: Far, url: URL) => void,
+  ): void => {
+    if (url === null) return void near.destroy();
+    connect(order, url, isTunnel, closed.signal)
+      .then((far) => {
+        const socket = keep(far.socket).setTimeout(stalledMs, () => socket.destroy());
+        if (near.destroyed) return void socket.destroy();
+        near.once('close', () => socket.destroy());
+        socket
+          .once('close', () => near.end())
+          .on('data', (chunk: Buffer) => (seen.bytes += chunk.length))
+          .pipe(near);
+        use(far, url);
+      })
+      .catch((error: unknown) => {
+        seen.trouble = error as Error; // nothing else is thrown
+        near.destroy();
+      });
   };
-  const proxy = createProxy((asked) => {
-    const url = URL.parse(asked.url ?? '');
-    relay(asked, url, dial(url));
-  });
-  proxy.on('connect', ({ url = '' }: IncomingMessage, near: Duplex) => {
-    join(near, dial(URL.parse(`https://${url}`)), 'HTTP/1.1 200 OK\r\n\r\n');
-  });
-  const doors = new Map<number, Server>([[portOf(registry) === 3_128 ? 3_129 : 3_128, proxy]]);
+  const createHttpDoor = (): Server =>
+    createProxy((asked) => {
+      serve(asked.socket, URL.parse(asked.url ?? '', main.origin), false, (far, url) =>
+        relay(asked, url, far),
+      );
+    }).on('connect', ({ url = '' }: IncomingMessage, near: Duplex) => {
+      serve(near, URL.parse(`https://${url}`), true, ({ socket }) => {
+        near.write('HTTP/1.1 200 OK\r\n\r\n');
+        near.pipe(socket);
+      });
+    });
+  const doors = new Map([[portOf(main) === 3_128 ? 3_129 : 3_128, createHttpDoor()]]);
   // For its own loopback skopeo asks no proxy.
-  if (/^(localhost|127\.[\d.]+)$/.test(registry.hostname))
-    doors.set(
-      portOf(registry),
-      createServer((near) => join(near, dial(registry), '')),
-    );
+  if (/^(localhost|127\.[\d.]+)$/.test(main.hostname)) {
+    const tunnel = (near: Socket): void => serve(near, main, true, ({ socket }) => near.pipe(socket));
+    doors.set(portOf(main), main.protocol === 'http:' ? createHttpDoor() : createServer(tunnel));
+  }
   // The path of a socket has room for about a hundred bytes.
   const place = await open(folder, 'r');
   const close = async (): Promise<void> => {
+    closed.abort();
     for (const server of doors.values()) server.close();
     for (const socket of sockets) socket.destroy();
     await place.close();
@@ -98,30 +118,36 @@ export async function openGate({ folder, user, registry, named }: GateOrder): Pr
   };
 }
 
-function portOf({ port, protocol }: URL): number {
-  return port === '' ? (protocol === 'https:' ? 443 : 80) : Number(port);
+async function connect(
+  { named, others }: GateOrder,
+  url: URL,
+  isTunnel: boolean,
+  closed: AbortSignal,
+): Promise<Far> {
+  const { authorizeAt, dial, dialProxy } = await import('../../../base/net/outbound/dial.ts');
+  using deadline = createDeadline(systemClock, stalledMs, `connecting to ${url.host}`, closed);
+  const { signal } = deadline;
+  const isNamed = named.some((one) => one.hostname === url.hostname && portOf(one) === portOf(url));
+  const route = await findRoute(url, isNamed ? 'administrator' : others, signal);
+  const { proxy } = route;
+  if (isTunnel || proxy === undefined) return { socket: await dial(url, route, signal) };
+  return { socket: await dialProxy(proxy, signal), proxyHeaders: authorizeAt(proxy) };
 }
 
-function join(near: Duplex, far: Socket | undefined, greeting: string): void {
-  if (far === undefined) return void near.destroy();
-  far.once('connect', () => {
-    near.write(greeting);
-    near.pipe(far).pipe(near);
+/** Forwards a plain HTTP request. The response is untrusted, and passes as bytes that are never parsed here. */
+function relay(asked: IncomingMessage, url: URL, { socket, proxyHeaders }: Far): void {
+  const { method = '', headersDistinct } = asked;
+  const own = Object.entries(headersDistinct).filter(([name]) => !/^(connection|host|proxy-.*)$/.test(name));
+  const headers = [...own, ...Object.entries({ host: url.host, connection: 'close', ...proxyHeaders })];
+  const lines = headers.flatMap(([name, values = []]) =>
+    [values].flat().map((value) => `${name}: ${value}\r\n`),
+  );
+  const target = `${proxyHeaders === undefined ? '' : url.origin}${url.pathname}${url.search}`;
+  socket.write(`${method} ${target} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1');
+  if (headersDistinct['transfer-encoding'] === undefined) return void asked.pipe(socket, { end: false });
+  // Node has removed the chunk framing, which the header still announces.
+  asked.on('data', (chunk: Buffer) => {
+    for (const part of [`${chunk.length.toString(16)}\r\n`, chunk, '\r\n']) socket.write(part);
   });
-  far.once('close', () => near.end());
-  near.once('close', () => far.destroy());
-}
-
-/** What is not encrypted comes as a request with the whole url. The answer is anybody's, and passes as bytes that are never parsed here. */
-function relay(
-  { method = '', headersDistinct, socket }: IncomingMessage,
-  url: URL | null,
-  far: Socket | undefined,
-): void {
-  if (url === null || far === undefined) return void socket.destroy();
-  const headers = Object.entries({ ...headersDistinct, connection: ['close'] });
-  const lines = headers.flatMap(([name, values]) => values.map((value) => `${name}: ${value}\r\n`));
-  far.write(`${method} ${url.pathname}${url.search} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1');
-  far.once('close', () => socket.end()).pipe(socket);
-  socket.once('close', () => far.destroy());
+  asked.once('end', () => socket.write('0\r\n\r\n'));
 }

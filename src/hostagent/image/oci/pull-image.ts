@@ -12,6 +12,7 @@ import { readCommand } from '../../exec/stream-command.ts';
 import type { Tell } from '../../jobs.ts';
 import { withIds } from '../../storage/disk-program.ts';
 import type { ContentSource } from '../image-store.ts';
+import { readCpuLevel } from './read-cpu-level.ts';
 import { chooseManifest, toArchitecture, type Reference } from './reference.ts';
 import { openWorkshop, type Registry, type Workshop, type WorkshopDeps } from './workshop.ts';
 
@@ -81,7 +82,8 @@ async function findManifest(
   const doing = `looking for ${name}`;
   await using workshop = await openWorkshop(deps, registry);
   const raw = await workshop.skopeo(doing, 'inspect', ['--raw', `docker://${name}`], signal);
-  const chosen = readWith(doing, raw, (document) => chooseManifest(document, architecture));
+  const cpuLevel = await readCpuLevel();
+  const chosen = readWith(doing, raw, (document) => chooseManifest(document, architecture, cpuLevel));
   return chosen ?? `sha256:${sha256Hex(raw)}`;
 }
 

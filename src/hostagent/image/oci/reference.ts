@@ -39,29 +39,75 @@ export function toArchitecture(name: string, variant: unknown): string {
   return platforms.entries().find(([, [known]]) => known === name)?.[0] ?? name;
 }
 
-/** Of an index, the digest of its image for Linux on this architecture. Undefined: it is no index, but an image itself. */
-export function chooseManifest(document: unknown, architecture: string): string | undefined {
+/**
+ * Of an index, returns the digest of its image for Linux on this architecture; undefined if the document is an image itself.
+ * `cpuLevel` is the x86-64 level of the host.
+ */
+export function chooseManifest(document: unknown, architecture: string, cpuLevel = 2): string | undefined {
   const manifests = isJsonObject(document) ? document['manifests'] : undefined;
   if (!Array.isArray(manifests)) return undefined;
-  const [name, variant = 'v1'] = platforms.get(architecture) ?? [architecture];
-  const entries = manifests.filter(isJsonObject).map(({ digest, platform }) => {
-    const { os, architecture: own, variant: ownVariant = variant } = isJsonObject(platform) ? platform : {};
-    return { digest: String(digest), platform: [os, own].join('/'), isPlain: ownVariant === variant };
-  });
-  const found = entries.find(({ platform, isPlain }) => platform === `linux/${name}` && isPlain);
-  if (found !== undefined && digestPattern.test(found.digest)) return found.digest;
-  const others = briefLine([...new Set(entries.map(({ platform }) => platform))].join(', '), 300);
-  throw new HostError('NotSupported', `it has no image for linux/${name}, only for: ${others}`);
+  const [name, variant] = platforms.get(architecture) ?? [architecture];
+  const entries = manifests
+    .filter(isJsonObject)
+    .filter(({ digest, artifactType }) => digestPattern.test(String(digest)) && !isArtifact(artifactType))
+    .map(({ digest, platform }) => ({ digest: String(digest), platform: namePlatform(platform) }));
+  const wanted = [
+    ...listVariants(name, variant, cpuLevel).map((one) => `linux/${name}${one && '/'}${one}`),
+    anyPlatform,
+  ];
+  const [found] = wanted.flatMap((one) => entries.filter(({ platform }) => platform === one));
+  if (found !== undefined) return found.digest;
+  // Attestations have the platform unknown/unknown.
+  const others = new Set(entries.map(({ platform }) => platform).filter((one) => one !== 'unknown/unknown'));
+  const own =
+    name === 'amd64' && [...others].some((one) => one.startsWith('linux/amd64/')) ? `/v${cpuLevel}` : '';
+  throw new HostError(
+    'NotSupported',
+    `it has no image for linux/${name}${own}, only for: ${briefLine([...others].join(', '), 300) || 'none'}`,
+  );
+}
+
+/** An entry without a platform is not specific to one. */
+const anyPlatform = '';
+
+function namePlatform(platform: unknown): string {
+  const { os, architecture, variant } = isJsonObject(platform) ? platform : {};
+  return [os, architecture, variant].filter((part) => typeof part === 'string' && part !== '').join('/');
+}
+
+/** BuildKit repeats the media type of an image's config there. */
+function isArtifact(type: unknown): boolean {
+  return typeof type === 'string' && !/\.image(\.config)?\.v1\+json$/.test(type);
+}
+
+/** The variants that run here, best first. For amd64 the lowest is best: other members may have older CPUs. */
+function listVariants(name: string, variant: string | undefined, cpuLevel: number): readonly string[] {
+  if (name === 'amd64') return ['', 'v1', 'v2', 'v3', 'v4'].slice(0, cpuLevel + 1);
+  if (name === 'arm') return variant === 'v6' ? ['v6', '', 'v5'] : ['v7', '', 'v6', 'v5'];
+  return variant === undefined ? ['', 'v1'] : [variant, '', `${variant}.0`, variant.slice(1)];
 }
 
 /** All that skopeo is told of a Secret: the entries of this registry. A helper that it names would be run as a program. */
 export function chooseCredentials(dockerConfig: string | undefined, url: string): string {
   const auths = Object.entries(dockerConfig === undefined ? {} : readAuths(dockerConfig));
   const found = auths.find(([server]) => hostOf(server) === hostOf(url))?.[1];
-  const { username, password, auth } = isJsonObject(found) ? found : {};
+  const entry = readLogin(isJsonObject(found) ? found : {});
+  return JSON.stringify({ auths: entry === undefined ? {} : { [hostOf(url)]: entry } });
+}
+
+function readLogin({
+  username,
+  password,
+  auth,
+  identitytoken,
+}: Readonly<Record<string, unknown>>): object | undefined {
   const pair = typeof username === 'string' && typeof password === 'string' && `${username}:${password}`;
   const secret = pair === false ? auth : Buffer.from(pair).toString('base64');
-  return JSON.stringify({ auths: typeof secret === 'string' ? { [hostOf(url)]: { auth: secret } } : {} });
+  if (typeof identitytoken !== 'string' || identitytoken === '')
+    return typeof secret === 'string' ? { auth: secret } : undefined;
+  // skopeo drops an identity token unless a user name comes with it. "<token>" is the one that Docker uses.
+  const isNamed = typeof secret === 'string' && secret !== '';
+  return { auth: isNamed ? secret : Buffer.from('<token>:').toString('base64'), identitytoken };
 }
 
 function readAuths(text: string): Readonly<Record<string, unknown>> {

@@ -61,6 +61,7 @@ export async function openRegistrySource(
   return {
     description: `${name}, manifest ${manifest}`,
     open,
+    identify: () => Promise.resolve(manifest),
     ...(same === undefined ? {} : { digest: same }),
   };
 }

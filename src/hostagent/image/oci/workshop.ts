@@ -2,15 +2,15 @@ import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { chmod, chown, mkdir, mkdtemp, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { registrySecret } from '../../../api/instance/application.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { briefLine } from '../../../base/plain-line.ts';
 import type { Command, CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { vmProgram } from '../../exec/jail.ts';
 import type { SessionRunner } from '../../exec/session.ts';
 import type { IdMap } from '../../id-map.ts';
 import { diskProgram } from '../../storage/disk-program.ts';
+import { NotFetchedError } from '../not-fetched-error.ts';
+import { describeFailure } from './describe-failure.ts';
 import { openGate, type Gate } from './gate.ts';
 
 export interface WorkshopDeps {
@@ -54,10 +54,7 @@ const lookEveryMs = 200;
 export async function openWorkshop(deps: WorkshopDeps, registry: Registry): Promise<Workshop> {
   const missing = ['skopeo', 'umoci'].filter((program) => !existsSync(`/usr/bin/${program}`)).join(' ');
   if (missing !== '')
-    throw new HostError(
-      'NotSupported',
-      `fetching from a registry: run "apt-get install ${missing}" on this member`,
-    );
+    throw new NotFetchedError(`fetching from a registry: run "apt-get install ${missing}" on this member`);
   const ids = { base: randomInt(idBlocks.first, idBlocks.end) * idBlocks.size, count: idBlocks.size };
   const home = await mkdtemp(join(deps.directory, 'pull-'));
   const [folder, etc] = [join(home, 'disk'), join(home, 'etc')];
@@ -74,7 +71,8 @@ export async function openWorkshop(deps: WorkshopDeps, registry: Registry): Prom
     await openGate({
       folder: etc,
       user: ids.base,
-      registry: new URL(url),
+      server: new URL(url),
+      others: 'remote',
       named: named.map((one) => new URL(one)),
     }),
   );
@@ -149,25 +147,8 @@ async function runWatched(
   } catch (error) {
     if (!isHostError(error) || error.failed === undefined) throw error;
     const trouble = gate.findTrouble();
-    const said =
-      trouble !== undefined && trouble !== troubleBefore ? trouble.message : explain(error.failed.stderrTail);
-    const advice = /unauthorized|is denied/.test(said)
-      ? `; if the name is right, log in by the Secret ${registrySecret}`
-      : '';
-    throw new HostError('Unavailable', `${doing}: ${said || error.message}${advice}`);
+    throw describeFailure(doing, error, trouble === troubleBefore ? undefined : trouble);
   } finally {
     over.abort();
   }
-}
-
-/** The time of day would be news at each try, and be written. */
-function explain(complaint: string): string {
-  const last = complaint.trim().split('\n').at(-1) ?? '';
-  return briefLine(
-    last
-      .replace(/^time="[^"]*" level=\w+ msg="(.*)"$/, '$1')
-      .replaceAll('\\"', '"')
-      .slice(-600),
-    600,
-  );
 }

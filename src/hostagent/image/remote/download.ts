@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http';
+import type { OutboundResponse } from '../../../base/net/outbound/send-request.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Tell } from '../../jobs.ts';
@@ -10,6 +10,8 @@ export interface WantedFile {
   readonly sizeBytes?: number;
   /** It has at most so many. */
   readonly mostBytes: number;
+  /** Receives what `identifyFile` would return. */
+  readonly onIdentified?: (identity: string) => void;
 }
 
 const mostCuts = 20;
@@ -58,15 +60,16 @@ async function* receive(
   const { url, sizeBytes, mostBytes } = wanted;
   const { received, mark } = place;
   const headers = received === 0 ? {} : { range: `bytes=${received}-`, 'if-range': mark ?? '' };
-  const answer = await openUrl(web, url, headers, signal);
+  const answer = await openUrl(web, url, { headers, signal });
+  wanted.onIdentified?.(identityOf(answer));
   place.mark = markOf(answer);
   if (received > 0 && !continuesAt(answer, received)) {
-    answer.destroy();
+    answer.body.destroy();
     place.mark = undefined;
     throw new Error('its server does not go on from there');
   }
   const totalBytes = sizeBytes ?? received + Number(answer.headers['content-length'] ?? Number.NaN);
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
+  for await (const chunk of answer.body as AsyncIterable<Buffer>) {
     place.received += chunk.length;
     if (totalBytes > mostBytes || place.received > Math.min(sizeBytes ?? mostBytes, mostBytes)) {
       throw new HostError(
@@ -80,24 +83,26 @@ async function* receive(
   if (sizeBytes !== undefined && place.received < sizeBytes) throw new Error('it ended too early');
 }
 
-/** A small file as a whole. */
-export async function downloadJson(web: Web, wanted: WantedFile, signal: AbortSignal): Promise<unknown> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of download(web, wanted, () => undefined, signal)) chunks.push(chunk);
-  try {
-    return JSON.parse(Buffer.concat(chunks).toString('utf8')) as unknown;
-  } catch (cause) {
-    throw new HostError('NotSupported', `reading ${wanted.url}: it is not JSON`, { cause });
-  }
+/** Returns a text that changes when the server's file does, without downloading the file. */
+export async function identifyFile(web: Web, url: string, signal: AbortSignal): Promise<string> {
+  // Not HEAD, for which a signed URL is not valid.
+  const answer = await openUrl(web, url, { headers: { range: 'bytes=0-0' }, signal });
+  answer.body.destroy();
+  return identityOf(answer);
 }
 
-function markOf({ headers }: IncomingMessage): string | undefined {
+function identityOf({ headers }: OutboundResponse): string {
+  const size = headers['content-range']?.split('/')[1] ?? headers['content-length'];
+  return [headers['etag'], headers['last-modified'], size].join(' ');
+}
+
+function markOf({ headers }: OutboundResponse): string | undefined {
   const { etag } = headers;
   return etag === undefined || etag.startsWith('W/') ? headers['last-modified'] : etag;
 }
 
-function continuesAt({ statusCode, headers }: IncomingMessage, received: number): boolean {
-  return statusCode === 206 && headers['content-range']?.startsWith(`bytes ${received}-`) === true;
+function continuesAt({ status, headers }: OutboundResponse, received: number): boolean {
+  return status === 206 && headers['content-range']?.startsWith(`bytes ${received}-`) === true;
 }
 
 function describeProgress(received: number, total: number): string {

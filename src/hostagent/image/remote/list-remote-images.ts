@@ -1,32 +1,39 @@
 import type { ImageRemote } from '../../../api/generated/image-remote.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { downloadJson } from './download.ts';
+import { createCachedJson } from './cached-json.ts';
 import { folderUrl, isBelow, type Web } from './open-url.ts';
 import { findProductPaths, readProducts, type ImageType, type RemoteImage } from './simplestreams.ts';
 
-// The longest that are known have three. Each byte takes some of memory, for a moment.
-const mostBytes = 16 * 1024 * 1024;
-const mostLists = 10;
+const mostLists = 32;
 
-/** All images that a remote has for one type of instance, as its server says at this moment. */
+const readIndex = createCachedJson(findProductPaths);
+const readList = createCachedJson((products) => ({
+  container: readProducts(products, 'container'),
+  'virtual-machine': readProducts(products, 'virtual-machine'),
+}));
+
+/** All images that a remote has for one type of instance. Unless `web.isFresh`, the answer may be a minute old. */
 export async function listRemoteImages(
-  web: Web,
+  web: Web & { readonly isFresh?: boolean },
   remote: ImageRemote,
   signal: AbortSignal,
-  type?: ImageType,
+  type: ImageType = 'container',
 ): Promise<readonly RemoteImage[]> {
   if (remote.spec.protocol === 'oci')
     throw new HostError(
       'NotSupported',
       'a registry does not list its images; name one, such as nginx:latest',
     );
-  const read = (path: string): Promise<unknown> =>
-    downloadJson(web, { url: findFile(remote, path), mostBytes }, signal);
-  const images: RemoteImage[] = [];
-  for (const path of findProductPaths(await read('streams/v1/index.json')).slice(0, mostLists)) {
-    images.push(...readProducts(await read(path), type));
-  }
-  return images;
+  const request = (path: string) => ({ url: findFile(remote, path), isFresh: web.isFresh ?? false, signal });
+  const paths = await readIndex(web, request('streams/v1/index.json'));
+  if (paths.length > mostLists)
+    throw new HostError(
+      'NotSupported',
+      `reading remote ${remote.metadata.name}: its index has more than ${mostLists} lists of images`,
+    );
+  const lists = [];
+  for (const path of paths) lists.push((await readList(web, request(path)))[type]);
+  return lists.flat();
 }
 
 /** What a list names lies below the remote: it cannot have us ask anybody else. */

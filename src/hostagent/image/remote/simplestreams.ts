@@ -1,3 +1,5 @@
+import { requirementPrefix } from '../../../api/image/requirements.ts';
+
 /** One version of an image. */
 export interface RemoteImage {
   readonly aliases: readonly string[];
@@ -10,6 +12,8 @@ export interface RemoteImage {
   readonly digest: string;
   /** Its metadata and its root file system, or one that has both. */
   readonly files: readonly RemoteFile[];
+  /** The product's requirements, as properties of an Image. Absent if it has none. */
+  readonly properties?: Readonly<Record<string, string>>;
 }
 
 export interface RemoteFile {
@@ -37,6 +41,8 @@ const rootTypes = {
   ],
 } as const;
 
+const mostRequirements = 32;
+
 export type ImageType = keyof typeof rootTypes;
 
 /** Where an index says that lists of images are. */
@@ -60,6 +66,7 @@ export function readProducts(products: unknown, type: ImageType = 'container'): 
         .map((name) => textOf(product[name]))
         .join(' ')
         .trim(),
+      ...readRequirements(product['requirements']),
     };
     return Object.entries(fieldsOf(product['versions'])).flatMap(([version, described]) => {
       const content = /^\d{8}/.test(version)
@@ -68,6 +75,16 @@ export function readProducts(products: unknown, type: ImageType = 'container'): 
       return content === undefined ? [] : [{ ...common, version, ...content }];
     });
   });
+}
+
+/** Longer keys and values are no requirement that Muster knows, and would only fill the Image. */
+function readRequirements(requirements: unknown): Pick<RemoteImage, 'properties'> {
+  const entries = Object.entries(fieldsOf(requirements))
+    .map(([key, value]) => [key, typeof value === 'boolean' ? String(value) : textOf(value)] as const)
+    .filter(([key, value]) => /^[\w.-]{1,64}$/.test(key) && /^.{1,64}$/.test(value))
+    .slice(0, mostRequirements)
+    .map(([key, value]) => [`${requirementPrefix}${key}`, value] as const);
+  return entries.length === 0 ? {} : { properties: Object.fromEntries(entries) };
 }
 
 export interface ImageWish {
@@ -94,6 +111,20 @@ export function chooseImage(
       (best, image) => (best === undefined || image.version > best.version ? image : best),
       undefined,
     );
+}
+
+/** Returns the start of a digest if `word` can be a fingerprint or its prefix. An alias of any architecture takes precedence. */
+export function readFingerprint(images: readonly RemoteImage[], word: string): string | undefined {
+  const hex = /^(?:sha256:)?([0-9a-f]{1,64})$/i.exec(word)?.[1];
+  return hex === undefined || images.some(({ aliases }) => aliases.includes(word))
+    ? undefined
+    : `sha256:${hex.toLowerCase()}`;
+}
+
+/** The images whose digest starts with `prefix`, each once, although several products may list it. */
+export function matchFingerprint(images: readonly RemoteImage[], prefix: string): readonly RemoteImage[] {
+  const matches = images.filter(({ digest }) => digest.startsWith(prefix));
+  return [...new Map(matches.map((image) => [image.digest, image])).values()];
 }
 
 function findContent(

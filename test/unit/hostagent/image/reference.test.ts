@@ -42,6 +42,28 @@ describe('hostagent/image/oci: chooseManifest', () => {
     it(`finds that for ${architecture}`, () =>
       assert.equal(chooseManifest({ manifests }, architecture), digest(index)));
   }
+  const index = (...platforms: readonly string[]) => ({
+    manifests: platforms.map((text, at) => {
+      const [os, architecture, variant] = text.split('/');
+      return { digest: digest(`${at}`), ...(text !== '' && { platform: { os, architecture, variant } }) };
+    }),
+  });
+  const choices: readonly (readonly [string, readonly string[], number])[] = [
+    ['x86_64', ['linux/amd64/v2'], 0],
+    ['x86_64', ['linux/amd64/v3', 'linux/amd64/v2'], 1],
+    ['x86_64', ['unknown/unknown', 'linux/arm64', ''], 2],
+    ['x86_64', ['', 'linux/amd64/'], 1],
+    ['armv7l', ['linux/arm/v5', 'linux/arm/v6'], 1],
+  ];
+  for (const [architecture, platforms, chosen] of choices) {
+    it(`chooses entry ${chosen} of ${JSON.stringify(platforms)} for ${architecture}`, () =>
+      assert.equal(chooseManifest(index(...platforms), architecture, 3), digest(`${chosen}`)));
+  }
+  it('names the variant that the CPU lacks', () =>
+    assert.throws(
+      () => chooseManifest(index('linux/amd64/v4', 'unknown/unknown'), 'x86_64', 3),
+      /no image for linux\/amd64\/v3, only for: linux\/amd64\/v4$/,
+    ));
   it('takes no digest that is none', () =>
     assert.throws(() => chooseManifest({ manifests }, 's390x'), /no image/));
   it('leaves an image as it is', () => assert.equal(chooseManifest({ layers: [] }, 'x86_64'), undefined));

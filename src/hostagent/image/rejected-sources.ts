@@ -1,0 +1,60 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Image } from '../../api/generated/image.ts';
+import { permanentFailureNote } from '../../api/image/image-source.ts';
+import { keyOf } from '../../api/resource.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { isHostError } from '../exec/host-error.ts';
+import { NotFetchedError } from './not-fetched-error.ts';
+
+/** What was downloaded is unusable, and would be again. */
+export class PermanentFailure extends Error {
+  override readonly name = 'PermanentFailure';
+}
+
+export interface IdentifiedSource {
+  /** Of a download: returns a text that changes when its content does, without downloading it. */
+  readonly identify?: (signal: AbortSignal) => Promise<string>;
+}
+
+/** By the key of the Image. */
+export type Rejections = Map<string, Rejection>;
+
+interface Rejection {
+  readonly request: readonly unknown[];
+  readonly identity: string;
+  readonly error: PermanentFailure;
+}
+
+/** Runs `download`, unless the same content has already been found unusable for the same spec. */
+export async function downloadUnlessRejected<T>(
+  rejections: Rejections,
+  { image, source: { identify } }: { readonly image: Image; readonly source: IdentifiedSource },
+  download: () => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  if (identify === undefined) return download();
+  const key = keyOf(image);
+  const { source, digest, refresh } = image.spec;
+  const request = [image.metadata.uid, source, digest, refresh];
+  const known = rejections.get(key);
+  const isSameRequest = known !== undefined && isDeepStrictEqual(known.request, request);
+  if (isSameRequest && known.identity === (await identify(signal))) throw known.error;
+  rejections.delete(key);
+  try {
+    return await download();
+  } catch (cause) {
+    if (signal.aborted || !isAboutContent(cause)) throw cause;
+    const error = new PermanentFailure(`${describeError(cause)}; ${permanentFailureNote}`);
+    rejections.set(key, { request, error, identity: await identify(signal).catch(() => '') });
+    throw error;
+  }
+}
+
+/** Network errors, timeouts and a full disk have other codes. A program that exits with an error has read the content. */
+function isAboutContent(error: unknown): boolean {
+  if (error instanceof NotFetchedError) return false;
+  return (
+    isHostError(error, 'NotSupported') ||
+    (isHostError(error, 'CommandFailed') && error.failed?.exitCode !== undefined)
+  );
+}
