@@ -67,6 +67,8 @@ export interface Host {
   /** Absent where storage is simulated. */
   readonly ceph?: CephHost;
   readonly instances: InstanceDriver;
+  /** A hybrid layout counts as v1. Absent where instances are simulated. */
+  readonly cgroupVersion?: 'v1' | 'v2' | undefined;
   /** Answers undefined where virtual machines cannot run. */
   readonly findAccelerator?: () => Promise<Accelerator | undefined>;
   readonly guard: Guard;
@@ -108,6 +110,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     commands,
     places,
     imageStore,
+    cgroupVersion: lxcHost.cgroups.memory,
     readSettings: (signal) =>
       readHostSettings(dataDir, (args) => commands.run({ program: 'modprobe', args }, signal)),
     findInRegistry: createRegistryFinder({ commands, sessions, clock, directory: places.pulls }),

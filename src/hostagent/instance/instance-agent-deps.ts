@@ -54,6 +54,7 @@ export interface InstanceInformers {
 export interface InstanceAgentDeps extends AgentTools {
   readonly informers: InstanceInformers;
   readonly driver: InstanceDriver;
+  readonly cgroupVersion?: 'v1' | 'v2' | undefined;
   readonly guard: Pick<Guard, 'list' | 'nowMs'>;
   readonly disks: InstanceDisks;
   readonly records: InstanceRecords;

@@ -42,6 +42,7 @@ export function createInstanceLoop(
   const reconcile = createInstanceAgent({
     ...{ ...deps, informers, disks, records, ownReports, strays, templates, volumeCopies },
     driver: host.instances,
+    cgroupVersion: host.cgroupVersion,
     guard: host.guard,
     findHeirObstacle: createHeirCheck(deps.askLinked, memberName, clock),
     restarts: createRestartPolicy(),

@@ -12,6 +12,7 @@ import type {
 } from '../../../api/generated/instance.ts';
 import type { NetworkPort } from '../../../api/generated/network-port.ts';
 import { findDenied, sayDenied, type HostAccess } from '../../../api/instance/host-access.ts';
+import { findUnmetRequirement } from '../../../api/image/requirements.ts';
 import { isCreatedOn, type HasParts } from '../../../api/is-created-on.ts';
 import type { Network } from '../../../api/generated/network.ts';
 import type { Profile } from '../../../api/generated/profile.ts';
@@ -49,6 +50,7 @@ export interface InstanceWorld {
   /** Those that a move is bringing along: their devices are left out. */
   readonly comingVolumes?: readonly string[];
   readonly cpuModel?: string | undefined;
+  readonly cgroupVersion?: 'v1' | 'v2' | undefined;
   /** Of its namespace. */
   readonly isStandby?: boolean;
   /** Of this very instance. */
@@ -116,8 +118,11 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   if (unserved !== undefined) return blocked('NotServed', unserved);
   const denied = findDenied(expanded, world.hostAccess);
   if (denied.length > 0) return blocked('NotAllowed', sayDenied(denied, instance.metadata));
+  const image = world.getImage(instance.spec.image ?? '');
+  const unmet = image && findUnmetRequirement(image, instance, expanded, world.cgroupVersion);
+  if (unmet !== undefined) return blocked('ImageRequirementNotMet', unmet);
   const { devices, missing } = resolveDevices(instance, expanded, world);
-  const imageDigest = world.getImage(instance.spec.image ?? '')?.status?.digest;
+  const imageDigest = image?.status?.digest;
   const cloudInit =
     Object.keys(expanded.cloudInit).length === 0 &&
     instance.metadata.annotations?.[cloudInitIdAnnotation] === undefined

@@ -9,12 +9,13 @@ import type { InstanceWorld } from './resolve-instance.ts';
 
 /** What an instance can refer to, as the caches of this member have it. */
 export function worldOf(
-  { informers, memberName }: InstanceAgentDeps,
+  { cgroupVersion, informers, memberName }: InstanceAgentDeps,
   { namespace = 'default', name }: Instance['metadata'],
 ): InstanceWorld {
   const inNamespace = (of: string): string => formatKey({ namespace, name: of });
   return {
     memberName,
+    cgroupVersion,
     getImage: (image) => informers.images.get(inNamespace(image)),
     getProfile: (profile) => informers.profiles.get(inNamespace(profile)),
     getPool: (pool) => informers.pools.get(pool),

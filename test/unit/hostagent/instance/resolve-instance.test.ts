@@ -146,6 +146,17 @@ describe('hostagent/instance/resolve-instance', () => {
       want: 'NotAllowed',
     },
     { name: 'a network that is not there', world: { getNetwork: () => undefined }, want: 'NetworkNotReady' },
+    ...(['v1', 'v2'] as const).map((cgroupVersion) => ({
+      name: `what follows from an image that requires cgroup v2, on ${cgroupVersion}`,
+      world: {
+        cgroupVersion,
+        getImage: () => ({
+          ...{ ...head, kind: 'Image' as const, metadata: { name: 'noble' }, spec: { source: {} } },
+          status: { properties: { 'requirements.cgroup': 'v2' } },
+        }),
+      },
+      want: cgroupVersion === 'v1' ? 'ImageRequirementNotMet' : 'resolved',
+    })),
   ];
   for (const { name, spec = {}, world: more = {}, want } of cases) {
     it(`names ${name}`, () => {
