@@ -6,6 +6,7 @@ import {
   cephDisks,
   clusterLinks,
   clusters,
+  fenceDevices,
   instances,
   replicators,
   restrictions,
@@ -48,6 +49,9 @@ const novelties: readonly Novelty[] = [
   [3, storagePools, 'spec', 'ceph', 'managed'],
   [3, storagePools, 'spec', 'cephfs', 'managed'],
   [3, storagePools, 'spec', 'waitsForEntries'],
+  [4, clusters, 'spec', 'oidc', 'clientSecretName'],
+  [4, clusters, 'spec', 'proxy'],
+  [4, fenceDevices, 'spec', 'group'],
 ];
 
 /** Refuses what not all members understand yet. What is there already may stay, and be taken away. */

@@ -80,6 +80,25 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     assert.match(await send('POST', `${root}/storagepools`, pool), /^201/);
   });
 
+  const patchCluster = (spec: object) => send('PATCH', `${root}/clusters/cluster`, { spec });
+  const oidc = { issuerURL: 'https://id.example', clientID: 'muster', clientSecretName: 'oidc' };
+  for (const [field, write] of Object.entries({
+    'spec.proxy': () => patchCluster({ proxy: { https: 'http://proxy.example:3128' } }),
+    'spec.oidc.clientSecretName': () => patchCluster({ oidc }),
+    'spec.group': () =>
+      send('POST', `${root}/fencedevices`, {
+        ...{ apiVersion, kind: 'FenceDevice', metadata: { name: 'left' } },
+        spec: { member: 'n1', agent: 'fence_apc', group: 'power' },
+      }),
+  })) {
+    it(`refuses ${field} until all members have feature level 4`, async () => {
+      await setLevel(3);
+      assert.match(await write(), new RegExp(`^403 .*${field} needs feature level 4`));
+      await setLevel(4);
+      assert.match(await write(), /^20[01]/);
+    });
+  }
+
   it('lets what is there already stay, and go', async () => {
     await setLevel(1);
     assert.match(await changeWeb({ description: 'held' }), /^200/);
