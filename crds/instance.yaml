@@ -689,8 +689,8 @@ spec:
                   properties:
                     cpus:
                       description: >-
-                        How many CPUs it may use at a time, 1 to 4096. Default: all of the member's, and 1 for a virtual
-                        machine. LXD: limits.cpu.
+                        How many CPUs it may use, 1 to 4096. A container is pinned to that many. Default: all of the member's,
+                        and 1 for a VM. LXD: limits.cpu.
                       type: integer
                       format: int32
                       minimum: 1
@@ -756,9 +756,9 @@ spec:
                       maximum: 4194304
                 cloudInit:
                   description: >-
-                    What cloud-init inside finds in its seed folder, at the first boot of the instance. Whoever may see the
-                    object can read it, so passwords belong in as hashes only. Images without cloud-init take no notice.
-                    Where it runs, the instance is Ready when cloud-init has finished without errors.
+                    The seed that cloud-init reads at the first boot of the instance. Anyone who can read the object can read
+                    the seed, so give passwords as hashes only. Images without cloud-init ignore it. Where cloud-init runs,
+                    the instance is Ready when it has finished without errors.
                   type: object
                   properties:
                     userData:
@@ -772,7 +772,9 @@ spec:
                       type: string
                       maxLength: 65536
                     networkConfig:
-                      description: 'Its network. Default: DHCP on the first card. LXD: cloud-init.network-config.'
+                      description: >-
+                        The network configuration. Default for a container: that of the image's templates, else DHCP on each
+                        NIC. Default for a VM: DHCP on the first NIC. LXD: cloud-init.network-config.
                       type: string
                       maxLength: 65536
                 readiness:

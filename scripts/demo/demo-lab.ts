@@ -5,11 +5,12 @@ import path from 'node:path';
 
 import { buildBusyboxImage } from '../build-image.ts';
 import { createLab, type Lab } from '../lab/lab.ts';
+import { startLxcfs } from '../lab/lxcfs.ts';
 import { root } from '../root.ts';
 
 /** Where `npm start` keeps everything; removed by `npm run stop -- --purge`. */
 export const demoDirectory = path.join(root, '.muster');
-const imageFile = path.join(root, 'build', 'images', 'busybox.tar.xz');
+export const imageFile = path.join(root, 'build', 'images', 'busybox.tar.xz');
 
 const manifestsLink = path.join(demoDirectory, 'manifests');
 
@@ -43,6 +44,12 @@ function isPassable(directory: string): boolean {
   const mayPass = (statSync(directory).mode & 0o001) !== 0;
   const parent = path.dirname(directory);
   return mayPass && (parent === directory || isPassable(parent));
+}
+
+/** The demo has an lxcfs of its own, because the machine may not run Debian's service. Members inherit the variable. */
+export async function provideLxcfs(lab: Lab): Promise<void> {
+  process.env['MUSTER_LXCFS_DIR'] = lab.lxcfsDirectory;
+  await startLxcfs(lab.lxcfsDirectory);
 }
 
 /** Puts the demo's image where the first member imports files from. */

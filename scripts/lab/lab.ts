@@ -4,6 +4,7 @@ import path from 'node:path';
 import { claimCheckoutNumber } from './checkout.ts';
 import { removeHostLeftovers, stopInstances } from './host-leftovers.ts';
 import { ensureHub, ensureMemberNetwork, removeNetworks } from './host-network.ts';
+import { stopLxcfs } from './lxcfs.ts';
 import {
   findMember,
   isInitialized,
@@ -18,6 +19,8 @@ import { describeMember, type LabMember, type LabSpec } from './spec.ts';
 
 export interface Lab {
   readonly spec: LabSpec;
+  /** Where an lxcfs of the lab is mounted, if one is started. `down` stops it. */
+  readonly lxcfsDirectory: string;
   member(index: number): LabMember;
   /** Members that have a data directory, in order. */
   listMembers(): Promise<LabMember[]>;
@@ -53,6 +56,7 @@ export function createLab(options: LabOptions): Lab {
     directory: path.resolve(options.directory),
     subnet: options.subnet,
   };
+  const lxcfsDirectory = path.join(spec.directory, 'lxcfs');
   const member = (index: number) => describeMember(spec, index);
   const start = (one: LabMember) =>
     startMember(one, options.runArguments?.(one) ?? [], options.runtime?.(one));
@@ -71,12 +75,14 @@ export function createLab(options: LabOptions): Lab {
     const members = await listMembers();
     await Promise.all(members.map(stopMember));
     await Promise.all(members.map(stopInstances));
+    await stopLxcfs(lxcfsDirectory);
     await removeHostLeftovers(spec, members);
     await removeNetworks(spec, { keepGuard: true });
   }
 
   return {
     spec,
+    lxcfsDirectory,
     member,
     listMembers,
     start,

@@ -490,7 +490,7 @@ export interface InstanceStandby {
  */
 export interface InstanceResources {
   /**
-   * How many CPUs it may use at a time, 1 to 4096. Default: all of the member's, and 1 for a virtual machine. LXD: limits.cpu.
+   * How many CPUs it may use, 1 to 4096. A container is pinned to that many. Default: all of the member's, and 1 for a VM. LXD: limits.cpu.
    */
   cpus?: number | undefined;
   /**
@@ -527,7 +527,7 @@ export interface InstanceResources {
   processes?: number | undefined;
 }
 /**
- * What cloud-init inside finds in its seed folder, at the first boot of the instance. Whoever may see the object can read it, so passwords belong in as hashes only. Images without cloud-init take no notice. Where it runs, the instance is Ready when cloud-init has finished without errors.
+ * The seed that cloud-init reads at the first boot of the instance. Anyone who can read the object can read the seed, so give passwords as hashes only. Images without cloud-init ignore it. Where cloud-init runs, the instance is Ready when it has finished without errors.
  */
 export interface InstanceCloudInit {
   /**
@@ -539,7 +539,7 @@ export interface InstanceCloudInit {
    */
   vendorData?: string | undefined;
   /**
-   * Its network. Default: DHCP on the first card. LXD: cloud-init.network-config.
+   * The network configuration. Default for a container: that of the image's templates, else DHCP on each NIC. Default for a VM: DHCP on the first NIC. LXD: cloud-init.network-config.
    */
   networkConfig?: string | undefined;
 }

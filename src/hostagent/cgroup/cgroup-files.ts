@@ -34,7 +34,10 @@ export async function enterSettings(
   for (const setting of refused) await enter(directories, setting);
 }
 
-async function enter(directories: Directories, { file, value }: CgroupSetting): Promise<void> {
+async function enter(
+  directories: Directories,
+  { file, value }: Pick<CgroupSetting, 'file' | 'value'>,
+): Promise<void> {
   const path = findFile(directories, file);
   if (path === undefined) throw new HostError('NotSupported', `setting ${file}: this host has no such limit`);
   try {
@@ -58,6 +61,16 @@ function explainBusyMemory(limitBytes: number): HostError {
 /** The kernel answers from memory, quicker than a thread could be asked; and each look at a container comes here. */
 function findFile(directories: Directories, file: string): string | undefined {
   return directories.map((directory) => join(directory, file)).find((path) => existsSync(path));
+}
+
+/** Returns the list of CPUs that the cgroup is pinned to, which may be empty; undefined if the cgroup is gone. */
+export async function readPinnedCpus(directories: Directories): Promise<string | undefined> {
+  const path = findFile(directories, 'cpuset.cpus');
+  return path === undefined ? undefined : readFile(path, 'utf8').catch(() => undefined);
+}
+
+export function pinCpus(directories: Directories, cpus: string): Promise<void> {
+  return enter(directories, { file: 'cpuset.cpus', value: cpus });
 }
 
 // Enough for systemd with hundreds of containers of its own.

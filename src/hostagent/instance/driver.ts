@@ -141,7 +141,13 @@ export type InstanceStep =
   /** Writes down what the instance is. Takes effect at its next start. */
   | { readonly action: 'define'; readonly spec: InstanceSpec }
   /** Resolves when its first process runs; it stays up when this process ends. */
-  | { readonly action: 'start'; readonly name: string; readonly attachments: Attachments }
+  | {
+      readonly action: 'start';
+      readonly name: string;
+      readonly attachments: Attachments;
+      /** Of a container, in place of its `cloudInit`. Empty if its disk has a complete seed. */
+      readonly cloudSeed?: CloudSeed;
+    }
   /** Has what runs keep the limits that are written down. */
   | { readonly action: 'update'; readonly name: string }
   /** Gives a device to what runs; it has it again after a reboot of its own. */
@@ -160,6 +166,9 @@ export type InstanceStep =
   | { readonly action: 'kill'; readonly name: string }
   /** Leaves no process, mount, interface, cgroup or file. Refuses a running instance as `InUse`. */
   | { readonly action: 'delete'; readonly name: string };
+
+/** The files of a cloud-init seed, by name. */
+export type CloudSeed = Readonly<Record<string, Buffer | string>>;
 
 export interface InstanceProgram {
   /** The program and its arguments. Without any, the login shell of the user. */
@@ -258,6 +267,8 @@ export interface InstanceObservation {
   readonly startedAtMs?: number;
   /** What it runs with: the definition of that start, and what was changed since. */
   readonly runsWith?: InstanceSpec;
+  /** A container was started with a cloud-init seed, whether or not its spec has `cloudInit`. */
+  readonly hasCloudSeed?: true;
   /** Set by `requestStop`, cleared by `start`. */
   readonly stopRequestedAtMs?: number;
   readonly isFrozen: boolean;

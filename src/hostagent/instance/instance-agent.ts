@@ -24,6 +24,7 @@ import { instanceHostName, volumeName } from './names.ts';
 import { ownsContainer } from './strays/owns-container.ts';
 import type { Pass } from './pass.ts';
 import { planWithRestarts } from './plan-with-restarts.ts';
+import { assignCloudInitId } from './cloud-init/prepare-seed.ts';
 import { prepareDisk } from './disk/prepare-disk.ts';
 import { removeDeleted } from './remove-instance.ts';
 import { resolveInstance } from './spec/resolve-instance.ts';
@@ -117,6 +118,7 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
     if (await findOwn(deps, pass, signal)) {
       await endStaleNat(deps, pass, world, signal);
       await act(deps, pass, signal);
+      if (pass.observed?.state === 'Stopped') await assignCloudInitId(deps, pass, signal);
     }
   } catch (error) {
     signal.throwIfAborted();

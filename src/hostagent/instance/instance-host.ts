@@ -10,10 +10,22 @@ export interface InstanceHost {
   readonly cgroups: CgroupControllers;
   /** Those that are there, such as `0-7`. */
   readonly cpus: string;
+  /** Those that this process may run on: without isolated CPUs, and within its own cpuset. */
+  readonly allowedCpus?: string;
   readonly share: InstancesShare;
-  readonly hasGeneratedAppArmor: boolean;
+  /** Absent where the kernel has no AppArmor, or `apparmor_parser` is not installed. */
+  readonly appArmor?: AppArmorSupport;
   readonly seccompProfile?: string;
 }
+
+export interface AppArmorSupport {
+  /** Whether a profile can be stacked on a policy namespace. */
+  readonly canStack: boolean;
+  /** Of the parser. Version 4 has rules for user namespaces. */
+  readonly hasVersion4: boolean;
+}
+
+export const appArmorDirectory = '/sys/kernel/security/apparmor';
 
 /** Which hierarchy a controller is in; absent when the kernel offers none. */
 export interface CgroupControllers {
@@ -29,23 +41,35 @@ const seccompProfile = '/usr/share/lxc/config/common.seccomp';
 
 /** Finds out once what this host offers to containers. */
 export async function readInstanceHost(): Promise<InstanceHost> {
-  const [subuid, subgid, mounts, unified, appArmor, cpus] = await Promise.all([
+  const [subuid, subgid, mounts, unified, appArmor, cpus, status] = await Promise.all([
     readText('/etc/subuid'),
     readText('/etc/subgid'),
     readText('/proc/mounts'),
     readText('/sys/fs/cgroup/cgroup.controllers'),
-    readText('/sys/module/apparmor/parameters/enabled'),
+    readAppArmor(),
     readText('/sys/devices/system/cpu/online'),
+    readText('/proc/self/status'),
   ]);
   const hasProfile = await isThere(seccompProfile, constants.R_OK);
-  const hasParser = await isThere('/sbin/apparmor_parser', constants.X_OK);
   return {
     idMap: parseIdMap(subuid, subgid),
     cpus: cpus.trim(),
+    allowedCpus: /^Cpus_allowed_list:\s*(\S+)/m.exec(status)?.[1] ?? cpus.trim(),
     share: await readShare(),
     cgroups: parseCgroupControllers(mounts, unified),
-    hasGeneratedAppArmor: appArmor.trim() === 'Y' && hasParser,
+    ...(appArmor && { appArmor }),
     ...(hasProfile ? { seccompProfile } : {}),
+  };
+}
+
+async function readAppArmor(): Promise<AppArmorSupport | undefined> {
+  const isEnabled = (await readText('/sys/module/apparmor/parameters/enabled')).trim() === 'Y';
+  if (!isEnabled || !(await isThere('/sbin/apparmor_parser', constants.X_OK))) return undefined;
+  const isYes = async (file: string): Promise<boolean> =>
+    (await readText(`${appArmorDirectory}/${file}`)).trim() === 'yes';
+  return {
+    canStack: (await isYes('features/domain/stack')) && !(await isYes('.ns_stacked')),
+    hasVersion4: await isThere('/etc/apparmor.d/abi/4.0'),
   };
 }
 

@@ -32,6 +32,8 @@ export interface DiskRecord {
   readonly restored?: InstanceRestore | undefined;
   /** The same of `spec.rebuild`. */
   readonly rebuilt?: string | undefined;
+  /** Set from its creation until `assignCloudInitId` has run. A renamed disk counts as a copy. */
+  readonly newFrom?: 'copy' | 'image' | undefined;
 }
 
 /** A record that is there and cannot be understood. It still says that something was made. */

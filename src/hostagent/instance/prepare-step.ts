@@ -3,6 +3,7 @@ import { uidOf } from '../agent-tools.ts';
 import { attachDevice, isTrouble } from '../device/attach-device.ts';
 import type { Attachment, DeviceTrouble } from '../device/driver.ts';
 import { writeTemplates } from '../image/template/write-templates.ts';
+import { prepareSeed } from './cloud-init/prepare-seed.ts';
 import type { InstanceStep } from './driver.ts';
 import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import type { Pass } from './pass.ts';
@@ -36,9 +37,10 @@ async function prepareStart(
   deps: InstanceAgentDeps,
   pass: Pass,
   planned: Extract<PlannedStep, { action: 'start' }>,
-  { devices, isProtectedFromStart }: InstanceParts,
+  parts: InstanceParts,
   signal: AbortSignal,
 ): Promise<DeviceTrouble | InstanceStep | undefined> {
+  const { devices, isProtectedFromStart } = parts;
   if (isProtectedFromStart) {
     const message = 'its security.protectedFromStart keeps it from starting';
     return { reason: 'ProtectedFromStart', message };
@@ -50,6 +52,7 @@ async function prepareStart(
   }
   const trouble = await writeTemplates(deps, pass, signal);
   if (trouble !== undefined) return trouble;
+  const cloudSeed = await prepareSeed(deps, pass, parts, signal);
   const attachments: Record<string, readonly Attachment[]> = {};
   for (const device of devices) {
     const answer = await attachDevice(deps.devices, device, signal);
@@ -60,5 +63,5 @@ async function prepareStart(
   const obstacle = await findStartObstacle(deps, pass.stored, { isRestart }, signal);
   if (obstacle !== undefined) return obstacle;
   if (isRestart) deps.events.record(pass.stored, 'Warning', 'Exited', 'ended by itself and is started again');
-  return { ...planned, attachments };
+  return { ...planned, attachments, ...(cloudSeed && { cloudSeed }) };
 }

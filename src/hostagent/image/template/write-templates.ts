@@ -1,5 +1,4 @@
-import { constants, machine } from 'node:os';
-import { getSystemErrorMessage } from 'node:util';
+import { machine } from 'node:os';
 import { instanceType } from '../../../api/defaults.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
@@ -11,23 +10,15 @@ import { createDeadline } from '../../../base/deadline.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 import { uidOf } from '../../agent-tools.ts';
 import type { DeviceTrouble } from '../../device/driver.ts';
-import type { FileWork, InstanceDriver } from '../../instance/driver.ts';
+import { DiskWriteError, openDisk, type ContainerDisk } from '../../instance/disk/open-disk.ts';
 import type { InstanceAgentDeps } from '../../instance/instance-agent-deps.ts';
 import type { Pass } from '../../instance/pass.ts';
 import type { ImageTemplate } from '../image-metadata.ts';
 import { TemplateError, type TemplateValue, type Variables } from './parse-expression.ts';
 import { renderTemplate } from './render-template.ts';
 
-interface Disk {
-  /** The beginning of a file; undefined when there is none. */
-  read(path: string): Promise<string | undefined>;
-  /** Throws a TemplateError when the disk refuses it. */
-  write(path: string, text: string): Promise<void>;
-}
-
 /** Holds the uid of the instance that the templates were written for. On the disk, it follows every copy, move and restore. */
 const markPath = '/var/lib/muster/instance-id';
-const longestReadBytes = 8_192;
 const longestWritingMs = 60_000;
 
 /**
@@ -56,7 +47,7 @@ export async function writeTemplates(
   using deadline = createDeadline(clock, longestWritingMs, 'writing the templates of its image', signal);
   const disk = openDisk(driver.files, hostName, deadline.signal);
   const mark = `${uidOf(stored)}\n`;
-  const found = await disk.read(markPath);
+  const found = (await disk.read(markPath, mark.length))?.toString();
   if (known === undefined && found !== mark) {
     return {
       reason: 'ImageNotHere',
@@ -64,7 +55,7 @@ export async function writeTemplates(
     };
   }
   const warn = (path: string) => (error: unknown) => {
-    if (!(error instanceof TemplateError)) throw error;
+    if (!(error instanceof TemplateError || error instanceof DiskWriteError)) throw error;
     events.record(stored, 'Warning', 'TemplateFailed', `${path} was not written: ${error.message}`);
   };
   const triggers =
@@ -98,13 +89,13 @@ function listFirstTriggers(
 }
 
 async function writeOne(
-  disk: Disk,
+  disk: ContainerDisk,
   { path, when, isCreateOnly, properties, text }: ImageTemplate,
   triggers: readonly string[],
   about: object,
 ): Promise<void> {
   const trigger = triggers.find((name) => when.includes(name));
-  if (trigger === undefined || (isCreateOnly && (await disk.read(path)) !== undefined)) return;
+  if (trigger === undefined || (isCreateOnly && (await disk.has(path)))) return;
   await disk.write(path, renderTemplate(text, toVariables({ ...about, trigger, path, properties })));
 }
 
@@ -128,38 +119,4 @@ function toVariables(fields: object): Variables {
   const toValue = (value: unknown): TemplateValue =>
     isJsonObject(value) ? toVariables(value) : String(value);
   return new Map(Object.entries(fields).map(([name, value]) => [name, toValue(value)]));
-}
-
-/** With the rights of the instance's root, and no view of the host: a link in the image leads nowhere else. */
-function openDisk(files: NonNullable<InstanceDriver['files']>, name: string, signal: AbortSignal): Disk {
-  async function run(
-    work: FileWork,
-    input: string,
-  ): Promise<{ readonly errno: number; readonly output: string }> {
-    const enough = new AbortController();
-    const session = await files(name, work, AbortSignal.any([signal, enough.signal]));
-    session.ended.catch(() => undefined);
-    // Why it does not read, its exit code says.
-    session.stdin.on('error', () => undefined).end(input);
-    session.stderr.resume();
-    let output = '';
-    for await (const chunk of session.stdout as AsyncIterable<Buffer>) {
-      output += chunk.toString();
-      if (output.length <= longestReadBytes) continue;
-      enough.abort();
-      return { errno: 0, output };
-    }
-    return { errno: await session.ended, output };
-  }
-  return {
-    async read(path) {
-      const { errno, output } = await run({ action: 'get', path }, '');
-      return errno === constants.errno.ENOENT ? undefined : output.slice(output.indexOf('\0') + 1);
-    },
-    async write(path, text) {
-      const owner = { mode: 0o644, user: 0, group: 0 };
-      const { errno } = await run({ action: 'put', path, owner, makesParents: true }, text);
-      if (errno !== 0) throw new TemplateError(getSystemErrorMessage(-errno));
-    },
-  };
 }

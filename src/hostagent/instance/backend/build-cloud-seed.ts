@@ -1,9 +1,12 @@
 import type { Instance, InstanceCloudInit } from '../../../api/generated/instance.ts';
 import { cloudInitIdAnnotation } from '../../../api/instance/adoption.ts';
 
+/** Where a container finds its seed. Image templates write to the same directory. */
+export const seedDirectory = '/var/lib/cloud/seed/nocloud-net';
+
 /**
- * The files that cloud-init's data source "NoCloud" reads. The id of the instance never changes, so that no later change has it set up
- * everything anew, host keys included.
+ * The files that cloud-init's NoCloud data source reads. The instance ID never changes: with a new one, cloud-init would run
+ * again and replace the SSH host keys.
  */
 export function buildCloudSeed(
   { annotations, name, uid = '' }: Pick<Instance['metadata'], 'annotations' | 'name' | 'uid'>,

@@ -5,6 +5,7 @@ import { wantsRunning } from '../../../api/defaults.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { formatKey } from '../../../api/resource.ts';
+import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { uidOf } from '../../agent-tools.ts';
@@ -91,6 +92,7 @@ export async function prepareDisk(
     const restored = known?.isMade === true ? known.restored : stored.spec.restore;
     const rebuilt = known?.isMade === true ? known.rebuilt : stored.spec.rebuild;
     const isCopy = known?.isMade === false && stored.spec.from !== undefined; // with the limit of what it is one of
+    const isRenamed = known?.isMade === false && stored.spec.renamedFrom !== undefined;
     const isDue = isCopy || known?.sizeBytes !== rootBytes;
     const isSized =
       !isDue || (await trySizing(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
@@ -102,9 +104,10 @@ export async function prepareDisk(
       sizeBytes: isSized ? rootBytes : known?.sizeBytes,
       restored,
       rebuilt,
-    };
+      newFrom: known?.newFrom ?? (isRenamed ? 'copy' : undefined),
+    } as const;
     await remember(disk);
-    if (known?.isMade === false && stored.spec.renamedFrom === undefined) {
+    if (known?.isMade === false && !isRenamed) {
       deps.events.record(stored, 'Normal', 'Created', `made its root disk from ${sayOrigin(stored)}`);
     }
     return { kind: 'ready', rootfs, disk };
@@ -113,7 +116,8 @@ export async function prepareDisk(
     ? findReplacement(deps, stored, poolName)
     : findOrigin(deps, stored, imageDigest, signal));
   if (origin.kind === 'blocked') return origin;
-  await remember({ pool: poolName, imageDigest: origin.digest, isMade: false });
+  const newFrom = classifyOrigin(deps, stored, origin.from);
+  await remember({ pool: poolName, imageDigest: origin.digest, isMade: false, newFrom });
   const progress = disks.create(poolName, volume, origin.from, {
     sizeBytes: rootSizeOf(parts),
     // Its files belong to root itself.
@@ -176,6 +180,18 @@ async function trySizing(
     );
     return false;
   }
+}
+
+/** Returns undefined for a disk that is restored, imported, adopted or transferred: it continues an existing system. */
+function classifyOrigin(
+  { informers }: PrepareDiskDeps,
+  { metadata: { namespace = 'default' }, spec, status }: Instance,
+  { kind }: DiskOrigin,
+): DiskRecord['newFrom'] {
+  if (kind === 'nothing' || status?.recovery !== undefined) return undefined;
+  if (kind !== 'image') return 'copy';
+  const image = informers.images.get(formatKey({ namespace, name: spec.image ?? '' }));
+  return image?.metadata.annotations?.[exportedAnnotation] === undefined ? 'image' : undefined;
 }
 
 function sayOrigin({ spec: { from, image }, status }: Instance): string {

@@ -59,7 +59,7 @@ export async function rebuildDisk(
       async after() {
         // Also one that nobody has asked for by a word has to tell a standby copy that it is of the disk before.
         const rebuilt = rebuild ?? digest;
-        await remember({ ...known, imageDigest: digest, sizeBytes: undefined, rebuilt });
+        await remember({ ...known, imageDigest: digest, sizeBytes: undefined, rebuilt, newFrom: 'image' });
         events.record(stored, 'Normal', 'Rebuilt', `made its root disk anew from image ${name}`);
       },
     },

@@ -2,33 +2,24 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../base/clock.ts';
-import type { CommandRunner } from '../../exec/command.ts';
 import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
 import { readBootId } from '../../exec/process-identity.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { idsOfOwner, type IdMap } from '../../id-map.ts';
-import type { Attachments } from '../../device/driver.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { refuseDefinition } from '../backend/refuse-definition.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
-import { buildLxcConfig } from './lxc-config.ts';
-import type { InstanceHost } from '../instance-host.ts';
 import { attachmentsOf } from './lxc-state.ts';
-import { findDisk } from './find-disk.ts';
-import { limitsDisk } from '../../cgroup/limit-settings.ts';
 import type { LxcInfo } from './lxc-output.ts';
-import { writeCloudSeed } from './write-cloud-seed.ts';
-import { findLaunch, prepareLaunch } from './application/prepare-launch.ts';
+import type { CpuBalancer } from './cpus/cpu-balancer.ts';
+import { prepareBoot, type PrepareBootDeps, type StartStep } from './prepare-boot.ts';
 import { bootsFile } from './count-boots.ts';
 import { complaintsFile } from './lxc-tools.ts';
-import { bootScriptFile } from './running-containers.ts';
 import type { ContainerObserver, ContainerObserverDeps } from './container-observer.ts';
 
-export interface ContainerLifecycleDeps extends ContainerObserverDeps {
+export interface ContainerLifecycleDeps extends ContainerObserverDeps, PrepareBootDeps {
   readonly observer: ContainerObserver;
-  readonly commands: CommandRunner;
+  readonly cpus: CpuBalancer;
   readonly clock: Clock;
-  readonly host: InstanceHost;
 }
 
 /** Defines, starts, stops and deletes containers. Each step can be taken again after it was cut off. */
@@ -53,13 +44,14 @@ export class ContainerLifecycle {
     if (!isDeepStrictEqual(state.spec, spec)) await this.#deps.states.save(spec.name, { ...state, spec });
   }
 
-  async start(name: string, attachments: Attachments, signal: AbortSignal): Promise<void> {
+  async start(step: StartStep, signal: AbortSignal): Promise<void> {
+    const { name } = step;
     const observed = await this.#deps.observer.observe(name, signal);
     if (observed?.state === 'Running') return;
     const state = await this.#deps.states.load(name);
     if (state === undefined) throw new HostError('NotFound', `starting container ${name}: it is not defined`);
     const { spec } = state;
-    const { clock, directory, host } = this.#deps;
+    const { clock, directory } = this.#deps;
     const { ids: found, isStoredAsInside } = await this.readIds(spec, signal);
     const isPrivileged = spec.isPrivileged === true;
     if (isPrivileged && !isStoredAsInside) {
@@ -68,20 +60,9 @@ export class ContainerLifecycle {
       throw new HostError('NotSupported', message);
     }
     const ids = isPrivileged ? { ...found, base: 0 } : found;
-    const launch = await findLaunch(this.#deps.commands, spec, signal);
-    const places = {
-      directory: join(directory, name),
-      plugDevices: join(directory, name, bootScriptFile),
-      ...{ attachments, launch, cgroup: this.#deps.cgroup.of(name) },
-      disk: limitsDisk(spec.limits) ? await findDisk(this.#deps.commands, spec.rootfs, signal) : undefined,
-      ids,
-      isStoredAsInside,
-    };
-    await writeFileAtomic(join(directory, name, 'config'), buildLxcConfig(spec, host, places));
-    const seed = await writeCloudSeed(join(directory, name), spec.cloudInit, ids.base);
-    const lent = launch && (await prepareLaunch(join(directory, name), launch, spec, ids.base));
-    const all = { ...attachments, ...seed, ...lent };
-    await this.#deps.running.writeBootScript(name, all);
+    using pinned = await this.#deps.cpus.reserve(spec);
+    const withCpus = { ...spec, limits: pinned.limits };
+    const boot = await prepareBoot(this.#deps, withCpus, { ...step, ids, isStoredAsInside }, signal);
     for (const file of [bootsFile, complaintsFile]) await rm(join(directory, name, file), { force: true });
     const bootId = await readBootId();
     const start = {
@@ -89,8 +70,7 @@ export class ContainerLifecycle {
       bootId,
       spec,
       bootLimits: spec.limits,
-      attachments: all,
-      ...(launch && { surroundings: { environment: launch.environment, directory: launch.directory } }),
+      ...boot,
       isOpen: true,
     };
     using _ = this.#deps.observer.expectStart(name);
@@ -158,6 +138,7 @@ export class ContainerLifecycle {
     await Promise.all([
       this.#deps.tools.removeLinks([...linksOf(observed.spec), ...linksOf(observed.runsWith)], signal),
       this.#deps.cgroup.remove(name, cgroups),
+      this.#deps.confinement.remove(name),
     ]);
     await rm(join(this.#deps.directory, name), { recursive: true, force: true });
     this.#deps.states.forget(name);

@@ -50,6 +50,7 @@ export class ContainerObserver {
       spec,
       isFrozen: false,
       ...(start === undefined ? {} : { startedAtMs: start.atMs, runsWith: start.spec }),
+      ...(start?.attachments['seed'] === undefined ? {} : ({ hasCloudSeed: true } as const)),
       ...(stopRequestedAtMs === undefined ? {} : { stopRequestedAtMs }),
     };
     if (state.init !== undefined && (await isAlive(state.init))) {

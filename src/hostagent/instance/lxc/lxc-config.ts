@@ -23,6 +23,10 @@ export interface LxcPlaces {
   readonly attachments: Attachments;
   /** Unique on the machine, also when several members share its cgroups. */
   readonly cgroup: string;
+  /** See `Confinement`. */
+  readonly appArmorLabel?: string | undefined;
+  /** The mount point of lxcfs, if it runs. */
+  readonly lxcfs?: string | undefined;
   /** Of one that has no init. */
   readonly launch?: Pick<Launch, 'stopSignal'> | undefined;
 }
@@ -44,16 +48,12 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
     ['lxc.tty.max', '0'],
     ['lxc.pty.max', '1024'],
     ['lxc.mount.auto', 'proc:mixed sys:mixed cgroup:mixed'],
+    ['lxc.mount.entry', 'mqueue dev/mqueue mqueue nosuid,nodev,noexec,create=dir,optional 0 0'],
+    ...lxcfsEntries(places),
     // Most of these mean nothing in a user namespace; dropped so that a program sees at once that it cannot.
     ['lxc.cap.drop', 'mac_admin mac_override sys_module sys_rawio sys_time'],
     ...(host.seccompProfile === undefined ? [] : [['lxc.seccomp.profile', host.seccompProfile] as const]),
-    ...(host.hasGeneratedAppArmor
-      ? ([
-          ['lxc.apparmor.profile', 'generated'],
-          // Services of systemd need the mounts that this allows. Root of the host could get out by them.
-          ['lxc.apparmor.allow_nesting', spec.isPrivileged === true && spec.isNesting !== true ? '0' : '1'],
-        ] as const)
-      : []),
+    ...(places.appArmorLabel === undefined ? [] : [['lxc.apparmor.profile', places.appArmorLabel] as const]),
     ['lxc.cgroup.dir.monitor', `${places.cgroup}/monitor`],
     ['lxc.cgroup.dir.container', `${places.cgroup}/${payloadCgroup}`],
     ...limitSettings(spec.limits, { ...host, disk: places.disk }).map(
@@ -71,6 +71,23 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
     ),
   ];
   return entries.map((entry) => formatEntry(...entry)).join('');
+}
+
+const lxcfsFiles = [
+  ...['cpuinfo', 'diskstats', 'loadavg', 'meminfo', 'slabinfo', 'stat', 'swaps', 'uptime'].map(
+    (name) => `proc/${name}`,
+  ),
+  'sys/devices/system/cpu/online',
+];
+
+/** The mounts are optional: a container that reboots after lxcfs has stopped sees the host's files. */
+function lxcfsEntries({ lxcfs }: LxcPlaces): readonly (readonly [string, string])[] {
+  if (lxcfs === undefined) return [];
+  const source = lxcfs.replaceAll(
+    /[\t \\]/g,
+    (sign) => `\\${sign.charCodeAt(0).toString(8).padStart(3, '0')}`,
+  );
+  return lxcfsFiles.map((file) => ['lxc.mount.entry', `${source}/${file} ${file} none bind,optional 0 0`]);
 }
 
 function startEntries({ launch }: LxcPlaces): readonly (readonly [string, string])[] {

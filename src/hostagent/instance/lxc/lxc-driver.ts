@@ -31,6 +31,8 @@ import { RunningContainers } from './running-containers.ts';
 import { describeConnection, describeConsole, describeFiles, describeSession } from './describe-session.ts';
 import { describeLog } from '../backend/session-commands.ts';
 import { setUpCard } from './application/set-up-card.ts';
+import { Confinement } from './apparmor/confinement.ts';
+import { CpuBalancer } from './cpus/cpu-balancer.ts';
 import { ContainerLifecycle } from './container-lifecycle.ts';
 import { ContainerObserver } from './container-observer.ts';
 
@@ -67,6 +69,7 @@ class LxcDriver implements InstanceDriver {
   readonly #states: LxcStates;
   readonly #processes: ProcessWatch;
   readonly #running: RunningContainers;
+  readonly #cpus: CpuBalancer;
 
   constructor(deps: LxcDriverDeps) {
     this.#deps = deps;
@@ -77,7 +80,11 @@ class LxcDriver implements InstanceDriver {
     const parts = { ...deps, states: this.#states, tools, cgroup };
     this.#running = new RunningContainers(parts);
     this.#observer = new ContainerObserver({ ...parts, running: this.#running });
-    this.#lifecycle = new ContainerLifecycle({ ...parts, running: this.#running, observer: this.#observer });
+    this.#cpus = new CpuBalancer({ ...parts, listCgroups: (name) => this.#running.listCgroups(name) });
+    this.#lifecycle = new ContainerLifecycle({
+      ...{ ...parts, running: this.#running, observer: this.#observer },
+      ...{ cpus: this.#cpus, confinement: new Confinement(deps) },
+    });
   }
 
   async list(): Promise<readonly string[]> {
@@ -120,10 +127,10 @@ class LxcDriver implements InstanceDriver {
         await this.#lifecycle.define(step.spec);
         return;
       case 'start':
-        await this.#lifecycle.start(step.name, step.attachments, signal);
+        await this.#lifecycle.start(step, signal);
         return;
       case 'update':
-        await this.#running.update(step.name, signal);
+        await this.#update(step.name, signal);
         return;
       case 'plug':
         await this.#plug(step, signal);
@@ -144,6 +151,13 @@ class LxcDriver implements InstanceDriver {
       case 'delete':
         await this.#lifecycle.delete(step.name, signal);
     }
+  }
+
+  async #update(name: string, signal: AbortSignal): Promise<void> {
+    const { start, spec } = (await this.#states.load(name)) ?? {};
+    await this.#running.update(name, signal);
+    if (start !== undefined && spec !== undefined)
+      await this.#cpus.update(name, start.spec.limits, spec.limits);
   }
 
   async #plug(
@@ -190,6 +204,7 @@ class LxcDriver implements InstanceDriver {
 
   watchExits(onExit: (name: string) => void, signal: AbortSignal): void {
     watchContainers({ ...this.#deps, processes: this.#processes, states: this.#states }, onExit, signal);
+    this.#cpus.follow(signal);
   }
 
   async log(name: string, options: LogOptions, signal: AbortSignal): Promise<Session> {

@@ -1,19 +1,22 @@
 import { chown, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Attachments } from '../../device/driver.ts';
+import { seedDirectory } from '../backend/build-cloud-seed.ts';
+import type { CloudSeed } from '../driver.ts';
 
 /**
- * Writes the files beside the container and has them shown in it, read-only. They are never written into its own disk: there, a
- * link of its root could lead them anywhere on the host.
+ * Writes the files beside the container, and returns their read-only mount. User data stays off the container's disk, and so out
+ * of the images that are published from it.
  */
 export async function writeCloudSeed(
   directory: string,
-  files: Readonly<Record<string, string>> | undefined,
+  files: CloudSeed | undefined,
   owner: number,
 ): Promise<Attachments> {
   const base = join(directory, 'seed');
   await rm(base, { recursive: true, force: true });
   if (files === undefined) return {};
+  if (Object.keys(files).length === 0) return { seed: [] };
   await mkdir(base, { mode: 0o700 });
   for (const [name, text] of Object.entries(files)) {
     const path = join(base, name);
@@ -21,8 +24,9 @@ export async function writeCloudSeed(
     await chown(path, owner, owner);
   }
   await chown(base, owner, owner);
-  const target = '/var/lib/cloud/seed/nocloud-net';
   return {
-    seed: [{ kind: 'directory', base, source: '.', target, isReadOnly: true, isShifted: false }],
+    seed: [
+      { kind: 'directory', base, source: '.', target: seedDirectory, isReadOnly: true, isShifted: false },
+    ],
   };
 }

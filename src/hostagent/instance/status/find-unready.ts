@@ -14,22 +14,33 @@ command -v cloud-init || exit 0
 grep -q '"errors": *\\[\\]' /run/cloud-init/result.json || exit ${cloudInitFailed}
 `;
 const cloudInit: Question = { subject: 'cloud-init', command: ['sh', '-c', cloudInitScript], isFinal: true };
+// Without user data the launch does not depend on cloud-init: the image may have it switched off, or broken.
+const defaultSeedScript = '[ ! -e /run/cloud-init/status.json ] || [ -e /run/cloud-init/result.json ]';
+const defaultSeed: Question = { ...cloudInit, command: ['sh', '-c', defaultSeedScript] };
 
 /** What is missing inside an instance that runs: cloud-init's result, then the port, then the command. */
 export async function findUnready(
   { driver, readyProbes }: Pick<InstanceAgentDeps, 'driver' | 'readyProbes'>,
   pass: Pass,
+  hasAddresses: boolean,
 ): Promise<InstanceFacts['unready']> {
   const { hostName, observed, resolution } = pass;
   const ask = (question: Question): number | undefined =>
     readyProbes.read(hostName, observed?.startedAtMs ?? 0, question) ?? (wasReady(pass) ? 0 : undefined);
-  const setUp = observed?.runsWith?.cloudInit === undefined ? 0 : ask(cloudInit);
+  const question = chooseQuestion(pass, hasAddresses);
+  const setUp = question === undefined ? 0 : ask(question);
   if (setUp !== 0) return sayCloudInit(setUp);
   const { command, port } = resolution.kind === 'resolved' ? resolution.parts.readiness : {};
   if (port !== undefined && !(await driver.isListening(hostName, port)))
     return { reason: 'NotListening', message: `nothing inside listens at port ${port} yet` };
   if (command === undefined || ask({ subject: 'readiness', command }) === 0) return undefined;
   return { reason: 'NotReady', message: `${command[0] ?? ''} inside has not ended with 0 yet` };
+}
+
+function chooseQuestion({ observed }: Pass, hasAddresses: boolean): Question | undefined {
+  if (observed?.runsWith?.cloudInit !== undefined) return cloudInit;
+  // cloud-init starts before the network. Any earlier, its absence would mean nothing.
+  return observed?.hasCloudSeed === true && hasAddresses ? defaultSeed : undefined;
 }
 
 function sayCloudInit(exitCode: number | undefined): InstanceFacts['unready'] {

@@ -85,7 +85,7 @@ function sayLimits({ runsWith }: InstanceObservation): InstanceStatus['runsWith'
 }
 
 /** Interfaces that have not got what their network gives. What is not plugged in yet cannot have it. */
-function missingAddresses({
+export function missingAddresses({
   addresses,
   nics,
   observed,

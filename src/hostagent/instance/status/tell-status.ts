@@ -16,6 +16,7 @@ import { commitReport } from './commit-report.ts';
 import { findUnready } from './find-unready.ts';
 import {
   addressRecheckMs,
+  missingAddresses,
   reportInstance,
   writeRunStatus,
   type InstanceFacts,
@@ -87,19 +88,20 @@ async function gatherFacts(
 ): Promise<InstanceFacts> {
   const { observed, plan, resolution } = pass;
   const isUp = observed?.state === 'Running';
+  const addresses = isUp ? await deps.driver.readAddresses(pass.hostName, signal) : [];
+  const devices = resolution.kind === 'resolved' ? resolution.parts.devices : [];
+  const nics = devices.filter((device) => device.type === 'nic');
+  const hasAddresses = missingAddresses({ addresses, nics, observed }).length === 0;
   return {
     wantsRunning: isWantedUp(pass),
     hold: pass.hold,
     wantsFrozen: wantsFrozen(pass.stored.spec),
     prepared: sayPrepared(pass, failure),
     observed,
-    addresses: isUp ? await deps.driver.readAddresses(pass.hostName, signal) : [],
-    nics:
-      resolution.kind === 'resolved'
-        ? resolution.parts.devices.filter((device) => device.type === 'nic')
-        : [],
+    addresses,
+    nics,
     wait: plan.wait && { reason: plan.wait.reason, message: describeWait(deps, pass) },
-    unready: isUp ? await findUnready(deps, pass) : undefined,
+    unready: isUp ? await findUnready(deps, pass, hasAddresses) : undefined,
     failure,
   };
 }

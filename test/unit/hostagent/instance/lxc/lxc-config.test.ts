@@ -19,7 +19,6 @@ const host: InstanceHost = {
   cgroups: { cpu: 'v1', memory: 'v1', pids: 'v1' },
   cpus: '0-7',
   share: { memoryBytes: 1_000_000_000, processCount: 4_000, processesEach: 1_000 },
-  hasGeneratedAppArmor: false,
 };
 const places = {
   directory: '/data/instances/default_web',
@@ -42,6 +41,7 @@ lxc.autodev = 1
 lxc.tty.max = 0
 lxc.pty.max = 1024
 lxc.mount.auto = proc:mixed sys:mixed cgroup:mixed
+lxc.mount.entry = mqueue dev/mqueue mqueue nosuid,nodev,noexec,create=dir,optional 0 0
 lxc.cap.drop = mac_admin mac_override sys_module sys_rawio sys_time
 lxc.cgroup.dir.monitor = muster/ab/default_web/monitor
 lxc.cgroup.dir.container = muster/ab/default_web/payload
@@ -68,11 +68,6 @@ lxc.environment = GREETING=hello world
         'lxc.cgroup2.memory.max = 67108864',
         'lxc.cgroup2.cpu.max = 200000 100000',
       ],
-    },
-    {
-      name: 'confines with AppArmor where the host can',
-      host: { ...host, hasGeneratedAppArmor: true },
-      want: ['lxc.apparmor.profile = generated', 'lxc.apparmor.allow_nesting = 1'],
     },
     {
       name: 'filters system calls where the host has the list',
@@ -123,14 +118,15 @@ lxc.environment = GREETING=hello world
     );
   });
 
-  it('has AppArmor refuse the mounts of nesting to root of the host, unless it nests', () => {
-    const build = (isNesting: boolean): string =>
-      buildLxcConfig(
-        { ...spec, isPrivileged: true, isNesting },
-        { ...host, hasGeneratedAppArmor: true },
-        places,
-      );
-    assert.match(build(false), /allow_nesting = 0/);
-    assert.match(build(true), /allow_nesting = 1/);
+  it('names the AppArmor label', () => {
+    const config = buildLxcConfig(spec, host, { ...places, appArmorLabel: 'muster-container-1//&:ns:' });
+    assert.match(config, /^lxc.apparmor.profile = muster-container-1\/\/&:ns:$/m);
+  });
+
+  it('mounts the files of lxcfs, also from a path with a blank', () => {
+    const lines = buildLxcConfig(spec, host, { ...places, lxcfs: '/my demo/lxcfs' }).split('\n');
+    assert(
+      lines.includes('lxc.mount.entry = /my\\040demo/lxcfs/proc/meminfo proc/meminfo none bind,optional 0 0'),
+    );
   });
 });

@@ -1,0 +1,99 @@
+import { createDeadline, type Deadline } from '../../../base/deadline.ts';
+import { uidOf } from '../../agent-tools.ts';
+import { HostError } from '../../exec/host-error.ts';
+import { buildCloudSeed, seedDirectory } from '../backend/build-cloud-seed.ts';
+import { DiskWriteError, openDisk, type ContainerDisk } from '../disk/open-disk.ts';
+import type { CloudSeed } from '../driver.ts';
+import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import { rememberObject } from '../instance-records.ts';
+import type { Pass } from '../pass.ts';
+import type { InstanceParts } from '../spec/resolve-instance.ts';
+import { buildNetworkConfig, planSeed, seedFileNames } from './plan-seed.ts';
+
+type SeedDeps = Pick<InstanceAgentDeps, 'clock' | 'driver' | 'events' | 'records'>;
+
+/**
+ * Holds the instance ID of the seed, and so says that the container gets one without `spec.cloudInit`. Disks from before
+ * feature level 4 lack it: cloud-init may never have run there, and would replace their SSH host keys and network settings.
+ * The file is on the disk so that it follows every move, snapshot, export and backup.
+ */
+const idPath = '/var/lib/muster/cloud-init-id';
+const maxIdBytes = 256;
+const maxSeedFileBytes = 1_024 ** 2;
+const timeoutMs = 60_000;
+
+/** Gives a disk that was just created its cloud-init instance ID. Must run before the disk starts or leaves this member. */
+export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+  const { stored, hostName } = pass;
+  const { newFrom, ...record } = pass.disk ?? {};
+  if (newFrom === undefined || !('pool' in record)) return;
+  using deadline = limit(deps, signal);
+  const disk = open(deps, pass, deadline.signal);
+  // It differs from the ID that goes with `spec.cloudInit`, so that cloud-init applies user data that is added later.
+  if (await disk?.has(newFrom === 'image' ? '/etc/cloud/cloud.cfg' : idPath))
+    await writeId(deps, pass, disk, `${uidOf(stored)}-default`);
+  await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk: record }, hostName);
+  pass.disk = record;
+}
+
+/** Returns the seed of a container that is about to start, or undefined if it gets none. See `planSeed`. */
+export async function prepareSeed(
+  deps: SeedDeps,
+  pass: Pass,
+  { cloudInit, devices }: InstanceParts,
+  signal: AbortSignal,
+): Promise<CloudSeed | undefined> {
+  await assignCloudInitId(deps, pass, signal);
+  using deadline = limit(deps, signal);
+  const disk = open(deps, pass, deadline.signal);
+  if (disk === undefined) return undefined;
+  const found = (await disk.read(idPath, maxIdBytes))?.toString().trim();
+  const id = found !== undefined && /^[\w.:-]{1,128}$/.test(found) ? found : undefined;
+  if (id === undefined && cloudInit === undefined) return undefined;
+  const { name } = pass.stored.metadata;
+  const uid = uidOf(pass.stored);
+  // Otherwise removing `spec.cloudInit` would change the ID, and cloud-init would run again.
+  if (cloudInit !== undefined && id !== undefined && id !== uid) await writeId(deps, pass, disk, uid);
+  const base = buildCloudSeed({ name, uid: id ?? uid }, { networkConfig: buildNetworkConfig(devices) });
+  return planSeed({ requested: cloudInit, onDisk: await readSeed(disk), defaults: base });
+}
+
+function limit({ clock }: SeedDeps, signal: AbortSignal): Deadline {
+  return createDeadline(clock, timeoutMs, 'preparing the cloud-init seed', signal);
+}
+
+function open(
+  { driver }: SeedDeps,
+  { stored, hostName }: Pass,
+  signal: AbortSignal,
+): ContainerDisk | undefined {
+  // The host never opens the file system of a VM, which gets its seed on a drive.
+  if (stored.spec.type === 'virtual-machine' || driver.files === undefined) return undefined;
+  return openDisk(driver.files, hostName, signal);
+}
+
+/** A full disk must not keep the container from starting: it has to run to be cleaned up. */
+async function writeId(
+  { events }: SeedDeps,
+  { stored }: Pass,
+  disk: ContainerDisk | undefined,
+  id: string,
+): Promise<void> {
+  await disk?.write(idPath, `${id}\n`).catch((error: unknown) => {
+    if (!(error instanceof DiskWriteError)) throw error;
+    events.record(stored, 'Warning', 'CloudInitSeedFailed', `cannot write ${idPath}: ${error.message}`);
+  });
+}
+
+async function readSeed(disk: ContainerDisk): Promise<CloudSeed> {
+  const files: Record<string, Buffer> = {};
+  for (const name of seedFileNames) {
+    const path = `${seedDirectory}/${name}`;
+    const content = await disk.read(path, maxSeedFileBytes);
+    if (content === undefined) continue;
+    if (content.length > maxSeedFileBytes)
+      throw new HostError('NotSupported', `reading ${path}: it is larger than 1MiB; shorten or delete it`);
+    files[name] = content;
+  }
+  return files;
+}

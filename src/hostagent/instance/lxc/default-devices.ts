@@ -1,0 +1,20 @@
+import type { Attachments, NodeAttachment } from '../../device/driver.ts';
+
+const miscMajor = 10;
+
+/** New nodes, not bind mounts: the host's own may be missing or be for root alone. Opening one loads its kernel module. */
+const nodes = [
+  { target: '/dev/fuse', minor: 229 },
+  { target: '/dev/net/tun', minor: 200 },
+].map((node): NodeAttachment => ({
+  ...{ kind: 'node', isBlock: false, major: miscMajor, ...node },
+  ...{ mode: '0666', uid: 0, gid: 0 },
+}));
+
+/** The devices that LXD gives to every container, except those that the instance defines itself. */
+export function listDefaultDevices(own: Attachments): Attachments {
+  const taken = Object.values(own)
+    .flat()
+    .flatMap((attachment) => ('target' in attachment ? attachment.target : []));
+  return { defaults: nodes.filter(({ target }) => !taken.includes(target)) };
+}

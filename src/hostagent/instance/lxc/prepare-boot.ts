@@ -1,0 +1,63 @@
+import { join } from 'node:path';
+import { isLxcfsRunning, lxcfsDirectory } from '../../../base/lxcfs.ts';
+import { limitsDisk } from '../../cgroup/limit-settings.ts';
+import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
+import type { CommandRunner } from '../../exec/command.ts';
+import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
+import type { InstanceSpec, InstanceStep } from '../driver.ts';
+import type { InstanceHost } from '../instance-host.ts';
+import type { Confinement } from './apparmor/confinement.ts';
+import { restrictsMounts } from './apparmor/profiles.ts';
+import { generatorEnvironment, writeSystemdGenerator } from './apparmor/systemd-generator.ts';
+import { findLaunch, prepareLaunch } from './application/prepare-launch.ts';
+import { listDefaultDevices } from './default-devices.ts';
+import { findDisk } from './find-disk.ts';
+import { buildLxcConfig, type LxcPlaces } from './lxc-config.ts';
+import type { LxcStart } from './lxc-state.ts';
+import { bootScriptFile, type RunningContainers } from './running-containers.ts';
+import { writeCloudSeed } from './write-cloud-seed.ts';
+
+export interface PrepareBootDeps {
+  readonly commands: CommandRunner;
+  readonly host: InstanceHost;
+  readonly directory: string;
+  readonly cgroup: MemberCgroup;
+  readonly running: RunningContainers;
+  readonly confinement: Confinement;
+}
+
+export type StartStep = Extract<InstanceStep, { action: 'start' }>;
+
+/** Writes everything that liblxc needs to boot a container: its configuration, its boot script, and the files mounted in it. */
+export async function prepareBoot(
+  { commands, host, cgroup, running, confinement, ...deps }: PrepareBootDeps,
+  spec: InstanceSpec,
+  { attachments, cloudSeed, ids, isStoredAsInside }: Pick<LxcPlaces, 'ids' | 'isStoredAsInside'> & StartStep,
+  signal: AbortSignal,
+): Promise<Pick<LxcStart, 'attachments' | 'surroundings'>> {
+  const directory = join(deps.directory, spec.name);
+  const [launch, hasLxcfs, appArmorLabel, disk] = await Promise.all([
+    findLaunch(commands, spec, signal),
+    isLxcfsRunning(),
+    confinement.prepare(spec, signal),
+    limitsDisk(spec.limits) ? findDisk(commands, spec.rootfs, signal) : undefined,
+  ]);
+  const needsGenerator = appArmorLabel !== undefined && restrictsMounts(spec) && launch === undefined;
+  const environment = { ...(needsGenerator && generatorEnvironment), ...spec.environment };
+  const config = buildLxcConfig({ ...spec, environment }, host, {
+    ...{ directory, plugDevices: join(directory, bootScriptFile), cgroup: cgroup.of(spec.name) },
+    ...{ attachments, launch, disk, ids, isStoredAsInside, appArmorLabel },
+    lxcfs: hasLxcfs ? lxcfsDirectory() : undefined,
+  });
+  await writeFileAtomic(join(directory, 'config'), config);
+  const all = {
+    ...attachments,
+    ...listDefaultDevices(attachments),
+    ...(await writeCloudSeed(directory, cloudSeed ?? spec.cloudInit, ids.base)),
+    ...(needsGenerator && (await writeSystemdGenerator(directory))),
+    ...(launch && (await prepareLaunch(directory, launch, spec, ids.base))),
+  };
+  await running.writeBootScript(spec.name, all);
+  const surroundings = launch && { environment: launch.environment, directory: launch.directory };
+  return { attachments: all, ...(surroundings && { surroundings }) };
+}
