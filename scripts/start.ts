@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { describeError } from '../src/base/describe-error.ts';
 import { createClusterApi } from '../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../src/membership/client/read-kubeconfig.ts';
-import { createDemoLab, linkManifests, provideImage } from './demo/demo-lab.ts';
+import { createDemoLab, linkManifests, provideImage, provideLxcfs } from './demo/demo-lab.ts';
 import { readDemoObjects } from './demo/demo-objects.ts';
 import type { DemoTargets } from './demo/demo-state.ts';
 import { kubeconfigPath, writeKubeconfig } from './demo/kubeconfig.ts';
@@ -67,6 +67,9 @@ async function main(): Promise<void> {
   const interrupted = onInterrupt();
 
   say(`Starting ${count} member${count === 1 ? '' : 's'}, each in a network namespace of its own`);
+  await provideLxcfs(lab).catch((error: unknown) => {
+    say(`  containers will show the host's memory, CPUs and uptime: ${describeError(error)}`);
+  });
   await lab.up(count, {
     report: (line) => say(`  ${line}`),
     prepare: (member) => provideImage(member.dataDirectory),

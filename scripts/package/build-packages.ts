@@ -89,6 +89,8 @@ async function stageSystem(stage: string): Promise<void> {
   const packaging = path.join(root, 'packaging');
   for (const unit of ['muster.service', 'muster-shutdown.service'])
     await cp(path.join(packaging, unit), path.join(stage, 'usr/lib/systemd/system', unit));
+  const lxcfsDropIn = 'usr/lib/systemd/system/lxcfs.service.d/10-muster.conf';
+  await cp(path.join(packaging, 'lxcfs.conf'), path.join(stage, lxcfsDropIn));
   // Not in /usr/lib/sysctl.d: there a trigger of Debian 13's systemd applies all files again, which lowers values raised by hand.
   const sysctls = '/etc/sysctl.d/40-muster.conf';
   await cp(path.join(packaging, 'sysctl.conf'), path.join(stage, sysctls));
