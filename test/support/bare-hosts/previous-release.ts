@@ -11,6 +11,7 @@ const setUpScript = `
   [ -e scripts/compile-helpers ] ||
     git -C "$1" show "$(git -C "$1" log --diff-filter=A --format=%H -- scripts/compile-helpers):scripts/compile-helpers" >scripts/compile-helpers
   sh "$1/scripts/npm" ci --loglevel=error
+  sh scripts/compile-helpers build cc -O2
   "$3" scripts/build.ts
   "$3" scripts/build-web.ts`;
 
