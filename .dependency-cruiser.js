@@ -81,12 +81,7 @@ export default {
       severity: 'error',
       from: {
         path: '^src/',
-        pathNot: [
-          '^src/hostagent/exec/',
-          '^src/consensus/engine/',
-          '^src/base/(lxcfs|open-editor).ts$',
-          '^src/cli/',
-        ],
+        pathNot: ['^src/hostagent/exec/', '^src/consensus/engine/', '^src/base/open-editor.ts$', '^src/cli/'],
       },
       to: { path: '^(node:)?child_process$' },
     },

@@ -6,14 +6,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { isLxcfsRunning } from '../../src/base/lxcfs.ts';
 import { endProcess, identifyProcess, isAlive, type ProcessIdentity } from './processes.ts';
-import { tryCommand } from './run-command.ts';
+import { runCommand, tryCommand } from './run-command.ts';
 
 const startTimeoutMs = 20_000;
 const stopGraceMs = 5_000;
 
 /** Starts an lxcfs that outlives this process, unless one serves the mount point. Its log and PID file are beside that. */
 export async function startLxcfs(mountPoint: string): Promise<void> {
-  if (await isLxcfsRunning(mountPoint)) return;
+  if (await isServing(mountPoint)) return;
   await stopLxcfs(mountPoint);
   await mkdir(mountPoint, { recursive: true });
   const log = openSync(`${mountPoint}.log`, 'w');
@@ -29,12 +29,16 @@ export async function startLxcfs(mountPoint: string): Promise<void> {
   if (identity !== undefined) await writeFile(`${mountPoint}.json`, JSON.stringify(identity));
   const end = Date.now() + startTimeoutMs;
   while (identity !== undefined && Date.now() < end && (await isAlive(identity))) {
-    if (await isLxcfsRunning(mountPoint)) return;
+    if (await isServing(mountPoint)) return;
     await delay(50);
   }
   await stopLxcfs(mountPoint);
   const cause = (await readFile(`${mountPoint}.log`, 'utf8')).trim().split('\n').at(-1);
   throw new Error(`lxcfs did not start: ${cause ?? ''}`);
+}
+
+function isServing(mountPoint: string): Promise<boolean> {
+  return isLxcfsRunning(mountPoint, (program, args, timeoutMs) => runCommand(program, args, { timeoutMs }));
 }
 
 /** Also removes the mount of an lxcfs that was killed. */

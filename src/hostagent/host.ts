@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { HostSettings } from '../base/host-checks/check-host-settings.ts';
+import { findLxcfsDirectory } from '../base/lxcfs.ts';
 import { readHostSettings } from '../base/host-checks/read-host-settings.ts';
 import { CephHost } from './ceph/ceph-host.ts';
 import type { CommandRunner } from './exec/command.ts';
@@ -55,6 +56,7 @@ export interface HostDeps {
   readonly clock: Clock;
   readonly dataDir: string;
   readonly parseYaml: (text: string) => unknown;
+  readonly lxcfsDirectory?: string;
 }
 
 /** What the agent drives on this host. Tests pass other drivers. */
@@ -90,7 +92,8 @@ export interface Host {
 }
 
 /** The real host, for production. Fails where the host lacks what containers need, with a sentence about it. */
-export async function createHost({ commands, clock, dataDir, parseYaml }: HostDeps): Promise<Host> {
+export async function createHost(deps: HostDeps): Promise<Host> {
+  const { commands, clock, dataDir, parseYaml, lxcfsDirectory = findLxcfsDirectory() } = deps;
   const lxcHost = await readInstanceHost();
   const places = await makePlaces(dataDir);
   const imageStore = createImageStore({ commands, directory: places.images, parseYaml });
@@ -112,7 +115,9 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
     imageStore,
     cgroupVersion: lxcHost.cgroups.memory,
     readSettings: (signal) =>
-      readHostSettings(dataDir, (args) => commands.run({ program: 'modprobe', args }, signal)),
+      readHostSettings(dataDir, lxcfsDirectory, (program, args, timeoutMs) =>
+        commands.run({ program, args, timeoutMs }, signal),
+      ),
     findInRegistry: createRegistryFinder({ commands, sessions, clock, directory: places.pulls }),
     ids,
     fill: (...given) => fillFromFolder(trees, ...given),
@@ -149,7 +154,7 @@ export async function createHost({ commands, clock, dataDir, parseYaml }: HostDe
       }),
     },
     instances: joinDrivers(
-      await createLxcDriver({ ...ofBoth, directory: places.instances }),
+      await createLxcDriver({ ...ofBoth, lxcfsDirectory, directory: places.instances }),
       await createQemuDriver({
         ...ofBoth,
         directory: places.machines,

@@ -1,15 +1,18 @@
 import { readFile } from 'node:fs/promises';
 import { release } from 'node:os';
 import { isThere } from '../is-there.ts';
-import { isLxcfsRunning, lxcfsDirectory } from '../lxcfs.ts';
+import { isLxcfsRunning, type RunProgram } from '../lxcfs.ts';
 import { readShutdownUnitState } from '../shutdown-unit.ts';
 import { checkedModules, checkedSysctls, type HostSettings } from './check-host-settings.ts';
 
-/** Runs modprobe with these arguments and returns its output; rejects if it fails. */
-export type RunModprobe = (args: readonly string[]) => Promise<string>;
+const modprobeTimeoutMs = 10_000;
 
 /** Changes nothing, and loads no module. */
-export async function readHostSettings(dataDir: string, modprobe: RunModprobe): Promise<HostSettings> {
+export async function readHostSettings(
+  dataDir: string,
+  lxcfsDirectory: string,
+  run: RunProgram,
+): Promise<HostSettings> {
   const sysctls = new Map<string, number>();
   for (const name of checkedSysctls) {
     const text = await readFile(`/proc/sys/${name.replaceAll('.', '/')}`, 'utf8').catch(() => undefined);
@@ -21,7 +24,7 @@ export async function readHostSettings(dataDir: string, modprobe: RunModprobe): 
   const isModular = await isThere('/proc/modules');
   for (const { name, evidence } of checkedModules) {
     if (await isThere(evidence ?? `/sys/module/${name}`)) continue;
-    const isAvailable = isModular ? await canLoad(modprobe, name, isLocked) : evidence === undefined;
+    const isAvailable = isModular ? await canLoad(run, name, isLocked) : evidence === undefined;
     if (!isAvailable) missingModules.push(name);
   }
   return {
@@ -29,14 +32,14 @@ export async function readHostSettings(dataDir: string, modprobe: RunModprobe): 
     missingModules,
     kernel: release(),
     shutdownUnit: await readShutdownUnitState(dataDir),
-    lxcfs: { directory: lxcfsDirectory(), isRunning: await isLxcfsRunning() },
+    lxcfs: { directory: lxcfsDirectory, isRunning: await isLxcfsRunning(lxcfsDirectory, run) },
   };
 }
 
-async function canLoad(modprobe: RunModprobe, name: string, isLocked: boolean): Promise<boolean> {
+async function canLoad(run: RunProgram, name: string, isLocked: boolean): Promise<boolean> {
   try {
     // Prints nothing for a module that is built in, and the command for one that modprobe.d replaces by a command.
-    const steps = await modprobe(['--dry-run', '--verbose', name]);
+    const steps = await run('modprobe', ['--dry-run', '--verbose', name], modprobeTimeoutMs);
     return isLocked ? steps.trim() === '' : !/^install \S*\b(true|false)\s*$/m.test(steps);
   } catch {
     return false;

@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { promisify } from 'node:util';
 import type { HostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { readHostSettings } from '../../base/host-checks/read-host-settings.ts';
+import { findLxcfsDirectory } from '../../base/lxcfs.ts';
 import { makeFolder } from '../../base/make-folder.ts';
 import type { HostReading } from './judge-host.ts';
 
@@ -28,7 +29,6 @@ const forApplications: typeof programs = [
 ];
 const syncRounds = 15;
 const connectMs = 2_000;
-const modprobeMs = 10_000;
 
 /** Looks at this host; changes nothing but a file that it removes again. */
 export async function readHost(dataDir: string): Promise<HostReading> {
@@ -50,10 +50,12 @@ export async function readHost(dataDir: string): Promise<HostReading> {
 
 export function readLocalSettings(dataDir: string): Promise<HostSettings> {
   // An ordinary user's PATH lacks the directories of modprobe.
-  const options = { env: { PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` }, timeout: modprobeMs };
+  const env = { PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };
   return readHostSettings(
     dataDir,
-    async (args) => (await promisify(execFile)('modprobe', args, options)).stdout,
+    findLxcfsDirectory(process.env),
+    async (program, args, timeout) =>
+      (await promisify(execFile)(program, args, { env, timeout, killSignal: 'SIGKILL' })).stdout,
   );
 }
 

@@ -3,6 +3,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { load } from 'js-yaml';
+import { findLxcfsDirectory } from '../../../src/base/lxcfs.ts';
 import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { ObjectName, Resource } from '../../../src/api/resource.ts';
@@ -71,7 +72,13 @@ const clock = systemClock;
 const random = Math.random;
 const commands = createCommandBroker(logger);
 const host = killAt(
-  await createHost({ commands, clock, dataDir, parseYaml: (text) => load(text) }),
+  await createHost({
+    commands,
+    clock,
+    dataDir,
+    parseYaml: (text) => load(text),
+    lxcfsDirectory: findLxcfsDirectory(process.env),
+  }),
   killPoint,
 );
 const stop = new AbortController();

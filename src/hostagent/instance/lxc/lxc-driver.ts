@@ -47,6 +47,7 @@ export interface LxcDriverDeps {
   readonly directory: string;
   /** Has a file of rules for each interface, which whoever makes the networks writes. */
   readonly portsDirectory: string;
+  readonly lxcfsDirectory: string;
 }
 
 /** Containers on liblxc, each supervised by liblxc's own monitor process. */

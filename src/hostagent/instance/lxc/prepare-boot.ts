@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { isLxcfsRunning, lxcfsDirectory } from '../../../base/lxcfs.ts';
+import { isLxcfsRunning } from '../../../base/lxcfs.ts';
 import { limitsDisk } from '../../cgroup/limit-settings.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import type { CommandRunner } from '../../exec/command.ts';
@@ -21,6 +21,7 @@ export interface PrepareBootDeps {
   readonly commands: CommandRunner;
   readonly host: InstanceHost;
   readonly directory: string;
+  readonly lxcfsDirectory: string;
   readonly cgroup: MemberCgroup;
   readonly running: RunningContainers;
   readonly confinement: Confinement;
@@ -30,7 +31,7 @@ export type StartStep = Extract<InstanceStep, { action: 'start' }>;
 
 /** Writes everything that liblxc needs to boot a container: its configuration, its boot script, and the files mounted in it. */
 export async function prepareBoot(
-  { commands, host, cgroup, running, confinement, ...deps }: PrepareBootDeps,
+  { commands, host, cgroup, running, confinement, lxcfsDirectory, ...deps }: PrepareBootDeps,
   spec: InstanceSpec,
   { attachments, cloudSeed, ids, isStoredAsInside }: Pick<LxcPlaces, 'ids' | 'isStoredAsInside'> & StartStep,
   signal: AbortSignal,
@@ -38,7 +39,9 @@ export async function prepareBoot(
   const directory = join(deps.directory, spec.name);
   const [launch, hasLxcfs, appArmorLabel, disk] = await Promise.all([
     findLaunch(commands, spec, signal),
-    isLxcfsRunning(),
+    isLxcfsRunning(lxcfsDirectory, (program, args, timeoutMs) =>
+      commands.run({ program, args, timeoutMs }, signal),
+    ),
     confinement.prepare(spec, signal),
     limitsDisk(spec.limits) ? findDisk(commands, spec.rootfs, signal) : undefined,
   ]);
@@ -47,7 +50,7 @@ export async function prepareBoot(
   const config = buildLxcConfig({ ...spec, environment }, host, {
     ...{ directory, plugDevices: join(directory, bootScriptFile), cgroup: cgroup.of(spec.name) },
     ...{ attachments, launch, disk, ids, isStoredAsInside, appArmorLabel },
-    lxcfs: hasLxcfs ? lxcfsDirectory() : undefined,
+    lxcfs: hasLxcfs ? lxcfsDirectory : undefined,
   });
   await writeFileAtomic(join(directory, 'config'), config);
   const all = {

@@ -148,6 +148,7 @@ describe('hostagent/instance/resolve-instance', () => {
     { name: 'a network that is not there', world: { getNetwork: () => undefined }, want: 'NetworkNotReady' },
     ...(['v1', 'v2'] as const).map((cgroupVersion) => ({
       name: `what follows from an image that requires cgroup v2, on ${cgroupVersion}`,
+      spec: {},
       world: {
         cgroupVersion,
         getImage: () => ({
