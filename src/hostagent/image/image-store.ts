@@ -11,6 +11,7 @@ import { HostError, hostErrorFrom } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { VolumeImage } from '../storage/driver.ts';
+import { isHostTrouble } from './is-host-trouble.ts';
 import { checkSplit } from './check-split.ts';
 import { detectCompression, magicBytes } from './compression.ts';
 import { readImageMetadata, type ImageMetadata } from './image-metadata.ts';
@@ -186,6 +187,7 @@ async function receive(
         ? ofPlainDisk
         : await readImageMetadata(deps, described, signal).catch((error: unknown) => {
             if (!(error instanceof HostError) || error.failed?.exitCode === undefined) throw error;
+            if (isHostTrouble(error.failed.stderrTail)) throw error;
             const [said = ''] = error.failed.stderrTail.split('\n');
             throw new HostError(
               'NotSupported',

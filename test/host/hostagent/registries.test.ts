@@ -192,6 +192,8 @@ describe('host: images of a registry', () => {
         const from = Object.assign(behind, { url: behind.url.replace('127.0.0.1', 'oci.muster.test') });
         const wish = { from, ...(tls && { caBundle: tls.cert }) };
         assert.equal(read(await bring('small', wish), 'hello'), 'world');
+        behind.push('foreign:latest', { layers: [small], foreignUrl: 'https://oci.muster.test/secret' });
+        await assert.rejects(bring('foreign', wish), /blobs outside the registry/);
         const location = stranger.url.replace('127.0.0.1', '0.0.0.0');
         behind.intervene = ({ url = '' }, response) =>
           url.includes('/manifests/') && Boolean(response.writeHead(307, { location }).end());

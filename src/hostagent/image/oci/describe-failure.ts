@@ -2,9 +2,8 @@ import { registrySecret } from '../../../api/instance/application.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { briefLine } from '../../../base/plain-line.ts';
 import { HostError } from '../../exec/host-error.ts';
+import { isHostTrouble } from '../is-host-trouble.ts';
 
-const hostTrouble =
-  /no space left|quota exceeded|cannot allocate|out of memory|too many open files|input\/output error/i;
 /** What skopeo reports about the content of an image, as opposed to its transfer. */
 const badContent =
   /digest did not match|does not match expected|file too large|unsupported|(unknown|unrecognized) (media ?type|manifest)|blob unknown/i;
@@ -19,8 +18,7 @@ export function describeFailure(doing: string, error: HostError, trouble: Error 
   const said = readLastLine(stderrTail) || error.message;
   // umoci has no network: unless the host lacks something, the layers are at fault.
   const isOfContent = !command.includes(' skopeo ') || badContent.test(said);
-  const isPermanent =
-    isOfContent && exitCode !== undefined && exitCode < 128 && !hostTrouble.test(stderrTail);
+  const isPermanent = isOfContent && exitCode !== undefined && exitCode < 128 && !isHostTrouble(stderrTail);
   return new HostError(isPermanent ? 'NotSupported' : 'Unavailable', `${doing}: ${said}${advise(said)}`);
 }
 

@@ -6,6 +6,7 @@ import {
 } from '../../../api/instance/application.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
+import { findProxy } from '../../../base/net/outbound/find-proxy.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { readCommand } from '../../exec/stream-command.ts';
@@ -97,6 +98,7 @@ async function* pull(
   const name = `${reference.repository}${reference.version}`;
   await using workshop = await openWorkshop(deps, registry);
   const { folder, ids } = workshop;
+  await refuseForeignBlobs(workshop, `${reference.repository}@${manifest}`, signal);
   const layout = 'oci:/disk/layout:image';
   // umoci reads no zstd, and no manifest of Docker's.
   const forms = [
@@ -130,6 +132,29 @@ async function* pull(
   tell('packing it');
   const pack = withIds(ids, ['tar', `--directory=${folder}`, ...packWords]);
   yield* readCommand(deps.sessions, { ...pack, doing: `packing ${name}` }, signal);
+}
+
+/**
+ * The author of an image chooses the `urls` of its descriptors. Without a proxy the gate checks their addresses, but it leaves
+ * a name that the member cannot resolve to the proxy, which might reach a private host.
+ */
+async function refuseForeignBlobs(workshop: Workshop, name: string, signal: AbortSignal): Promise<void> {
+  if (findProxy(new URL('https://blobs.invalid')) === undefined) return;
+  const doing = `reading ${name}`;
+  const raw = await workshop.skopeo(doing, 'inspect', ['--raw', `docker://${name}`], signal);
+  if (hasUrls(raw))
+    throw new HostError(
+      'NotSupported',
+      `${doing}: blobs outside the registry are not supported behind a proxy`,
+    );
+}
+
+/** Searches the text and not the parsed document: skopeo merges duplicate keys, and ignores the case of keys. */
+function hasUrls(manifest: string): boolean {
+  const plain = manifest.replaceAll(/\\u([\da-f]{4})/gi, (_, code: string) =>
+    String.fromCharCode(Number.parseInt(code, 16)),
+  );
+  return /"urls"\s*:\s*\[\s*[^\s\]]/iu.test(plain);
 }
 
 function readWith<T>(doing: string, json: string, read: (document: unknown) => T): T {
