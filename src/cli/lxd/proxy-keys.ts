@@ -40,6 +40,21 @@ export function translateProxyKeys(values: ReadonlyMap<string, string | undefine
   };
 }
 
+/** Both proxies share one login. Throws if a change of one URL would send credentials to a proxy that they were not given for. */
+export function checkOneLogin(stored: ClusterProxy, { proxy, secret }: ProxyChange): void {
+  if (secret === undefined && stored.credentialsSecretName !== proxySecretPlace.name) return;
+  for (const [changed, kept] of [
+    ['http', 'https'],
+    ['https', 'http'],
+  ] as const) {
+    const [url, other] = [proxy[changed], kept in proxy ? undefined : stored[kept]];
+    if (typeof url === 'string' && other !== undefined && url !== other)
+      throw new UsageError(
+        `core.proxy_${kept} names another proxy, and both would get the same user and password; set both keys in one command`,
+      );
+  }
+}
+
 function readValue(
   key: string,
   text: string,

@@ -4,7 +4,7 @@ import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { putObject } from '../init/put-object.ts';
-import { proxySecretPlace, type ProxyChange } from '../lxd/proxy-keys.ts';
+import { checkOneLogin, proxySecretPlace, type ProxyChange } from '../lxd/proxy-keys.ts';
 
 /** Patches the Cluster's spec, and keeps the Secret of the proxy credentials in step with the URLs that they came with. */
 export async function changeCluster(
@@ -14,6 +14,7 @@ export async function changeCluster(
 ): Promise<void> {
   const name = { name: clusterName };
   const stored = change && (await clusterApi.get(clusters, name, signal));
+  if (change !== undefined) checkOneLogin(stored?.spec?.proxy ?? {}, change);
   const isObsolete = change !== undefined && dropsCredentials(stored?.spec?.proxy ?? {}, change);
   const proxy = change && { proxy: { ...change.proxy, ...(isObsolete && { credentialsSecretName: null }) } };
   await clusterApi.mergePatch(clusters, name, { spec: { ...spec, ...proxy } }, {}, signal);

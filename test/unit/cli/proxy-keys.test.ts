@@ -5,7 +5,7 @@ import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
 import { readInventory } from '../../../src/cli/adopt/read-inventory.ts';
 import { parsePreseed } from '../../../src/cli/init/parse-preseed.ts';
 import { translateObjects } from '../../../src/cli/init/translate.ts';
-import { translateProxyKeys } from '../../../src/cli/lxd/proxy-keys.ts';
+import { checkOneLogin, translateProxyKeys } from '../../../src/cli/lxd/proxy-keys.ts';
 import { clusterChangeFor } from '../../../src/cli/members/cluster-setting-edit.ts';
 
 const translate = (values: Readonly<Record<string, string | undefined>>) =>
@@ -28,6 +28,17 @@ describe('cli/lxd/translateProxyKeys', () => {
     const { proxy, secret } = translate({ 'core.proxy_https': 'http://ann:p%40ss@squid:3128/' }) ?? {};
     assert.deepEqual(proxy, { https: 'http://squid:3128', credentialsSecretName: 'proxy-credentials' });
     assert.deepEqual(secret?.data, { username: btoa('ann'), password: btoa('p@ss') });
+  });
+
+  it('sends no login to a proxy that it was not given for', () => {
+    const check = (stored: object, https: string): void =>
+      checkOneLogin(stored, translateProxyKeys(new Map([['core.proxy_https', https]])) ?? { proxy: {} });
+    const withLogin = { http: 'http://a:3128', credentialsSecretName: 'proxy-credentials' };
+    assert.throws(() => check(withLogin, 'b:3128'), /set both keys in one command/);
+    assert.throws(() => check({ http: 'http://a:3128' }, 'ann:x@b:3128'), /set both keys in one command/);
+    check(withLogin, 'a:3128');
+    check(withLogin, '');
+    check({ http: 'http://a:3128' }, 'b:3128');
   });
 
   it('works in a preseed', () => {

@@ -3,7 +3,10 @@ import { findProxy } from './find-proxy.ts';
 import type { OutboundLimits, OutboundResponse } from './send-request.ts';
 
 export type OutboundInit = OutboundLimits &
-  Pick<RequestInit, 'body' | 'headers' | 'method' | 'redirect' | 'signal'>;
+  Pick<RequestInit, 'body' | 'headers' | 'method' | 'redirect' | 'signal'> & {
+    /** Ignores the proxy settings. */
+    readonly isDirect?: true;
+  };
 
 export const redirectStatuses: readonly number[] = [301, 302, 303, 307, 308];
 export const mostRedirects = 5;
@@ -44,7 +47,7 @@ async function follow(
       ...init,
       body,
       headers: Object.fromEntries(headers),
-      proxy: findProxy(url),
+      proxy: init.isDirect ? undefined : findProxy(url),
     });
     if (init.redirect === 'manual' || !redirectStatuses.includes(answer.status)) return answer;
     answer.body.destroy();
