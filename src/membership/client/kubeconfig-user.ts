@@ -4,10 +4,12 @@ import { isJsonObject } from '../../base/json-object.ts';
 
 const execVersions = ['client.authentication.k8s.io/v1', 'client.authentication.k8s.io/v1beta1'];
 const interactiveModes = ['Never', 'IfAvailable', 'Always'] as const;
-const unsupported = {
+const unsupportedLogins = {
   'auth-provider': 'use an exec plugin, such as kubelogin for OIDC',
   username: 'use a token, a client certificate or an exec plugin',
   password: 'use a token, a client certificate or an exec plugin',
+};
+const unsupportedImpersonation = {
   'as-uid': 'the API impersonates only with as and as-groups',
   'as-user-extra': 'the API impersonates only with as and as-groups',
 };
@@ -33,13 +35,20 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Throws for what is invalid or not supported. Relative paths start at `directory`, that of the kubeconfig. */
 export function parseUserSettings(user: Fields, directory: string): UserSettings {
-  for (const [field, advice] of Object.entries(unsupported))
+  // As in kubectl, these take precedence, so a leftover login of another kind does no harm.
+  const hasLogin = ['token', 'tokenFile', 'client-certificate', 'client-certificate-data'].some((field) =>
+    isSet(user[field]),
+  );
+  for (const [field, advice] of Object.entries({
+    ...(hasLogin ? {} : unsupportedLogins),
+    ...unsupportedImpersonation,
+  }))
     if (isSet(user[field])) throw new Error(`${field} is not supported; ${advice}`);
   const tokenFile = readText(user, 'tokenFile');
   const { exec } = user;
   return {
     tokenFile: tokenFile === undefined ? undefined : path.resolve(directory, tokenFile),
-    plugin: exec === undefined || exec === null ? undefined : parsePlugin(exec, directory),
+    plugin: hasLogin || exec === undefined || exec === null ? undefined : parsePlugin(exec, directory),
     impersonation: parseImpersonation(user),
   };
 }

@@ -144,9 +144,7 @@ function readCurrent(
     ...(tokenFile === undefined ? {} : { credentialSource: followTokenFile(tokenFile) }),
     ...(impersonation && { extraHeaders: impersonation }),
   };
-  // As in kubectl, credentials in the file take precedence over the plugin.
-  if (plugin === undefined || (tokenFile ?? credentials.token ?? credentials.certPem) !== undefined)
-    return { current };
+  if (plugin === undefined) return { current };
   return {
     current,
     plugin: { ...plugin, cluster: describeCluster(current, findRaw('cluster', cluster.name)) },

@@ -120,6 +120,15 @@ describe('cli: credentials in a kubeconfig', function () {
     assert.equal(code, 0, stderr);
   });
 
+  it('uses a token beside leftovers of other logins', () => {
+    const leftovers = {
+      username: 'ann',
+      'auth-provider': { name: 'oidc' },
+      exec: { ...exec, apiVersion: 'v0' },
+    };
+    assert.equal(readKubeconfig(configure({ token: 'secret', ...leftovers })).token, 'secret');
+  });
+
   for (const [user, message] of [
     [{ 'auth-provider': { name: 'oidc' } }, /auth-provider is not supported/],
     [{ username: 'ann', password: 'x' }, /username is not supported/],
