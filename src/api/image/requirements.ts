@@ -12,18 +12,19 @@ export function pickRequirements(properties: Properties = {}): Properties {
 }
 
 /**
- * Returns why the instance cannot run this image, or undefined. `hostCgroup` is known only on the member that starts it.
+ * Returns why the instance cannot get a disk from this image, or undefined. `hostCgroup` is known only on the member that starts it.
  * `cdrom_agent` and `cdrom_cloud_init` are always met: every VM has a drive with the agent and the cloud-init seed.
  */
 export function findUnmetRequirement(
   image: Image,
-  { status }: Pick<Instance, 'status'>,
+  { spec, status }: Pick<Instance, 'spec' | 'status'>,
   { isMachine, security }: Pick<ExpandedInstance, 'isMachine' | 'security'>,
   hostCgroup?: 'v1' | 'v2',
 ): string | undefined {
-  const { digest, properties = {} } = image.status ?? {};
-  // The requirements of a newer version do not apply to a disk that was created from an older one.
-  if ((status?.imageDigest ?? digest) !== digest) return undefined;
+  // An existing disk may be of an older version, or have run under a release that ignored requirements.
+  const isRebuilding = spec.rebuild !== undefined && spec.rebuild !== status?.rebuilt;
+  if (status?.imageDigest !== undefined && !isRebuilding) return undefined;
+  const { properties = {} } = image.status ?? {};
   const read = (name: string): string => properties[`${requirementPrefix}${name}`]?.toLowerCase() ?? '';
   const problem = isMachine
     ? checkMachine(read, security)

@@ -5,18 +5,19 @@ import type { ExpandedInstance } from '../../../../src/api/instance/expand-insta
 interface Case extends Partial<Pick<ExpandedInstance, 'isMachine' | 'security'>> {
   readonly cgroup?: 'v1' | 'v2';
   readonly imageDigest?: string;
+  readonly rebuild?: string;
 }
 
 function check(
   requirement: string,
-  { isMachine, security = {}, cgroup, imageDigest }: Case,
+  { isMachine, security = {}, cgroup, imageDigest, rebuild }: Case,
 ): string | undefined {
   const [key = '', value = ''] = requirement.split('=');
   const status = { digest: 'new', properties: { [`requirements.${key}`]: value } };
   const image = { apiVersion: '', kind: '', metadata: { name: 'os' }, spec: { source: {} }, status };
   return findUnmetRequirement(
     image,
-    { status: { imageDigest } },
+    { spec: { ...(rebuild && { rebuild }) }, status: { imageDigest } },
     { ...(isMachine && { isMachine }), security },
     cgroup,
   );
@@ -25,7 +26,8 @@ function check(
 describe('api/image/findUnmetRequirement', () => {
   const cases: readonly (readonly [string, Case, RegExp?])[] = [
     ['nesting=true', {}, /^image "os" requires nesting .*set security.nesting=true$/],
-    ['nesting=Yes', { imageDigest: 'new' }, /requires nesting/],
+    ['nesting=Yes', { imageDigest: 'old', rebuild: 'now' }, /requires nesting/],
+    ['nesting=true', { imageDigest: 'new' }],
     ['nesting=true', { imageDigest: 'old' }],
     ['nesting=true', { security: { nesting: true } }],
     ['nesting=true', { isMachine: true }],
