@@ -103,5 +103,9 @@ describe('cluster: the cloud-init seed of a container', function () {
       text,
       /^# from the template\ninstance-id: [\da-f-]{36}\nlocal-hostname: both\nregion: north\n#mine$/,
     );
+    const id = await readId('both');
+    await muster('config unset both cloud-init.user-data');
+    await muster('restart both --force');
+    assert.equal(await readId('both'), id);
   });
 });

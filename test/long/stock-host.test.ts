@@ -157,6 +157,7 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
   it('boots a privileged Debian container, which stays confined', async () => {
     await launch('debian root -c security.privileged=true');
     await assertBooted('root');
+    await inside('root', 'export LIBMOUNT_FORCE_MOUNT2=always; unshare -m mount --rbind /srv /mnt');
     for (const escape of ['mount -t proc proc /mnt', 'mount --rbind / /mnt', 'echo h >/proc/sysrq-trigger'])
       await assert.rejects(inside('root', `export LIBMOUNT_FORCE_MOUNT2=always; ${escape}`), escape);
     await muster('delete root --force');

@@ -10,8 +10,10 @@ export interface InstanceHost {
   readonly cgroups: CgroupControllers;
   /** Those that are there, such as `0-7`. */
   readonly cpus: string;
-  /** Those that this process may run on: without isolated CPUs, and within its own cpuset. */
+  /** Those that cgroups may be pinned to, which are fewer inside a container. */
   readonly allowedCpus?: string;
+  /** Those that the kernel option `isolcpus` reserves. */
+  readonly isolatedCpus?: string;
   readonly share: InstancesShare;
   /** Absent where the kernel has no AppArmor, or `apparmor_parser` is not installed. */
   readonly appArmor?: AppArmorSupport;
@@ -41,20 +43,23 @@ const seccompProfile = '/usr/share/lxc/config/common.seccomp';
 
 /** Finds out once what this host offers to containers. */
 export async function readInstanceHost(): Promise<InstanceHost> {
-  const [subuid, subgid, mounts, unified, appArmor, cpus, status] = await Promise.all([
+  const [subuid, subgid, mounts, unified, appArmor, cpus] = await Promise.all([
     readText('/etc/subuid'),
     readText('/etc/subgid'),
     readText('/proc/mounts'),
     readText('/sys/fs/cgroup/cgroup.controllers'),
     readAppArmor(),
     readText('/sys/devices/system/cpu/online'),
-    readText('/proc/self/status'),
   ]);
   const hasProfile = await isThere(seccompProfile, constants.R_OK);
   return {
     idMap: parseIdMap(subuid, subgid),
     cpus: cpus.trim(),
-    allowedCpus: /^Cpus_allowed_list:\s*(\S+)/m.exec(status)?.[1] ?? cpus.trim(),
+    allowedCpus:
+      (await readText('/sys/fs/cgroup/cpuset.cpus.effective')) ||
+      (await readText('/sys/fs/cgroup/cpuset/cpuset.effective_cpus')) ||
+      cpus,
+    isolatedCpus: await readText('/sys/devices/system/cpu/isolated'),
     share: await readShare(),
     cgroups: parseCgroupControllers(mounts, unified),
     ...(appArmor && { appArmor }),

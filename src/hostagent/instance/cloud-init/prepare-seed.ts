@@ -18,6 +18,7 @@ type SeedDeps = Pick<InstanceAgentDeps, 'clock' | 'driver' | 'events' | 'records
  * The file is on the disk so that it follows every move, snapshot, export and backup.
  */
 const idPath = '/var/lib/muster/cloud-init-id';
+const defaultIdSuffix = '-default';
 const maxIdBytes = 256;
 const maxSeedFileBytes = 1_024 ** 2;
 const timeoutMs = 60_000;
@@ -31,7 +32,7 @@ export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: Abor
   const disk = open(deps, pass, deadline.signal);
   // It differs from the ID that goes with `spec.cloudInit`, so that cloud-init applies user data that is added later.
   if (await disk?.has(newFrom === 'image' ? '/etc/cloud/cloud.cfg' : idPath))
-    await writeId(deps, pass, disk, `${uidOf(stored)}-default`);
+    await writeId(deps, pass, disk, uidOf(stored) + defaultIdSuffix);
   await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk: record }, hostName);
   pass.disk = record;
 }
@@ -55,7 +56,10 @@ export async function prepareSeed(
   // Otherwise removing `spec.cloudInit` would change the ID, and cloud-init would run again.
   if (cloudInit !== undefined && id !== undefined && id !== uid) await writeId(deps, pass, disk, uid);
   const base = buildCloudSeed({ name, uid: id ?? uid }, { networkConfig: buildNetworkConfig(devices) });
-  return planSeed({ requested: cloudInit, onDisk: await readSeed(disk), defaults: base });
+  // It once had `spec.cloudInit`, whose ID must keep replacing that of the image's own seed.
+  const formerId =
+    id?.endsWith(defaultIdSuffix) === false ? { 'meta-data': base['meta-data'] ?? '' } : undefined;
+  return planSeed({ requested: cloudInit ?? formerId, onDisk: await readSeed(disk), defaults: base });
 }
 
 function limit({ clock }: SeedDeps, signal: AbortSignal): Deadline {

@@ -22,7 +22,7 @@ export function buildProfile(
   { hasVersion4 }: Pick<AppArmorSupport, 'hasVersion4'>,
 ): AppArmorProfile {
   const [kind, rules] = restrictsMounts(spec)
-    ? ['privileged', listPrivilegedRules(hasVersion4)]
+    ? ['privileged', listPrivilegedRules()]
     : ['container', listContainerRules(hasVersion4)];
   const body = rules.map((rule) => `  ${rule}\n`).join('');
   const name = `muster-${kind}-${sha256Hex(body).slice(0, 8)}`;
@@ -30,15 +30,15 @@ export function buildProfile(
   return { name, text: `#include <tunables/global>\n${head} {\n${body}}\n` };
 }
 
-/** The distribution's rules for privileged LXC containers. */
-function listPrivilegedRules(hasVersion4: boolean): readonly string[] {
-  // The liblxc that comes with AppArmor 4 allows these in its generated profile, but not in the abstraction.
-  const sources = hasVersion4 ? listPathsOutside(['dev', 'proc', 'sys']) : [];
+/** The distribution's rules for privileged LXC containers, and the mounts that only liblxc's generated profile allows. */
+function listPrivilegedRules(): readonly string[] {
+  const propagations = ['slave', 'shared', 'private', 'unbindable'].flatMap((type) => [type, `r${type}`]);
   return [
     '#include <abstractions/lxc/container-base>',
     'mount fstype=cgroup -> /sys/fs/cgroup/**,',
     'mount fstype=cgroup2 -> /sys/fs/cgroup/**,',
-    ...sources.map((source) => `mount options=(rw,rbind) ${source},`),
+    ...propagations.map((type) => `mount options=(rw,make-${type}) -> /,`),
+    ...listPathsOutside(['dev', 'proc', 'sys']).map((source) => `mount options=(rw,rbind) ${source},`),
   ];
 }
 

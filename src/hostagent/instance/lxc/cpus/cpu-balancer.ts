@@ -24,8 +24,10 @@ export class CpuBalancer {
 
   constructor(deps: CpuBalancerDeps) {
     this.#deps = deps;
-    const { cgroups, allowedCpus = '' } = deps.host;
-    this.#available = cgroups.cpuset === undefined ? [] : parseCpuList(allowedCpus);
+    const { cgroups, allowedCpus = '', isolatedCpus = '' } = deps.host;
+    const isolated = parseCpuList(isolatedCpus);
+    this.#available =
+      cgroups.cpuset === undefined ? [] : parseCpuList(allowedCpus).filter((cpu) => !isolated.includes(cpu));
   }
 
   /** Chooses the CPUs of a container that is about to start, and counts them as used until the result is disposed of. */
