@@ -80,7 +80,7 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
   });
   afterEach(async function () {
     if (this.currentTest?.state !== 'failed') return;
-    console.log((await host.readConsole()).slice(-500));
+    console.log(this.currentTest.err, (await host.readConsole()).slice(-500));
     console.log(await host.run('journalctl -u "muster*" -n 20 -o cat'), await listDenials());
   });
   after(() => host.remove());
@@ -129,8 +129,9 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
   });
 
   it('loads the kernel module for a TPM on demand', async () => {
-    await muster('config device add db trust tpm');
-    await inside('db', 'test -c /dev/tpm0');
+    await host.kubectl(['patch', 'instance', 'db', '--type=merge', '-p', '{"spec":{"devices":{"trust":{"type":"tpm"}}}}']);
+    // On an emulated CPU swtpm can miss the kernel's deadline for its first answer, and the agent retries.
+    await eventually('a TPM', stepMs, () => inside('db', 'test -c /dev/tpm0'));
   });
 
   it('launches an Ubuntu-like container, with its default user and SSH host keys', async () => {
