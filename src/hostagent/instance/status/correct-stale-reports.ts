@@ -1,3 +1,4 @@
+import { uptime } from 'node:os';
 import { isApiError } from '../../../api/api-error.ts';
 import { isTrue, type Saying } from '../../../api/conditions.ts';
 import { wantsRunning } from '../../../api/defaults.ts';
@@ -18,7 +19,7 @@ export interface StaleReportDeps extends Pick<AgentTools, 'clock' | 'clusterApi'
 
 const workerCount = 8;
 const limitMs = 60_000;
-// Only an instance that runs can be slow to observe.
+// One instance that hangs must not hold back the others.
 const observeMs = 5_000;
 const retryMs = 200;
 
@@ -48,13 +49,19 @@ export async function correctStaleReports(
 
 async function isDown(
   { clock, driver }: StaleReportDeps,
-  { metadata: { name, namespace = defaultNamespace } }: Instance,
+  { metadata: { name, namespace = defaultNamespace }, status }: Instance,
   parent: AbortSignal,
 ): Promise<boolean> {
   using deadline = createDeadline(clock, observeMs, 'observing it', parent);
   const { signal } = deadline;
-  const observed = await orAborted(driver.observe(instanceHostName(namespace, name), signal), signal);
-  return observed === undefined || observed.state === 'Stopped';
+  try {
+    const observed = await orAborted(driver.observe(instanceHostName(namespace, name), signal), signal);
+    return observed === undefined || observed.state === 'Stopped';
+  } catch (error) {
+    // A booting host can be too busy to answer. This is only the fallback, because the wall clock may have been set since.
+    if (Date.parse(status?.startedAt ?? '') < clock.now() - uptime() * 1_000) return true;
+    throw error;
+  }
 }
 
 async function reportDown(deps: StaleReportDeps, first: Instance, signal: AbortSignal): Promise<void> {

@@ -15,6 +15,7 @@ const buildRunning = (name: string, member = 'n1'): Instance =>
       member,
       state: 'Running',
       pid: 7,
+      startedAt: (name === 'ancient' ? new Date(0) : new Date()).toISOString(),
       conditions: [buildCondition('Running'), buildCondition('Ready')],
     },
   });
@@ -70,6 +71,11 @@ describe('hostagent/instance/status/correct-stale-reports', () => {
     const status = patches.get('down');
     assert.deepEqual([status?.state, status?.pid], ['Starting', null]);
     for (const type of ['Running', 'Ready']) assert.equal(findCondition(status, type)?.status, 'False');
+  });
+
+  it('corrects an instance that cannot be observed, if it started before the host booted', async () => {
+    const patches = await correct({ ancient: 'unobservable', recent: 'unobservable' });
+    assert.deepEqual([...patches.keys()], ['ancient']);
   });
 
   it('retries after a conflict, unless the instance belongs to another member by then', async () => {
