@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { startLxcfs, stopLxcfs } from '../../../scripts/lab/lxcfs.ts';
-import { instances } from '../../../src/api/generated/resources.ts';
+import { clusters, instances } from '../../../src/api/generated/resources.ts';
 import { openTenants, type Running, type Tenants } from '../../support/host/tenants.ts';
 import { eventually } from '../../support/host/test-host.ts';
 
@@ -53,6 +53,18 @@ describe('host: what a container sees of its limits and devices', function () {
     assert.equal(inside(small, 'stat -c %a /dev/fuse /dev/net/tun'), '666\n666');
     inside(small, 'tunctl -t tap7; ip link show tap7; : <>/dev/fuse; touch /dev/mqueue/queue');
     assert.match(inside(small, 'cat /dev/mqueue/queue'), /^QSIZE:0/);
+  });
+
+  it('gets /dev/fuse back when a device of its own at that path is removed', async () => {
+    await tenants.create(clusters, 'cluster', {
+      spec: { hostAccess: [{ instances: ['blue/*'], nodes: ['/dev/null'] }] },
+    });
+    const devices = { own: { type: 'unix-char', unixDevice: { source: '/dev/null', path: '/dev/fuse' } } };
+    const covered = await tenants.startInstance('blue', 'covered', { devices });
+    const readNumbers = () => inside(covered, 'stat -c %t:%T /dev/fuse || :');
+    assert.equal(readNumbers(), '1:3');
+    await patch('covered', { devices: { own: null } });
+    await eventually(readNumbers, (seen) => seen === 'a:e5');
   });
 
   it('spreads containers over the CPUs, and follows a changed limit', async () => {

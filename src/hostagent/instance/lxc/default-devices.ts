@@ -1,4 +1,4 @@
-import type { Attachments, NodeAttachment } from '../../device/driver.ts';
+import type { Attachment, Attachments, NodeAttachment } from '../../device/driver.ts';
 
 const miscMajor = 10;
 
@@ -12,9 +12,12 @@ const nodes = [
 }));
 
 /** The devices that LXD gives to every container, except those that the instance defines itself. */
-export function listDefaultDevices(own: Attachments): Attachments {
-  const taken = Object.values(own)
-    .flat()
-    .flatMap((attachment) => ('target' in attachment ? attachment.target : []));
-  return { defaults: nodes.filter(({ target }) => !taken.includes(target)) };
+export function listDefaultDevices({ defaults: _former, ...own }: Attachments): Attachments {
+  const covered = findDefaultsAt(Object.values(own).flat());
+  return { defaults: nodes.filter((node) => !covered.includes(node)) };
+}
+
+/** Returns the default devices at the paths of these attachments. */
+export function findDefaultsAt(attachments: readonly Attachment[]): readonly NodeAttachment[] {
+  return nodes.filter(({ target }) => attachments.some((one) => 'target' in one && one.target === target));
 }

@@ -10,6 +10,7 @@ import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
+import { findDefaultsAt, listDefaultDevices } from './default-devices.ts';
 import { findEndedProxies } from './ended-proxies.ts';
 import { findDisk } from './find-disk.ts';
 import { nodeRule } from './lxc-config.ts';
@@ -101,8 +102,12 @@ export class RunningContainers {
       } else if (await isAlive(init))
         await commands.run(unplugCommand(attachment, `${init.pid}`, await this.#placesOf(name)), signal);
     }
+    const uncovered = findDefaultsAt(gone);
+    for (const node of (await isAlive(init)) ? uncovered : [])
+      await commands.run(plugCommand(node, `${init.pid}`, await this.#placesOf(name)), signal);
+    const all = uncovered.length === 0 ? attachments : { ...attachments, ...listDefaultDevices(attachments) };
     const others = start.spec.devices.filter((device) => device.id !== id);
-    await this.#noteDevices(name, others, attachments);
+    await this.#noteDevices(name, others, all);
   }
 
   /** A proxy whose process has ended is none that it has. */
