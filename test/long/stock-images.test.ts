@@ -112,6 +112,13 @@ describe('long: images that rely on cloud-init and netplan', function () {
     assert.equal(await inside('seeded', 'cat /root/runs'), 'ran');
   });
 
+  it('reports user data that is not valid YAML', async () => {
+    const broken = '--config=cloud-init.user-data=#cloud-config\nruncmd: ["a"\n  b: {';
+    await muster('launch ubuntu broken --no-wait', broken);
+    const condition = '--for=jsonpath={.status.conditions[?(@.type=="Ready")].reason}=CloudInitFailed';
+    await cluster().kubectl(['wait', condition, 'instance/broken', '--timeout=3m'], { timeoutMs: 200_000 });
+  });
+
   it('applies the network configuration of the templates, with and without user data', async () => {
     await muster('launch templated own');
     await muster('launch templated both', userData);

@@ -128,6 +128,6 @@ function checkShutdownUnit({ shutdownUnit }: HostSettings): readonly HostCheck[]
 function checkLxcfs({ lxcfs: { directory, isRunning } }: HostSettings): HostCheck {
   const type = 'LxcfsRunning';
   if (isRunning) return { type, isMet: true, reason: 'Running', message: `lxcfs answers at ${directory}` };
-  const message = `lxcfs does not answer at ${directory}: containers start without it, and free, nproc and uptime in them show the host`;
+  const message = `lxcfs does not answer at ${directory}: containers start without it, and free and uptime in them show the host`;
   return { type, isMet: false, reason: 'NotRunning', message };
 }

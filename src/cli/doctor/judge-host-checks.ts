@@ -31,7 +31,7 @@ const texts: Readonly<Record<HostCheckType, { readonly subject: string; readonly
   },
   LxcfsRunning: {
     subject: 'lxcfs',
-    help: 'apt-get install lxcfs, or systemctl restart lxcfs; then restart the containers',
+    help: 'apt-get install lxcfs, or systemctl restart lxcfs (in the demo: npm start); then restart the containers',
   },
 };
 

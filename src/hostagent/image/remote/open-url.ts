@@ -3,6 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { mostRedirects, redirectStatuses } from '../../../base/net/outbound/fetch-outbound.ts';
 import type { OutboundRequest, OutboundResponse } from '../../../base/net/outbound/send-request.ts';
+import { findProxy } from '../../../base/net/outbound/find-proxy.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { NotFetchedError } from '../not-fetched-error.ts';
 import { findRoute, type Chooser } from './find-route.ts';
@@ -56,8 +57,9 @@ function isExpected({ status }: OutboundResponse, { headers = {} }: UrlRequest):
 function findRedirect(url: URL, { status, headers }: OutboundResponse): URL {
   const next = redirectStatuses.includes(status) ? URL.parse(headers['location'] ?? '', url.href) : null;
   if (next === null) {
-    // A proxy marks the responses that it passes on, and often its own.
-    const who = headers['via'] === undefined ? 'its server' : 'its server, or a proxy,';
+    // Without TLS, a proxy's own response cannot be told from the server's.
+    const proxy = url.protocol === 'http:' ? findProxy(url) : undefined;
+    const who = proxy === undefined ? 'its server' : `its server, or the proxy ${proxy.origin},`;
     const doing = `fetching ${url.href}: ${who} answered ${status}`;
     throw missing.includes(status) ? new NotFetchedError(doing) : new HostError('Unavailable', doing);
   }

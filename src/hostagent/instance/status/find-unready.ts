@@ -12,6 +12,8 @@ command -v cloud-init || exit 0
 [ ! -e /etc/cloud/cloud-init.disabled ] && [ ! -e /run/cloud-init/disabled ] || exit 0
 [ -e /run/cloud-init/result.json ] || exit 3
 grep -q '"errors": *\\[\\]' /run/cloud-init/result.json || exit ${cloudInitFailed}
+# It discards user data that is not valid YAML with no more than a warning.
+! grep -qs 'Failed loading yaml blob' /run/cloud-init/status.json || exit ${cloudInitFailed}
 `;
 const cloudInit: Question = { subject: 'cloud-init', command: ['sh', '-c', cloudInitScript], isFinal: true };
 // Without user data the launch does not depend on cloud-init: the image may have it switched off, or broken.

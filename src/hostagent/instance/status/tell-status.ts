@@ -121,6 +121,7 @@ function recheckAfter(facts: InstanceFacts, { plan, progress, resolution }: Pass
 /** What no look of this host will change. */
 const reasonsForPeople: ReadonlySet<string> = new Set([
   ...['NameTaken', 'ProtectedFromDeletion', 'ProtectedFromStart', 'RootDiskGone', 'SnapshotNotFound'],
+  'ImageRequirementNotMet',
 ]);
 
 function sayPrepared(pass: Pass, failure: string | undefined): Saying {

@@ -59,7 +59,7 @@ describe('cli/doctor: host checks', () => {
     ],
     ['an inactive unit', { shutdownUnit: 'inactive' }, /^warning shutdown: .*not active.*$/],
     ['a host without the package', { shutdownUnit: 'absent' }, /^$/],
-    ['no lxcfs', noLxcfs, /^warning lxcfs: .*free, nproc and uptime.*$/],
+    ['no lxcfs', noLxcfs, /^warning lxcfs: .*free and uptime.*$/],
   ];
   for (const [name, change, expected] of cases)
     it(`judges ${name}`, () => assert.match(listProblems(change), expected));
