@@ -18,6 +18,11 @@ const networkScript = `
   ip -n "$0" address add ${gatewayAddress}/24 dev tap0
   ip -n "$0" link set tap0 up`;
 
+// The guest's deadlines run in real time, so other tests must not starve it. The scheduler weighs sessions where it has autogroups.
+const priorityScript = `
+  [ ! -e /proc/self/autogroup ] || echo -10 >/proc/self/autogroup
+  exec nice -n -10 setpriv --pdeathsig KILL nsenter "$@"`;
+
 const kernelFlags = [
   ...['root=/dev/vda', 'ro', 'console=ttyS0', 'no_timer_check', 'mitigations=off', 'cryptomgr.notests'],
   // With the same addresses in every process, QEMU translates a program once and not at each of its starts.
@@ -58,10 +63,15 @@ export class StockHost {
         'virtio-blk-pci,drive=root,addr=3',
       ],
     ];
-    this.#qemu = spawn('nsenter', this.#inNamespace('qemu-system-x86_64', ...machine), {
-      cwd: this.directory,
-      stdio: ['ignore', 'ignore', 'inherit'],
-    });
+    this.#qemu = spawn(
+      'sh',
+      ['-c', priorityScript, 'sh', ...this.#inNamespace('qemu-system-x86_64', ...machine)],
+      {
+        detached: true,
+        cwd: this.directory,
+        stdio: ['ignore', 'ignore', 'inherit'],
+      },
+    );
     await this.#waitForBoot('');
   }
 
