@@ -56,6 +56,17 @@ describe('host: bridges', () => {
       await host.remove(network);
     });
 
+  it('keep their MTU and IPv6 address when a port has a smaller MTU', async () => {
+    using lab = openBridgeLab(broker, 1);
+    const [host = assert.fail()] = lab.hosts;
+    const status = { ipv4Address: '10.9.0.1/24', ipv6Address: 'fd42:9::1/64' };
+    const network = buildNetwork('lan', { uid: 'u1', status });
+    await host.keep(network);
+    lab.run('m1', 'ip link add small mtu 576 type veth peer name peer; ip link set small master lan up');
+    assert.match(lab.run('m1', 'ip address show lan'), / mtu 1500 [^]* fd42:9::1\/64 /);
+    await host.remove(network);
+  });
+
   describe('by themselves', function () {
     this.bail(true);
     let lab: BridgeLab;

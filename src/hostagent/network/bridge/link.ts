@@ -51,6 +51,8 @@ export function findLink(
   return link && { ...link, ports: link.ports.filter((port) => takenInterfaces.includes(port)) };
 }
 
+const maxMtu = 65_535;
+
 /** Makes the bridge, or makes it as wanted again. */
 export async function putLink(
   commands: CommandRunner,
@@ -81,6 +83,8 @@ function configureLines(
     ...staleAddresses.toReversed().map((address) => `addr delete ${address} dev ${name}`),
     // Its link-local address follows from the hardware address that it has when it comes up.
     ...(found.hwaddr === hwaddr ? [] : [`link set dev ${name} down`]),
+    // Linux lowers a bridge to the MTU of its smallest port, until the MTU has been changed by hand.
+    `link set dev ${name} mtu ${mtu < maxMtu ? mtu + 1 : mtu - 1}`,
     `link set dev ${name} alias ${linkAlias(uid)} address ${hwaddr} mtu ${mtu} group ${bridgeGroup} up`,
     ...addresses.map((address) => `addr replace ${address} dev ${name}${flagsOf(address)}`),
     ...stalePorts.map((port) => `link set dev ${port} nomaster`),
