@@ -112,6 +112,9 @@ describe('cluster: shells in an instance, through another member', function () {
     assert.match(lost.stderr, /no such file or directory; --create-dirs makes the folders/);
     await muster('file push -p - far/srv/word --mode 600', 'said');
     assert.equal(await muster('file pull far/srv/word -'), 'said');
+    await muster('file push - far/tmp/settings --uid 33 --gid 34 --mode 640', 'old');
+    await muster('file push - far/tmp/settings --gid 35', 'new');
+    assert.equal(await muster('exec far -- stat -c %u:%g:%a /tmp/settings'), '33:35:640\n');
     await muster(`file push --recursive --uid 7 ${folder}/tree far/srv`);
     assert.equal(await muster('exec far -- stat -c %u:%a /srv/tree/below/letter'), '7:600\n');
     assert.match(

@@ -13,9 +13,12 @@ export function addFileCommands(program: Command): void {
     .description('copy files into an instance; the last argument is where, and "-" is standard input')
     .option('-r, --recursive', 'directories with all in them')
     .option('-p, --create-dirs', 'make the directories that are missing')
-    .option('--uid <uid>', 'the owner there; else that of the file here')
-    .option('--gid <gid>', 'the group there')
-    .option('--mode <mode>', 'the rights there, such as 644')
+    .option(
+      '--uid <uid>',
+      'owner in the instance; by default that of the replaced file, else of the local one',
+    )
+    .option('--gid <gid>', 'group in the instance, with the same default')
+    .option('--mode <mode>', 'mode in the instance, such as 644, with the same default')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).pushFiles, longestMs));
   file

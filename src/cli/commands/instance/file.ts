@@ -50,7 +50,8 @@ async function pushFile(
   flags: FileFlags,
 ): Promise<void> {
   const isStdin = source === '-';
-  const found = isStdin ? { mode: 0o644, uid: 0, gid: 0 } : await stat(source);
+  const local = isStdin ? { mode: 0o644, uid: 0, gid: 0 } : await stat(source);
+  const found = (await findExisting(connection, remote)) ?? local;
   const query = {
     mode: flags.mode ?? (found.mode & 0o7777).toString(8),
     user: flags.uid ?? `${found.uid}`,
@@ -63,6 +64,22 @@ async function pushFile(
   } catch (error) {
     throw explainPush(error, remote, flags);
   }
+}
+
+/** Returns the owner and mode of the file that a push would replace, or undefined if there is none to be seen. */
+async function findExisting(
+  connection: ClusterConnection,
+  remote: RemotePath,
+): Promise<{ readonly mode: number; readonly uid: number; readonly gid: number } | undefined> {
+  const answer = await ask(connection, remote, 'GET', {}).catch((error: unknown) => {
+    // The push reports these itself. A user who may write files but not read them can still push.
+    if (isApiError(error, 'NotFound', 'BadRequest', 'Conflict', 'Forbidden')) return undefined;
+    throw error;
+  });
+  answer?.destroy();
+  if (answer?.headers['muster-file-type'] !== 'file') return undefined;
+  const [uid = 0, gid = 0] = String(answer.headers['muster-file-owner']).split(':').map(Number);
+  return { mode: parseInt(String(answer.headers['muster-file-mode']), 8), uid, gid };
 }
 
 function explainPush(error: unknown, { instance, path: place }: RemotePath, flags: FileFlags): unknown {
