@@ -129,11 +129,17 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
   }
   if (await unplugWithdrawnCards(deps, stored, pass.observed, signal))
     pass.observed = await driver.observe(hostName, signal);
-  if (pass.plan.wait?.reason !== 'Queued') deps.bootOrder.note(uidOf(stored), false);
+  if (!keepsBootPlace(pass)) deps.bootOrder.note(uidOf(stored), false);
   const recheckMs = await tellStatus(deps, pass, failure, signal);
   // The queue's own backoff decides when a failure is tried again.
   if (failure !== undefined) throw failure as Error;
   return { recheckMs };
+}
+
+/** An instance that will start soon keeps its place in the boot order: after a boot, pools and networks take a moment. */
+function keepsBootPlace({ observed, plan, resolution }: Pass): boolean {
+  if (observed?.state === 'Running') return false;
+  return plan.wait !== undefined || (resolution.kind === 'blocked' && resolution.reason.endsWith('NotReady'));
 }
 
 /** Sees what the host has of it. False when another instance has its name here, which the pass then says. */
