@@ -47,6 +47,8 @@ export async function serveStreams(
   await Promise.race([over, complete.promise]);
   deadline.lift();
   if (connection.destroyed) return;
+  // kubectl takes an empty error stream for success, also when the connection breaks. After a blank, only a whole Status parses.
+  streams.get('error')?.write(' ');
   feed(streams, program);
   const shown = showProgram(program, async (channel, content) => {
     await streams.get(names.get(channel) ?? '')?.send(content);
