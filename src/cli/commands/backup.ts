@@ -6,11 +6,23 @@ import { backupHeader, backupPath, type BackupSummary } from '../../api/cluster/
 import { mebibyte } from '../../base/sizes.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
 import { refusalFrom } from '../../runtime/to-api-error.ts';
+import { confirm } from '../ask.ts';
 import { withCluster } from '../cluster-connection.ts';
 import type { GlobalFlags } from '../program/flags.ts';
+import { UsageError } from '../usage-error.ts';
 
 const limitMs = 3_600_000;
 const tellEveryBytes = 16 * 1024 * 1024;
+
+/** `muster backup FILE`. At a terminal, a bare word is more likely an instance or a mistyped subcommand than a file. */
+export async function takeImpliedBackup(file: string, flags: GlobalFlags): Promise<void> {
+  const question = `Write the cluster's database, with its keys and Secrets, to a file named "${file}"?`;
+  if (process.stdin.isTTY && !/[./]/.test(file) && !(await confirm(question, 'store')))
+    throw new UsageError(
+      'no backup was written; "muster export" saves an instance, and "muster backup --help" lists the subcommands',
+    );
+  await takeBackup(file, flags);
+}
 
 /** Writes a backup of the cluster into a file, which is there whole or not at all. */
 export async function takeBackup(file: string, { kubeconfig }: GlobalFlags): Promise<void> {

@@ -44,7 +44,12 @@ export function addBackupCommands(program: Command): void {
     .description(
       'write the store alone into a file, for "musterd cluster restore"; the word "store" may be left out',
     )
-    .action(does(async () => (await import('../commands/backup.ts')).takeBackup));
+    .action(
+      does(async () => {
+        const { takeBackup, takeImpliedBackup } = await import('../commands/backup.ts');
+        return backup.args[0] === 'store' ? takeBackup : takeImpliedBackup;
+      }),
+    );
 }
 
 function addScheduleCommands(backup: Command): void {
