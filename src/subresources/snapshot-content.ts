@@ -41,15 +41,15 @@ export function createSnapshotContent({ memberName, clock, find }: SnapshotConte
         await forwardRequest(asked, member, { ...found, memberName, clock, what: 'snapshot' });
         return;
       }
-      const source = await openSnapshotContent(found.host, found.clusterApi, snapshot, signal).catch(
-        (error: unknown) => {
-          throw apiError('Conflict', describeError(error));
-        },
-      );
+      const refuse = (error: unknown): never => {
+        throw apiError('Conflict', describeError(error));
+      };
+      const source = await openSnapshotContent(found.host, found.clusterApi, snapshot, signal).catch(refuse);
+      const content = await source.open(signal).catch(refuse);
       response.statusCode = 200;
       response.setHeader('content-type', 'application/octet-stream');
       response.setHeader(metadataBytesHeader, `${source.metadataBytes ?? 0}`);
-      await pipeline(await source.open(signal), response, { signal });
+      await pipeline(content, response, { signal });
     },
   };
 }

@@ -4,6 +4,7 @@ import { withRevert } from '../exec/revert.ts';
 import type { Tell } from '../jobs.ts';
 import { receiveForeign } from '../transfer/foreign-snapshot.ts';
 import { counted } from '../transfer/receive-tree.ts';
+import { requirePackable } from './content/audit-tree.ts';
 import { copyMs } from './content/copy-files.ts';
 import { diskProgram } from './disk-program.ts';
 import type {
@@ -51,7 +52,9 @@ export function createTreeDriver(
     async pack(pool, snapshot, signal) {
       const { entries } = await lookInto(deps.files, pool, signal);
       const folder = findEntry(pool, entries, nameSnapshot(snapshot));
-      return packTree(deps.sessions, await readOwned(deps, folder, signal), signal);
+      const tree = await readOwned(deps, folder, signal);
+      await requirePackable(deps.files, tree, signal);
+      return packTree(deps.sessions, tree, signal);
     },
   };
 }

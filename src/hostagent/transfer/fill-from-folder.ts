@@ -8,6 +8,7 @@ import type { SessionRunner } from '../exec/session.ts';
 import { feedCommand, readCommand } from '../exec/stream-command.ts';
 import type { Tell } from '../jobs.ts';
 import { asRootOf, type OwnedTree } from '../storage/content/as-root-of.ts';
+import { requireAdoptable } from '../storage/content/audit-tree.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
 import { readOwned, sharedIds, workerOf, type OwnerTools } from '../storage/content/tree-owners.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
@@ -97,6 +98,7 @@ async function fillFiles(deps: FillDeps, work: Work, signal: AbortSignal): Promi
   const forgetIndex = (): Promise<string> =>
     files.run('rm', ['-f', '--', join(draft.folder, indexFile)], signal);
   await requireUsualIds(deps, filling, signal);
+  await requireAdoptable(files, filling, signal);
   // Snapshots are compared by their content, and what is the same stays untouched, so that ours share what theirs have in common.
   if (filling.pass === 'snapshot') await forgetIndex();
   else await markChanged(sessions, { draft, source, isChanging }, signal);

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { HostError } from '../exec/host-error.ts';
 import { readCommand, type StreamedCommand } from '../exec/stream-command.ts';
+import { requireCopyable } from '../storage/content/audit-tree.ts';
 import { findEntry, lookInto, nameSnapshot, parseSnapshot } from '../storage/content/tree-entries.ts';
 import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
 import type { PoolRef, Sending } from '../storage/driver.ts';
@@ -91,5 +92,8 @@ export async function describeFilesCall(
   if (call.kind === 'index') return describeIndexing(await readOwned(deps, folder, signal), call.isChanging);
   if (call.kind === 'blocks') return describeSendingBlocks(folder);
   if (call.kind === 'state') return describePackingState(folder);
-  return describeSending(await readOwned(deps, folder, signal), call);
+  const tree = await readOwned(deps, folder, signal);
+  // In every pass: the first refuses while the instance still runs, and the last sees what was written since.
+  await requireCopyable(deps.files, tree, signal);
+  return describeSending(tree, call);
 }

@@ -45,3 +45,16 @@ export async function copyFiles(
   const written = showAs(copy, to.folder, { base: to.root }, ids);
   await commands.run(showWithoutLinks(written, from.folder, { base: from.root }, ids), signal);
 }
+
+/**
+ * Like `copyFiles` for two trees that are stored with unshifted ids, but as root of the host, which keeps every owner, attribute
+ * and device node. It follows no link and opens no device in either tree.
+ */
+export async function copyFilesAsHostRoot(
+  commands: CommandRunner,
+  { from, to, ids }: { readonly from: string; readonly to: string; readonly ids: IdMap },
+  signal: AbortSignal,
+): Promise<void> {
+  const copy = { program: 'sh', args: ['-c', copyScript, 'copy', from, to], timeoutMs: copyMs };
+  await commands.run(showWithoutLinks(showWithoutLinks(copy, to, ids, ids), from, ids, ids), signal);
+}

@@ -1,12 +1,14 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
-import { copyFiles, copyMs, flushFiles } from '../content/copy-files.ts';
+import { ownerOfVolume, parseInstanceHostName } from '../../instance/names.ts';
+import { findObstacle } from '../content/audit-tree.ts';
+import { copyFiles, copyFilesAsHostRoot, copyMs, flushFiles } from '../content/copy-files.ts';
 import type { StorageDriver } from '../driver.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
 import { diskProgram } from '../disk-program.ts';
 import { createTreeDriver } from '../tree-driver.ts';
-import { workerOf } from '../content/tree-owners.ts';
+import { sharedIds, workerOf } from '../content/tree-owners.ts';
 import type { TreeDriverDeps, Trees } from '../content/trees.ts';
 
 interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
@@ -38,6 +40,12 @@ export function createDirDriver(deps: DirDriverDeps): StorageDriver {
   };
 }
 
+/** Whether the folder is the root disk of an instance, or a snapshot of one. */
+function isRootDisk(folder: string): boolean {
+  const [volume = ''] = basename(folder).split('@');
+  return parseInstanceHostName(ownerOfVolume(volume)) !== undefined;
+}
+
 function createFolders({
   commands,
   files,
@@ -61,12 +69,18 @@ function createFolders({
     rootOf: ({ base }) => base,
     make,
     async copy(from, folder, own, signal, replaced) {
+      const root = Number(await files.run('stat', ['--format=%u', '--', from], signal));
+      const ids = workerOf(own, idMap);
+      const obstacle = await findObstacle(files, { folder: from, storedAs: root, ids }, signal);
+      // Only the root disk of a privileged container is copied unconfined. Unprivileged ones write to custom volumes too.
+      const isPrivileged = own.base === sharedIds.base && isRootDisk(from);
+      if (obstacle !== undefined && !(obstacle.isPrivileged && isPrivileged)) throw obstacle.error;
       await make(folder, signal);
       if (replaced === undefined) await files.run('chown', [`${own.base}:${own.base}`, '--', folder], signal);
       else await files.run(diskProgram, ['reuse', from, replaced, folder], signal, copyMs);
-      const root = Number(await files.run('stat', ['--format=%u', '--', from], signal));
       const trees = { from: { folder: from, root }, to: { folder, root: own.base } };
-      await copyFiles(commands, { ...trees, ids: workerOf(own, idMap) }, signal);
+      if (obstacle === undefined) await copyFiles(commands, { ...trees, ids }, signal);
+      else await copyFilesAsHostRoot(commands, { from, to: folder, ids: own }, signal);
       await flushFiles(files, folder, signal);
     },
     limit,

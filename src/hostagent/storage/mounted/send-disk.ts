@@ -4,6 +4,7 @@ import { describeFilesCall } from '../../transfer/send-tree.ts';
 import { findDiskScript } from '../../transfer/sync-blocks.ts';
 import { nameSent } from '../../transfer/transfer-entries.ts';
 import type { VolumeOffer } from '../../transfer/volume-transfer.ts';
+import { requirePackable } from '../content/audit-tree.ts';
 import { packTree } from '../content/pack-tree.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import { readOwned } from '../content/tree-owners.ts';
@@ -28,6 +29,12 @@ export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending
   await using read = await borrow(work, name);
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(read.turn, volume)));
   else yield* readCommand(sessions, await describeFilesCall(work, read.folder, call, signal), signal, input);
+}
+
+/** Separate from `packDisk`, because an error in the middle of a download reaches the client without its message. */
+export async function requirePackableDisk(work: PoolWork, snapshot: SnapshotRef): Promise<void> {
+  await using read = await borrow(work, nameSnapshot(snapshot));
+  await requirePackable(work.files, await readOwned(work, read.folder, work.signal), work.signal);
 }
 
 export async function* packDisk(work: PoolWork, snapshot: SnapshotRef): AsyncGenerator<Buffer> {

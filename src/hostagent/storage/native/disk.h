@@ -10,6 +10,9 @@ struct space {
 
 _Noreturn void fail(const char *doing, const char *what);
 
+/* audit.c */
+void audit(const char *rootfs, unsigned long count);
+
 /* borrow.c */
 void borrow(const char *pid, const char *folder);
 

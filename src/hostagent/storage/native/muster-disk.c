@@ -16,6 +16,9 @@
  *       A copy of a btrfs subvolume, in that folder: see snapshot.c.
  *   muster-disk reuse SNAPSHOT VOLUME DRAFT
  *       Gives the empty draft to the snapshot's owner, and links into it what has not changed in the volume: see reuse.c.
+ *   muster-disk audit FOLDER COUNT
+ *       Prints the first file that a user namespace with the ids below COUNT cannot copy, as three lines: the cause, the path
+ *       and the id or attribute. Prints nothing if there is none: see audit.c.
  *   muster-disk remove FOLDER
  *       With all that is in it, but for what is mounted there: see remove.c.
  *   muster-disk project FOLDER
@@ -32,7 +35,7 @@
  *       Runs the program. To it, and to nobody else, what belongs to the ids from FROM on in the directory belongs to
  *       those from TO on; what it makes there is stored the same way back.
  *   muster-disk confine FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
- *       The same, and the kernel follows no symbolic link in the directory. The program can still read and make them.
+ *       The same, and the kernel follows no symbolic link and opens no device in the directory. The program can still read and make them.
  *   muster-disk borrow PID FOLDER PROGRAM ARGUMENT...
  *       Runs the program, which finds that process's folder at /run/rootfs, to be read only: see borrow.c.
  *   muster-disk as BASE COUNT PROGRAM ARGUMENT...
@@ -176,6 +179,10 @@ int main(int argc, char **argv)
 		reuse(argv[2], argv[3], argv[4]);
 		return 0;
 	}
+	if (argc == 4 && strcmp(argv[1], "audit") == 0) {
+		audit(argv[2], strtoul(argv[3], NULL, 10));
+		return 0;
+	}
 	if (argc == 3 && strcmp(argv[1], "remove") == 0) {
 		remove_tree(argv[2]);
 		return 0;
@@ -201,7 +208,7 @@ int main(int argc, char **argv)
 		return 0;
 	}
 	if (argc > 6 && (strcmp(argv[1], "map") == 0 || strcmp(argv[1], "confine") == 0)) {
-		map_ids(argv + 2, argv[5], strcmp(argv[1], "confine") == 0 ? MOUNT_ATTR_NOSYMFOLLOW : 0);
+		map_ids(argv + 2, argv[5], strcmp(argv[1], "confine") == 0 ? MOUNT_ATTR_NOSYMFOLLOW | MOUNT_ATTR_NODEV : 0);
 		execvp(argv[6], argv + 6);
 		fail("starting", argv[6]);
 	}
