@@ -13,6 +13,7 @@ import { findWish } from '../reconcilers/instance/move-wish.ts';
 import { move, retryMove, withMove, type MoveDeps } from '../reconcilers/instance/move.ts';
 import { takeOver, type TakeOverDeps } from '../reconcilers/instance/rename.ts';
 import { summarizeUnknown } from '../reconcilers/instance/unknown.ts';
+import { unpin } from '../reconcilers/instance/unpin.ts';
 import { summarizeUnplaced, placement, type PlacementDeps } from '../reconcilers/instance/placement.ts';
 import { findPoolChange } from '../reconcilers/instance/pool-change.ts';
 import { findProblem, resolved, type Lookup, type ResolvedDeps } from '../reconcilers/instance/resolved.ts';
@@ -37,7 +38,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
     {
       resource,
       informer: instances,
-      metadataSteps: [finalizer],
+      metadataSteps: [finalizer, unpin],
       statusSteps: [move, resolved, held, takeOver, withMove(placement), retryMove],
       deletionSteps: [deletion],
       putOffStatusMs: ({ metadata }) => findQuietMs(metadata, clock.now()),

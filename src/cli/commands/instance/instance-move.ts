@@ -35,7 +35,7 @@ export async function moveInstance(
   if (newName !== undefined) return renameUnlessMember(connection, name, newName, flags);
   const instance = await getInstance(connection, name);
   if (target === undefined) return cancelMove(connection, instance);
-  if (isAt(instance, target) && instance.status?.move === undefined)
+  if (isSettledAt(instance, target))
     throw new UsageError(
       target.startsWith('@')
         ? `${name} was placed in ${target} already; name a member to move it`
@@ -93,6 +93,13 @@ function readWish({ spec }: Instance): string | undefined {
 
 function isAt({ status }: Instance, target: string): boolean {
   return target.startsWith('@') ? status?.clusterGroup === target.slice(1) : status?.member === target;
+}
+
+/** False while its spec or the end of an evacuation would take it elsewhere: naming its member then makes it stay. */
+function isSettledAt(instance: Instance, target: string): boolean {
+  const { move, evacuation } = instance.status ?? {};
+  if (!isAt(instance, target) || move !== undefined) return false;
+  return target.startsWith('@') || (instance.spec.placement?.member ?? evacuation?.from ?? target) === target;
 }
 
 async function cancelMove(connection: ClusterConnection, instance: Instance): Promise<void> {

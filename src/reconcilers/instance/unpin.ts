@@ -1,0 +1,17 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { settled, type Step } from '../step.ts';
+import type { FinalizerDeps } from './finalizer.ts';
+
+/** Drops `spec.placement.member` when that member is removed while the instance is on another one. */
+export const unpin: Step<Instance, Pick<FinalizerDeps, 'hasMember'>> = {
+  run({ metadata, spec: { placement }, status }, { hasMember }) {
+    if (placement?.member === undefined || hasMember(placement.member)) return settled;
+    if (status?.member === undefined || status.member === placement.member) return settled;
+    // The member existed when this spec was resolved. A name that never existed is a mistake, which `Resolved` reports.
+    const verdict = findCondition(status, 'Resolved');
+    if (verdict?.observedGeneration === metadata.generation && verdict?.status === 'True')
+      delete placement.member;
+    return settled;
+  },
+};
