@@ -1,4 +1,4 @@
-import type { InstanceSpec } from '../generated/instance.ts';
+import type { InstanceDeviceNic, InstanceSpec } from '../generated/instance.ts';
 
 /** The spec without what was done once to one disk, and means nothing for another instance. */
 export function withoutHistory(spec: InstanceSpec): InstanceSpec {
@@ -14,14 +14,33 @@ export function withoutHistory(spec: InstanceSpec): InstanceSpec {
   return kept;
 }
 
-/** For a copy beside the original: two cards cannot have one MAC address, and what is reserved along with it. */
+/** For a copy beside the original: two NICs cannot have the same MAC address or reserved IP address. */
 export function withoutIdentity(spec: InstanceSpec): InstanceSpec {
-  const copy = structuredClone(withoutHistory(spec));
-  for (const { nic } of Object.values(copy.devices ?? {})) {
-    if (nic?.hwaddr === undefined) continue;
+  return withoutAddresses(withoutHistory(spec), () => true);
+}
+
+/** For an import: a NIC keeps its addresses unless one of `others` has one of them, as its original does. */
+export function withoutTakenAddresses(spec: InstanceSpec, others: readonly InstanceSpec[]): InstanceSpec {
+  const taken = new Set(others.flatMap(listNics).flatMap(listClaims));
+  return withoutAddresses(spec, (nic) => listClaims(nic).some((claim) => taken.has(claim)));
+}
+
+function withoutAddresses(spec: InstanceSpec, isDropped: (nic: InstanceDeviceNic) => boolean): InstanceSpec {
+  const copy = structuredClone(spec);
+  for (const nic of listNics(copy).filter(isDropped)) {
     delete nic.hwaddr;
     delete nic.ipv4Address;
     delete nic.ipv6Address;
   }
   return copy;
+}
+
+function listNics({ devices = {} }: InstanceSpec): readonly InstanceDeviceNic[] {
+  return Object.values(devices).flatMap(({ nic }) => nic ?? []);
+}
+
+function listClaims({ network, hwaddr, ipv4Address, ipv6Address }: InstanceDeviceNic): readonly string[] {
+  return [hwaddr, ipv4Address, ipv6Address]
+    .filter((address) => address !== undefined)
+    .map((address) => `${network} ${address.toLowerCase()}`);
 }

@@ -37,6 +37,7 @@ import {
   bringSnapshot,
   importInstance,
   requireFreeName,
+  withFreeAddresses,
   withImage,
   withoutRootSize,
 } from './instance/instance-import.ts';
@@ -116,7 +117,9 @@ async function planInstance(
     throw new UsageError(`${file} holds a volume; for that there is "muster volume import"`);
   const name = given ?? mapName('instance', backup.instance.name);
   await requireFreeName(connection, name);
-  const { spec, left, notes } = fitInstance(backup.instance, flags, await lookAround(connection));
+  const { spec: fitted, left, notes } = fitInstance(backup.instance, flags, await lookAround(connection));
+  // An address that was given with -d is not replaced.
+  const spec = flags.device.length > 0 ? fitted : await withFreeAddresses(connection, fitted);
   const snapshots = announce(backup, file, left, notes);
   const { apiVersion, kind } = instances;
   const head = { apiVersion, kind, metadata: { name, namespace } };

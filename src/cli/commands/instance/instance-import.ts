@@ -1,7 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { isDeepStrictEqual } from 'node:util';
+import { isTrue } from '../../../api/conditions.ts';
 import type { InstanceSpec } from '../../../api/generated/instance.ts';
+import type { Image } from '../../../api/generated/image.ts';
 import { images, instances, snapshots } from '../../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../../api/generated/snapshot.ts';
 import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
@@ -21,6 +24,8 @@ import {
 import { sendImage, type SentImage } from '../../images/send-image.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { withoutTakenAddresses } from '../../../api/instance/without-history.ts';
+import { listIfAllowed } from '../../instances/require-existing.ts';
 import { waitForSnapshot } from '../../instances/snapshot-access.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { waitAtMost } from '../../wait-at-most.ts';
@@ -54,7 +59,7 @@ export async function importInstance(
       member: where.placement?.member,
     },
     async (image) => {
-      const spec = { ...specForImport(instance.spec, image), ...where };
+      const spec = await withFreeAddresses(connection, { ...specForImport(instance.spec, image), ...where });
       const wanted = { ...head, spec: flags.size === false ? withoutRootSize(spec) : spec };
       const made = await clusterApi.create(instances, wanted, signal);
       return waitForInstance(connection, made, { judge: judgeProgress, done: 'is made' }).catch(
@@ -80,6 +85,24 @@ export async function requireFreeName(
 ): Promise<void> {
   if ((await clusterApi.get(instances, { name, namespace }, signal)) !== undefined)
     throw new UsageError(`instance "${name}" exists already; give another name after the file`);
+}
+
+/** A tenant sees only its own namespace; a conflict with another one is reported by the condition `Resolved`. */
+export async function withFreeAddresses(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
+  spec: InstanceSpec,
+): Promise<InstanceSpec> {
+  const { clusterApi, namespace, signal } = connection;
+  const others = await clusterApi.list(instances, {}, signal).then(
+    ({ items }) => items,
+    () => listIfAllowed(connection, instances, namespace),
+  );
+  const free = withoutTakenAddresses(spec, others?.map((other) => other.spec) ?? []);
+  for (const [name, device] of Object.entries(spec.devices ?? {})) {
+    if (!isDeepStrictEqual(device, free.devices?.[name]))
+      console.error(`NIC ${name} gets new addresses: another instance has those in the file`);
+  }
+  return free;
 }
 
 export function withoutRootSize(spec: InstanceSpec): InstanceSpec {
@@ -150,14 +173,22 @@ export async function withImage<T>(
   const open = (): Readable => Readable.from(archive.read(entry), { objectMode: false });
   const annotations = { [exportedAnnotation]: 'true' };
   const holder = await sendImage(connection, name, { ...disk, annotations, open, file: name, member, type });
+  let hasFailed = true;
   try {
-    return await use(name, holder);
+    const result = await use(name, holder);
+    hasFailed = false;
+    return result;
   } finally {
     const image = await clusterApi.get(images, { name, namespace }, signal);
-    if (entry === diskEntry && image?.status?.templates !== undefined) {
-      // Copies and moves need its templates on other members, so it stays in service until nothing refers to it.
+    if (image !== undefined && entry === diskEntry && isStillNeeded(image, hasFailed)) {
+      // It stays in service until nothing refers to it.
       const spec = { expiresAt: image.metadata.creationTimestamp };
       await clusterApi.mergePatch(images, { name, namespace }, { spec }, {}, signal);
     } else await clusterApi.delete(images, { name, namespace }, {}, signal);
   }
+}
+
+/** Copies and moves need its templates on other members, and a blocked instance cannot start from an image that is being deleted. */
+function isStillNeeded({ status }: Image, hasFailed: boolean): boolean {
+  return status?.templates !== undefined || (hasFailed && isTrue(status, 'InUse'));
 }
