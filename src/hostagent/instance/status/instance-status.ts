@@ -3,6 +3,8 @@ import type { Instance, InstanceStatus, InstanceStatusAddress } from '../../../a
 import { heldReason } from '../../../api/link/replica.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { Saying } from '../../../api/conditions.ts';
+import { isParentType } from '../../../api/network/parent-network.ts';
+import { canonicalSubnet, containsSubnet } from '../../../base/net/subnets.ts';
 import type { ResolvedNic } from '../../device/driver.ts';
 import type { InstanceAddress, InstanceObservation } from '../driver.ts';
 import type { InstanceWait } from '../plan.ts';
@@ -55,7 +57,8 @@ export function explainHold(stored: Instance, report: InstanceReport): InstanceR
 
 /** It may run as well as before a change, and still not be what its spec says now. */
 function judgeReady({ isFailureLasting, prepared, refusal }: InstanceFacts, ready: Saying): Saying {
-  if (refusal === undefined) return { ...ready, isStalled: isFailureLasting === true || prepared.isStalled };
+  if (refusal === undefined)
+    return { ...ready, isStalled: isFailureLasting === true || (ready.isStalled ?? prepared.isStalled) };
   const { reason, message } = refusal;
   const isAsBefore = ready.status === 'True';
   return {
@@ -161,12 +164,40 @@ function sayReady(facts: InstanceFacts, running: Saying): Saying {
     return { ...running, status: ['Stopped', heldReason].includes(running.reason) ? 'True' : 'False' };
   }
   if (!isUp) return { status: 'False', reason: running.reason, message: running.message };
+  return sayReadyInside(facts);
+}
+
+function sayReadyInside(facts: InstanceFacts): Saying {
   const missing = missingAddresses(facts);
   if (missing.length > 0) {
     return { status: 'False', reason: 'NoAddress', message: `no address yet on ${missing.join(', ')}` };
   }
+  const [cutOff] = facts.nics.flatMap((nic) => describeCutOff(nic, facts.addresses) ?? []);
+  if (cutOff !== undefined)
+    return { status: 'False', reason: 'AddressOutside', message: cutOff, isStalled: true };
   if (facts.unready !== undefined) return { status: 'False', ...facts.unready };
-  return { status: 'True', reason: 'Ready', message: prepared.message };
+  return { status: 'True', reason: 'Ready', message: facts.prepared.message };
+}
+
+/** Returns a message if none of the NIC's addresses is in its network's subnet, as after a change of that subnet. */
+function describeCutOff(
+  { network, spec, host }: ResolvedNic,
+  addresses: readonly InstanceAddress[],
+): string | undefined {
+  const { ipv4Address, ipv6Address } = network.status ?? {};
+  const subnet = ipv4Address ?? ipv6Address;
+  // These NICs may use any address.
+  if (subnet === undefined || host.isUnfiltered || isParentType(network.spec.type)) return undefined;
+  const [family, reserved] =
+    ipv4Address === undefined ? ['inet6', host.ipv6Address] : ['inet', host.ipv4Address];
+  const own = addresses.filter((one) => one.interface === spec.name && one.family === family);
+  const [first] = own;
+  if (first === undefined || own.some(({ address }) => containsSubnet(subnet, address))) return undefined;
+  const remedy =
+    reserved === undefined || containsSubnet(subnet, reserved)
+      ? 'restart the instance'
+      : 'change or remove its reserved address, then restart the instance';
+  return `${spec.name} is cut off: ${first.address} is outside ${canonicalSubnet(subnet)}, the subnet of network ${network.metadata.name}; ${remedy}`;
 }
 
 // Root inside may give itself any number of addresses; every watcher would be sent all of them.

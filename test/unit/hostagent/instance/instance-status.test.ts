@@ -29,6 +29,7 @@ const runsWith: InstanceSpec = {
   devices: [nic.spec],
 };
 const inet = { interface: 'eth0', family: 'inet', address: '10.5.0.9' } as const;
+const former = { ...inet, address: '10.4.0.9' };
 const inet6 = { interface: 'eth0', family: 'inet6', address: 'fd42::9' } as const;
 
 function observe(state: InstanceObservation['state']): InstanceObservation {
@@ -41,6 +42,20 @@ function facts(more: Partial<InstanceFacts>): InstanceFacts {
 }
 
 describe('hostagent/instance/instance-status', () => {
+  it('says what to do about a changed subnet', () => {
+    const say = (one: ResolvedNic) =>
+      reportInstance(facts({ observed: observe('Running'), addresses: [former], nics: [one] })).ready;
+    assert.equal(
+      say(nic).message,
+      'eth0 is cut off: 10.4.0.9 is outside 10.5.0.0/24, the subnet of network muster0; restart the instance',
+    );
+    assert.equal(say(nic).isStalled, true);
+    assert.match(
+      say({ ...nic, host: { ...nic.host, ipv4Address: former.address } }).message,
+      /remove its reserved address/,
+    );
+  });
+
   const cases: readonly {
     readonly name: string;
     readonly facts: InstanceFacts;
@@ -55,6 +70,25 @@ describe('hostagent/instance/instance-status', () => {
       name: 'runs and waits for its address',
       facts: facts({ observed: observe('Running'), addresses: [inet6] }),
       want: ['Running', 'True Running', 'False NoAddress'],
+    },
+    {
+      name: 'is cut off by a changed subnet',
+      facts: facts({ observed: observe('Running'), addresses: [former, inet6] }),
+      want: ['Running', 'True Running', 'False AddressOutside'],
+    },
+    {
+      name: 'may have further addresses outside the subnet',
+      facts: facts({ observed: observe('Running'), addresses: [former, inet] }),
+      want: ['Running', 'True Running', 'True Ready'],
+    },
+    {
+      name: 'may have any address on an unfiltered NIC',
+      facts: facts({
+        observed: observe('Running'),
+        addresses: [former],
+        nics: [{ ...nic, host: { ...nic.host, isUnfiltered: true } }],
+      }),
+      want: ['Running', 'True Running', 'True Ready'],
     },
     {
       name: 'needs no address without a network',
