@@ -17,6 +17,7 @@ import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-sn
 import { promoteVolume } from '../standby/promote-volume.ts';
 import { isMereCopy } from './judge-volume-copy.ts';
 import { findVolumeRestore, lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
+import { sayMisplaced } from './say-misplaced.ts';
 import { takeUpVolume } from './take-up-volume.ts';
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
@@ -126,7 +127,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   if (disks.findReplacement(id) !== undefined) return { recheckMs: workRecheckMs };
   if (path !== undefined) {
     const { restored } = await keepRecord(deps, stored, record, signal);
-    await tell(deps, stored, { status: 'True', reason: 'Made', message: describeDeletion(stored) }, signal, {
+    await tell(deps, stored, sayMade(stored), signal, {
       path,
       restored,
       diskBytes: diskBytesOf(stored.spec),
@@ -148,6 +149,10 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const message = disks.create(pool, id, from, { isShared: true, sizeBytes: volumeSizeOf(stored.spec) });
   await tell(deps, stored, { status: 'False', reason: 'Making', message }, signal);
   return { recheckMs: workRecheckMs };
+}
+
+function sayMade(stored: StorageVolume): Saying {
+  return sayMisplaced(stored) ?? { status: 'True', reason: 'Made', message: describeDeletion(stored) };
 }
 
 /** It serves those that use it until the last is gone, and its row says who they are. */

@@ -1,4 +1,5 @@
-import { isTrue } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { cannotMoveReason } from '../../api/placement/move.ts';
 import { addDuration } from '../../api/formats/duration.ts';
 import { parseSchedule } from '../../api/formats/schedule.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
@@ -50,7 +51,11 @@ export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
 function isWorthKeeping(source: Scheduled): boolean {
   // A copy has no whole disk yet. Of a machine that moves live, a snapshot would end the move, or travel while it stands still.
   if (source.spec.hold !== undefined) return false;
-  if (isVolume(source)) return isTrue(source.status, 'Ready');
+  // A volume on another member than its spec names still has its files.
+  if (isVolume(source))
+    return (
+      isTrue(source.status, 'Ready') || findCondition(source.status, 'Ready')?.reason === cannotMoveReason
+    );
   const state = source.status?.state;
   return state === 'Running' || (state === 'Stopped' && source.spec.snapshots?.whenStopped === true);
 }

@@ -1,6 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { volumeFinalizer } from '../../api/names.ts';
+import { cannotMoveReason } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
 import { blocked, type Outcome, settled, type Step } from '../step.ts';
@@ -32,7 +33,7 @@ export const placement: Step<Draft<StorageVolume>, VolumeDeps> = {
   run(draft, deps) {
     const { hasMember, findNamesake } = deps;
     const { status } = draft;
-    if (status.member !== undefined) return placed(status.member);
+    if (status.member !== undefined) return reportPlace(draft, status.member);
     if (status.scope === 'Cluster' && (draft.spec.contentType ?? 'filesystem') !== 'filesystem') {
       const message = `pool ${draft.spec.pool} is on CephFS and holds only files; take a pool with the driver ceph`;
       return { kind: 'blocked', reason: 'WrongContentType', message, isStalled: true };
@@ -71,6 +72,17 @@ function chooseMember(
     keeper ??
     blocked('Unused', 'it is made on the member of the first instance that uses it')
   );
+}
+
+/** `spec.member` moves nothing. A volume with an epoch has followed an instance, which is as intended. */
+function reportPlace({ spec, status }: Draft<StorageVolume>, member: string): Outcome {
+  if (spec.member === undefined || spec.member === member) return placed(member);
+  if (status.epoch !== undefined) {
+    const message = `on member ${member}; spec.member (${spec.member}) applies only when the volume is created`;
+    return { kind: 'settled', reason: 'Placed', message };
+  }
+  const message = `stays on member ${member}: spec.member does not move a volume; set it to ${member}, or copy the volume to ${spec.member} with "muster volume copy"`;
+  return { kind: 'settled', status: 'False', reason: cannotMoveReason, message };
 }
 
 function placed(member: string): Outcome {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { buildScheduled, findDue } from '../../../../src/reconcilers/snapshot/due.ts';
-import { buildInstance } from '../../../support/build-objects.ts';
+import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
 
 const build = (
   snapshots: Instance['spec']['snapshots'],
@@ -12,6 +12,21 @@ const at = (time: string): number => Date.parse(`2026-12-21T${time}Z`);
 const daily = { schedule: '0 3 * * *' };
 
 describe('reconcilers/snapshot/due', () => {
+  it('is due for a volume whose only fault is that its spec names another member', () => {
+    const find = (reason: string) =>
+      findDue(
+        {
+          apiVersion: 'muster.dev/v1alpha1',
+          kind: 'StorageVolume',
+          metadata: { name: 'data', creationTimestamp: '2026-12-20T00:00:00Z' },
+          spec: { pool: 'local', snapshots: daily },
+          status: { conditions: [buildCondition('Ready', { status: 'False', reason })] },
+        },
+        at('03:00:00'),
+      );
+    assert.deepEqual([find('CannotMove'), find('Gone')], [at('03:00:00'), undefined]);
+  });
+
   const cases = [
     { name: 'is due in its minute', instance: build(daily), now: '03:00:30', want: '03:00:00' },
     { name: 'is not due before', instance: build(daily), now: '02:59:59' },

@@ -62,7 +62,19 @@ describe('reconcilers/storagevolume/placement', () => {
       name: 'stays where it is',
       volume: build({ member: 'b' }, { member: 'a' }),
       users: [],
+      want: 'settled False: CannotMove: stays on member a: spec.member does not move a volume; set it to a, or copy the volume to b with "muster volume copy"',
+    },
+    {
+      name: 'is in order where its spec says',
+      volume: build({ member: 'a' }, { member: 'a' }),
+      users: [],
       want: 'settled: Placed: on member a',
+    },
+    {
+      name: 'is in order where it has followed an instance to',
+      volume: build({ member: 'b' }, { member: 'a', epoch: 1 }),
+      users: [],
+      want: 'settled: Placed: on member a; spec.member (b) applies only when the volume is created',
     },
     {
       name: 'goes to any member when it comes from another cluster and nobody names it',
