@@ -1,10 +1,10 @@
 import { isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { instances as resource, snapshots } from '../api/generated/resources.ts';
+import { instances as resource, networkForwards, snapshots } from '../api/generated/resources.ts';
 import { controllerComponent, defaultNamespace } from '../api/names.ts';
 import { keyBeside } from '../api/resource.ts';
 import { findSource } from '../api/storage/snapshot-source.ts';
-import { planRename, renameSnapshot } from '../reconcilers/instance/rename.ts';
+import { planRename, renameSnapshot, renameTargets } from '../reconcilers/instance/rename.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
@@ -16,7 +16,7 @@ const name = 'renames';
 const deadlineMs = 60_000;
 const recheckMs = 1_000;
 
-/** Does what a rename needs done to the former instance and its snapshots. Their member gives the disk its new name. */
+/** Does what a rename needs done to the former instance, its snapshots and its forwards. Their member gives the disk its new name. */
 export function createRenameController(
   { informers: { instances } }: World,
   clusterApi: ClusterApi,
@@ -93,6 +93,14 @@ async function finish(
     if (renamed === undefined || done.has(renamed.spec.renamedFrom?.uid)) continue;
     await clusterApi.create(snapshots, renamed, signal);
     used.add(renamed.metadata.name);
+  }
+  for (const stored of (await clusterApi.list(networkForwards, { namespace }, signal)).items) {
+    const draft = renameTargets(stored, metadata.name, heir);
+    await commit(
+      clusterApi,
+      { resource: networkForwards, stored, draft, fieldManager: controllerComponent },
+      signal,
+    );
   }
   await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid }, signal);
 }

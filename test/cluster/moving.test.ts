@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
+import { instances, networkForwards, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -141,6 +141,31 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await change('two', { profiles: ['late'], restore: { snapshot: 'two.alike' } });
     await assert.rejects(muster('rename two three'), /a restore of two is due/);
     await muster('delete two');
+  });
+
+  it('carries a forward along with a rename', async () => {
+    const { apiVersion, kind } = networkForwards;
+    const spec = { network: 'lan', listenAddress: '10.68.0.10', targets: [{ instance: 'led' }] };
+    await cluster().apply({ apiVersion, kind, metadata: { name: 'www' }, spec });
+    await cluster().apply(buildInstance('led', { running: false }));
+    await waitUntilReady(cluster(), ['led']);
+    await muster('rename led followed');
+    assert.deepEqual((await cluster().get(networkForwards, 'www')).spec.targets, [{ instance: 'followed' }]);
+    await cluster().kubectl(['delete', 'networkforward/www', 'instance/followed']);
+  });
+
+  it('goes on with a blocked import once the cause is fixed', async () => {
+    const file = path.join(cluster().directory, 'blocked.tar');
+    await muster('profile create extra');
+    await cluster().apply(buildInstance('sent', { running: false, profiles: ['default', 'extra'] }));
+    await waitUntilReady(cluster(), ['sent']);
+    await muster(`export sent ${file}`);
+    await muster('delete sent');
+    await muster('profile delete extra');
+    await assert.rejects(muster(`import ${file}`), /profile "extra" does not exist/);
+    await change('sent', { profiles: null });
+    await waitUntilReady(cluster(), ['sent']);
+    await muster('delete sent');
   });
 
   it('rebuilds it once for each wish', async () => {

@@ -1,5 +1,6 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { isHeirOf } from '../../api/placement/is-heir-of.ts';
 import type { Draft } from '../draft.ts';
@@ -90,4 +91,12 @@ export function renameSnapshot(
       expiresAt: deletionTimestamp ?? spec.expiresAt,
     },
   };
+}
+
+/** Returns the forward with the new name in those targets that have the former one. */
+export function renameTargets(forward: NetworkForward, former: string, heir: string): NetworkForward {
+  const targets = forward.spec.targets.map((target) =>
+    target.instance === former ? { ...target, instance: heir } : target,
+  );
+  return { ...forward, spec: { ...forward.spec, targets } };
 }

@@ -9,6 +9,7 @@ import { requireRemoteImage } from '../../images/fetch-image.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { tellOfVolumes } from '../../instances/attached-volumes.ts';
 import { findDueWishes } from '../../instances/due-wishes.ts';
+import { findNameReferences } from '../../instances/find-name-references.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { judgeProgress } from '../../../api/instance/instance-progress.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
@@ -83,6 +84,7 @@ export async function renameInstance(
   const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
   const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
   warnOfGit(former, 'gone');
+  for (const line of await findNameReferences(connection, from, name)) console.error(line);
   const spec = { ...withoutHistory(former.spec), renamedFrom: from };
   const created = await clusterApi.create(
     instances,
