@@ -1,6 +1,7 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, profiles } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
+import { describeOtherNamespaces } from '../../instances/describe-other-namespaces.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { instanceColumns } from '../../instances/instance-columns.ts';
 import { parseFilter } from '../../instances/parse-filter.ts';
@@ -18,6 +19,18 @@ interface ListFlags extends OutputFlags {
 
 /** A word is a filter or the beginning of a name, as `lxc list` has it. */
 export async function listInstances(
+  connection: ClusterConnection,
+  words: readonly string[],
+  flags: ListFlags,
+): Promise<void> {
+  await printInstances(connection, words, flags);
+  // Only at a terminal, so that scripts get neither the note nor the cost of the second request.
+  if (flags.allNamespaces === true || !process.stdout.isTTY || !process.stderr.isTTY) return;
+  const note = await describeOtherNamespaces(connection);
+  if (note !== undefined) console.error(note);
+}
+
+async function printInstances(
   { clusterApi, namespace, signal }: ClusterConnection,
   words: readonly string[],
   { output, selector, columns: letters, allNamespaces: isEverywhere = false }: ListFlags,
