@@ -38,6 +38,9 @@ type Preparing<Flags> = Flags & RunFlags & { readonly run: boolean };
 interface JoinCommandFlags extends Preparing<Omit<JoinFlags, 'token'> & TrustFlags> {
   readonly token?: string;
   readonly trustPasswordStdin?: true;
+  readonly questions?: true;
+  readonly showFingerprint?: true;
+  readonly showToken?: true;
 }
 
 const dataDirOption = (): Option =>
@@ -146,11 +149,11 @@ export function buildProgram(): Command {
       collectMemberConfig,
       [],
     )
-    .action(async (flags: JoinCommandFlags, command: Command) => {
-      const { joinMember } = await import('./commands/join.ts');
-      await joinMember({ ...flags, token: await chooseToken(flags, command) });
-      if (flags.run) await run(flags);
-    });
+    // Hidden: "muster join" replaces these, but scripts written for the first release use them.
+    .addOption(new Option('--questions', 'print as JSON what --member-config can answer').hideHelp())
+    .addOption(new Option('--show-fingerprint', 'print the fingerprint of --address-of-member').hideHelp())
+    .addOption(new Option('--show-token', 'print the token obtained with the trust password').hideHelp())
+    .action(join);
 
   addRunOptions(program.command('run').description('run the member that init or join prepared')).action(run);
 
@@ -203,6 +206,22 @@ function addStopInstancesCommand(program: Command): void {
       const { stopHostInstances } = await import('./commands/stop-instances.ts');
       await stopHostInstances(flags);
     });
+}
+
+async function join(given: JoinCommandFlags, command: Command): Promise<void> {
+  if (given.showFingerprint === true) {
+    const { printFingerprint } = await import('./commands/trust.ts');
+    return printFingerprint(given);
+  }
+  const flags = { ...given, token: await chooseToken(given, command) };
+  if (flags.showToken === true) {
+    console.log(flags.token);
+    return;
+  }
+  const { joinMember, printQuestions } = await import('./commands/join.ts');
+  if (flags.questions === true) return printQuestions(flags);
+  await joinMember(flags);
+  if (flags.run) await run(flags);
 }
 
 async function chooseToken(flags: JoinCommandFlags, command: Command): Promise<string> {

@@ -6,8 +6,9 @@ import { OperatorError } from '../../base/operator-error.ts';
 import { readVersion } from '../../base/release-root.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { writePeersFile } from '../../consensus/membership/peers-file.ts';
+import { lookUpQuestions } from '../../membership/client/approach-cluster.ts';
 import type { MemberConfigEntry } from '../../membership/client/join-protocol.ts';
-import type { DataDir } from '../../membership/files/data-dir.ts';
+import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { writeFileAtomically } from '../../membership/files/write-file.ts';
 import { removeMember, writeMember } from '../../membership/files/write-member.ts';
 import { joinCluster } from '../../membership/joining/join-cluster.ts';
@@ -23,7 +24,7 @@ export interface JoinFlags extends PrepareFlags {
 
 /** Makes this host a member of the cluster that issued the token. */
 export async function joinMember(flags: JoinFlags): Promise<void> {
-  const token = decodeJoinToken(flags.token === '-' ? await text(process.stdin) : flags.token);
+  const token = await readToken(flags);
   await prepareMember(flags, { mayHoldInstances: true }, async (dataDir) => {
     try {
       await join(dataDir, flags, token);
@@ -33,6 +34,18 @@ export async function joinMember(flags: JoinFlags): Promise<void> {
       throw error;
     }
   });
+}
+
+/** Prints as JSON what `--member-config` can answer. Does not join, and writes nothing. */
+export async function printQuestions(flags: JoinFlags): Promise<void> {
+  const token = await readToken(flags);
+  const keyPem = await findKey(describeDataDir(flags.dataDir));
+  const memberConfig = await lookUpQuestions({ token, address: flags.address, keyPem }, systemClock);
+  console.log(JSON.stringify({ serverName: token.serverName, memberConfig }));
+}
+
+async function readToken({ token }: JoinFlags): Promise<JoinToken> {
+  return decodeJoinToken(token === '-' ? await text(process.stdin) : token);
 }
 
 async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promise<void> {
@@ -58,13 +71,19 @@ async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promi
   }
 }
 
-async function ensureKey({ memberKey }: DataDir): Promise<string> {
+async function findKey({ memberKey }: DataDir): Promise<string | undefined> {
   try {
     return await readFile(memberKey, 'utf8');
   } catch (error) {
     if (systemCodeOf(error) !== 'ENOENT') throw error;
+    return undefined;
   }
+}
+
+async function ensureKey(dataDir: DataDir): Promise<string> {
+  const found = await findKey(dataDir);
+  if (found !== undefined) return found;
   const keyPem = createPrivateKeyPem();
-  await writeFileAtomically(memberKey, keyPem, 0o600);
+  await writeFileAtomically(dataDir.memberKey, keyPem, 0o600);
   return keyPem;
 }

@@ -40,6 +40,11 @@ function readFingerprint(text: string): string {
   );
 }
 
+export async function printFingerprint({ addressOfMember }: TrustFlags): Promise<void> {
+  if (addressOfMember === undefined) throw new OperatorError('--show-fingerprint needs --address-of-member');
+  console.log(await fetchFingerprint(addressOfMember, systemClock));
+}
+
 async function confirmFingerprint(address: string): Promise<string> {
   const shown = await fetchFingerprint(address, systemClock);
   console.error(`Cluster fingerprint: ${shown}`);

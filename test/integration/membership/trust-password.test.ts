@@ -104,6 +104,25 @@ describe('daemon: trust password', function () {
     await assert.rejects(nobody, /cannot connect to 127\.0\.0\.1:\d+/);
   });
 
+  it('answers --show-fingerprint, --show-token and --questions without joining', async () => {
+    const { address: member } = await cluster.config('n1');
+    const own = [
+      'join',
+      '--data-dir',
+      cluster.dataDir('n9'),
+      '--address',
+      `127.0.0.1:${await findFreePort()}`,
+    ];
+    const shown = await runMusterd([...own, '--address-of-member', member, '--show-fingerprint']);
+    assert.equal(shown.stdout, `${fingerprint.replaceAll(':', '').toLowerCase()}\n`, shown.stderr);
+    const trust = ['--trust-password-stdin', '--address-of-member', member, '--fingerprint', fingerprint];
+    const token = await runMusterd([...own, ...trust, '--name', 'n9', '--show-token'], password);
+    assert.equal(token.code, 0, token.stderr);
+    const asked = await runMusterd([...own, '--token', token.stdout.trim(), '--questions']);
+    assert.equal(asked.stdout, '{"serverName":"n9","memberConfig":[]}\n', asked.stderr);
+    await assert.rejects(cluster.config('n9'));
+  });
+
   it('lets a host in, and says nothing of the password', async () => {
     const { code, stdout, stderr } = await join('n2', `${password}\n`);
     assert.equal(code, 0, stderr);
