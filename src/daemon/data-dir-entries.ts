@@ -15,8 +15,10 @@ export async function findForeignEntry(
   dataDir: DataDir,
   { mayHoldInstances }: { readonly mayHoldInstances: boolean },
 ): Promise<string | undefined> {
-  const { adminKubeconfig, lockSocket, root } = dataDir;
-  const files = [...listMemberFiles(dataDir), adminKubeconfig, lockSocket].map((file) => path.basename(file));
+  const { adminKubeconfig, lockSocket, root, version } = dataDir;
+  const files = [...listMemberFiles(dataDir), adminKubeconfig, lockSocket, version].map((file) =>
+    path.basename(file),
+  );
   // What the host agent made outlives a member that is lost with its database, and finds its objects again.
   const kept = mayHoldInstances ? [...peoplesEntries, ...hostFolders] : peoplesEntries;
   const harmless = new Set([...kept, ...files, ...files.map((file) => `${file}.new`)]);
@@ -29,7 +31,7 @@ export async function findForeignEntry(
  */
 export async function clearDataDir(dataDir: DataDir): Promise<readonly string[]> {
   const { root, lockSocket } = dataDir;
-  const last = listMemberFiles(dataDir);
+  const last = [...listMemberFiles(dataDir), dataDir.version];
   for (const name of await readdir(root)) {
     const entry = path.join(root, name);
     if (last.includes(entry)) continue;

@@ -4,6 +4,7 @@ import { isWildcard, requireAddress } from '../../membership/client/address.ts';
 import { readConfig, type MemberConfig } from '../../membership/files/config.ts';
 import { createDataDir, describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { findForeignEntry } from '../data-dir-entries.ts';
+import { requireSupportedVersion } from '../data-dir-version.ts';
 import { lockDataDir } from '../../membership/files/lock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
@@ -48,6 +49,7 @@ export async function prepareMember(
   const dataDir = describeDataDir(directory);
   await createDataDir(dataDir);
   await using _lock = await lockDataDir(dataDir);
+  await requireSupportedVersion(dataDir);
   await refuseUsedDirectory(dataDir, options);
   await make(dataDir);
 }

@@ -15,6 +15,7 @@ import { findReleasePaths } from '../run/paths.ts';
 import { startMember } from '../run/run-member.ts';
 import { prepareStart } from '../../membership/standing/prepare-start.ts';
 import { watchStanding } from '../../membership/standing/watch-standing.ts';
+import { migrateDataDir, requireSupportedVersion } from '../data-dir-version.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
 
 export interface RunFlags {
@@ -30,11 +31,14 @@ const stopSignals = ['SIGINT', 'SIGTERM', 'SIGPWR'] as const;
 /** Runs the member until it is told to stop. A second signal does not wait any more. */
 export async function runUntilSignal(flags: RunFlags): Promise<void> {
   const dataDir = describeDataDir(flags.dataDir);
+  // First, because a newer release may have changed the configuration's format.
+  await requireSupportedVersion(dataDir);
   const { name } = await requireConfig(dataDir);
   await using _lock = await lockDataDir(dataDir);
   const logger = createLogger({ level: flags.logLevel, name: 'musterd' });
   await surviveLackOfMemory(logger);
   const stop = catchSignals(logger.child({ member: name }));
+  await migrateDataDir(dataDir, logger.child({ member: name }));
   while (await runOnce(flags, { dataDir, stop, logger })) stop.starting();
   logger.info({}, 'stopped');
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { HostError } from '../exec/host-error.ts';
+import { HostError, isHostError } from '../exec/host-error.ts';
 import { withRevert } from '../exec/revert.ts';
 import type { Tell } from '../jobs.ts';
 import { receiveForeign } from '../transfer/foreign-snapshot.ts';
@@ -126,6 +126,7 @@ async function observe(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Pr
     const nothing = { volumes: [], snapshots: [], images: [], hasLeftovers: false };
     return { exists: false, ...nothing, ...(mark === undefined ? {} : { occupant: mark }) };
   }
+  await migratePool(deps, pool, signal);
   const { volumes, ...others } = describeEntries(entries, (entry) => volumeOfPart(deps, entry));
   return {
     exists: true,
@@ -133,6 +134,25 @@ async function observe(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Pr
     volumes: volumes.map((name) => ({ name, rootfs: join(volumesOf(pool), name, 'rootfs') })),
     hasLeftovers: findLeftovers(deps, pool, entries).length > 0,
   };
+}
+
+/**
+ * The first release let only one id range traverse a pool. This runs when the pool is first observed, which is at
+ * start or as soon as its disk is mounted, so it precedes every way in which a volume can arrive.
+ */
+async function migratePool(
+  { files, passable }: TreeDriver,
+  pool: PoolRef,
+  signal: AbortSignal,
+): Promise<void> {
+  if (passable.has(pool.uid)) return;
+  try {
+    await letPass(files, pool, signal);
+    passable.add(pool.uid);
+  } catch (error) {
+    // A read-only pool must stay readable. The next observation tries again.
+    if (!isHostError(error, 'CommandFailed')) throw error;
+  }
 }
 
 async function measure({ files }: TreeDriver, { source }: PoolRef, signal: AbortSignal): Promise<PoolUsage> {
@@ -152,11 +172,9 @@ async function createVolume(
   tell: Tell,
   signal: AbortSignal,
 ): Promise<void> {
-  const { files, ids, passable } = deps;
+  const { files, ids } = deps;
   const { entries } = await lookInto(files, pool, signal);
   if (entries.includes(name)) return;
-  if (!passable.has(pool.uid)) await letPass(files, pool, signal);
-  passable.add(pool.uid);
   await withRevert(async (revert) => {
     const own = isShared === true ? sharedIds : await ids.take(name);
     revert.add(() => ids.release(name));

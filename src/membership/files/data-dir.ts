@@ -6,6 +6,8 @@ import { OperatorError } from '../../base/operator-error.ts';
 /** Every file of a member that the daemon itself knows of. */
 export interface DataDir {
   readonly root: string;
+  /** Holds the version of the directory's layout. */
+  readonly version: string;
   readonly config: string;
   readonly clusterCert: string;
   readonly clusterKey: string;
@@ -32,6 +34,7 @@ export function describeDataDir(dataDir: string): DataDir {
   const file = (name: string): string => path.join(root, name);
   return {
     root,
+    version: file('data-version'),
     config: file('config.json'),
     clusterCert: file('cluster.crt'),
     clusterKey: file('cluster.key'),

@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
@@ -88,6 +97,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     const read = () => clusterApi.get(storagePools, { name });
     return {
       records,
+      readUid: async () => (await read())?.metadata.uid ?? assert.fail('there is no pool'),
       /** One pass; answers what the member then says of its part. */
       async run() {
         cache.pool = await read();
@@ -188,6 +198,22 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     rmSync(at('pool'), { recursive: true });
     assert.equal((await world.run())?.state, 'Unavailable');
     assert(!existsSync(at('pool')));
+  });
+
+  it('lets every container traverse a pool of the first release, also one that is mounted late', async () => {
+    const world = await open(at('pool'));
+    const uid = await world.readUid();
+    await world.records.put(name, { uid, driver: 'dir', source: at('pool') });
+    assert.equal((await world.run())?.state, 'Unavailable');
+
+    const directories = [at('pool'), at('pool', 'instances')];
+    for (const one of directories) mkdirSync(one, { mode: 0o710 });
+    writeFileSync(at('pool', '.muster-pool'), uid);
+    assert.equal((await world.run())?.state, 'Created');
+    assert.deepEqual(
+      directories.map((one) => statSync(one).mode & 0o777),
+      [0o711, 0o711],
+    );
   });
 
   it('says that its record is damaged, and finds the pool again without it', async () => {

@@ -11,6 +11,7 @@ import { describeDataDir, type DataDir } from '../../../membership/files/data-di
 import { isDataDirLocked, lockDataDir } from '../../../membership/files/lock.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
 import { readIdentity, type MemberIdentity } from '../../../membership/files/member-identity.ts';
+import { requireSupportedVersion } from '../../data-dir-version.ts';
 import { findReleasePaths } from '../../run/paths.ts';
 
 /** A member whose daemon is held off while a command works on its data. */
@@ -28,6 +29,7 @@ export async function withStoppedMember<T>(
   run: (member: StoppedMember) => Promise<T>,
 ): Promise<T> {
   const dataDir = describeDataDir(directory);
+  await requireSupportedVersion(dataDir);
   const config = await requireConfig(dataDir);
   if (await isDataDirLocked(dataDir)) {
     throw new OperatorError(`musterd runs on ${directory}; stop it first`);

@@ -1,0 +1,65 @@
+import { readFile } from 'node:fs/promises';
+import { describeError } from '../base/describe-error.ts';
+import type { Logger } from '../base/logger.ts';
+import { OperatorError } from '../base/operator-error.ts';
+import { systemCodeOf } from '../base/system-code-of.ts';
+import { describePlaces, type HostPlaces } from '../hostagent/host-places.ts';
+import { migrateImportFiles } from '../hostagent/image/migrate-import-files.ts';
+import { migrateLeases } from '../hostagent/network/bridge/migrate-leases.ts';
+import type { DataDir } from '../membership/files/data-dir.ts';
+import { writeFileAtomically } from '../membership/files/write-file.ts';
+
+/**
+ * Entry N migrates version N to N + 1; a directory without a version file has version 0. A migration must be
+ * idempotent: it runs again after a crash, and on the directory of a new member.
+ *
+ * Pools are not migrated here, because a pool's disk may be unmounted or hung while the member has to start. The
+ * storage driver migrates a pool when it first observes it.
+ */
+const migrations: readonly ((places: HostPlaces, logger: Logger) => Promise<void>)[] = [
+  async ({ imports, networks }, logger) => {
+    await migrateImportFiles(imports, logger);
+    await migrateLeases(networks);
+  },
+];
+
+/** Returns the version of the data directory. Throws if this release does not support it. */
+export async function requireSupportedVersion({ root, version: file }: DataDir): Promise<number> {
+  const text = await readFile(file, 'utf8').catch((cause: unknown) => {
+    if (['ENOENT', 'ENOTDIR'].includes(systemCodeOf(cause) ?? '')) return '0';
+    throw new OperatorError(`cannot read ${file}`, { cause });
+  });
+  if (!/^\d+$/.test(text.trim())) {
+    throw new OperatorError(
+      `cannot open the data directory ${root}: ${file} does not contain a version number; ` +
+        'copy that file from a member that runs the same release',
+    );
+  }
+  const version = Number(text);
+  if (version <= migrations.length) return version;
+  throw new OperatorError(
+    `cannot open the data directory ${root}: a newer release migrated it to version ${version}, and this ` +
+      `release supports versions up to ${migrations.length}; install the newer release again`,
+  );
+}
+
+/** Brings the data directory to this release's version. The caller holds its lock. */
+export async function migrateDataDir(dataDir: DataDir, logger: Logger): Promise<void> {
+  const found = await requireSupportedVersion(dataDir);
+  for (const [from, migrate] of migrations.entries()) {
+    if (from < found) continue;
+    const version = from + 1;
+    await migrate(describePlaces(dataDir.root), logger).catch((cause: unknown) => {
+      throw new OperatorError(`cannot migrate the data directory ${dataDir.root} to version ${version}`, {
+        cause,
+      });
+    });
+    try {
+      await writeFileAtomically(dataDir.version, `${version}\n`, 0o644);
+      logger.info({ dataVersion: version }, 'migrated the data directory');
+    } catch (error) {
+      // A member has to start on a full disk. The next start repeats the migration.
+      logger.warn({ cause: describeError(error) }, 'cannot record the version of the data directory');
+    }
+  }
+}

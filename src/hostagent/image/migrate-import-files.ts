@@ -1,0 +1,46 @@
+import type { Stats } from 'node:fs';
+import { lstat, mkdir, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describeError } from '../../base/describe-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
+import { listDirectory } from '../exec/list-directory.ts';
+
+const namespace = 'default';
+/** The temporary name of a file called "default", which has to make way for the directory. */
+const displacedName = '.default.migrating';
+
+/**
+ * Moves `import/FILE` to `import/default/FILE`. No other namespace gets these files, because nothing records whose
+ * they are. Directories belong to namespaces and links could point into one, so both stay where they are.
+ */
+export async function migrateImportFiles(directory: string, logger: Logger): Promise<void> {
+  const target = join(directory, namespace);
+  if ((await findEntry(target))?.isFile() === true) await rename(target, join(directory, displacedName));
+  for (const name of await listDirectory(directory)) {
+    const file = join(directory, name);
+    if ((await findEntry(file))?.isFile() !== true) continue;
+    // A file that stays fails only its own import, which is no reason to keep the member down.
+    await moveInto(target, file, name === displacedName ? namespace : name).catch((error: unknown) => {
+      logger.warn(
+        { file, cause: describeError(error) },
+        'cannot move a file to import/default; move it to import/NAMESPACE to import it',
+      );
+    });
+  }
+}
+
+async function moveInto(directory: string, file: string, name: string): Promise<void> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  if (!(await lstat(directory)).isDirectory()) throw new Error(`${directory} is a link`);
+  const target = join(directory, name);
+  if ((await findEntry(target)) !== undefined) throw new Error(`${target} already exists`);
+  await rename(file, target);
+}
+
+function findEntry(path: string): Promise<Stats | undefined> {
+  return lstat(path).catch((error: unknown) => {
+    if (systemCodeOf(error) === 'ENOENT') return undefined;
+    throw error;
+  });
+}
