@@ -136,6 +136,10 @@ async function observe(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Pr
   };
 }
 
+// In a pool of the first release, an image may have left its volume open to every user, with its setuid programs.
+const closeVolumesScript = `[ -z "$(find "$0" -maxdepth 0 ! -perm -o=x)" ] ||
+  find "$0" -mindepth 1 -maxdepth 1 -type d -perm /o=rwx -exec chmod o= {} +`;
+
 /**
  * The first release let only one id range traverse a pool. This runs when the pool is first observed, which is at
  * start or as soon as its disk is mounted, so it precedes every way in which a volume can arrive.
@@ -147,6 +151,7 @@ async function migratePool(
 ): Promise<void> {
   if (passable.has(pool.uid)) return;
   try {
+    await files.run('sh', ['-ec', closeVolumesScript, volumesOf(pool)], signal);
     await letPass(files, pool, signal);
     passable.add(pool.uid);
   } catch (error) {

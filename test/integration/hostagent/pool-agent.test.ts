@@ -208,8 +208,11 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
 
     const directories = [at('pool'), at('pool', 'instances')];
     for (const one of directories) mkdirSync(one, { mode: 0o710 });
+    const volume = at('pool', 'instances', 'default_web_0123456789ab');
+    mkdirSync(volume, { mode: 0o755 });
     writeFileSync(at('pool', '.muster-pool'), uid);
     assert.equal((await world.run())?.state, 'Created');
+    assert.equal(statSync(volume).mode & 0o777, 0o750);
     assert.deepEqual(
       directories.map((one) => statSync(one).mode & 0o777),
       [0o711, 0o711],
