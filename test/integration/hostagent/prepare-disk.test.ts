@@ -55,7 +55,7 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
     const deps = {
       ...{ disks, wake: ignore, events: { record: ignore }, driver: { observe: ignore } },
       records: createInstanceRecords(folder, { warn: ignore }),
-      informers: { snapshots: { get: () => snapshot } },
+      informers: { images: { get: ignore }, snapshots: { get: () => snapshot } },
     } as unknown as PrepareDiskDeps; // all that these passes use
     return {
       disks,
