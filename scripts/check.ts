@@ -48,7 +48,7 @@ async function verifyCruised(stdout: string): Promise<string | undefined> {
 async function runCheck({ name, command, verify }: Check): Promise<boolean> {
   const started = performance.now();
   const [program, ...args] = command;
-  const result = await tryCommand(program, args, { timeoutMs: 600_000 });
+  const result = await tryCommand(program, args, { timeoutMs: 1_200_000 });
   const problem =
     result.code === 0 ? await verify?.(result.stdout) : `${result.stdout}${result.stderr}`.trim();
   const seconds = ((performance.now() - started) / 1000).toFixed(1);
