@@ -166,12 +166,9 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
     await launch('debian root -c security.privileged=true');
     await assertBooted('root');
     await inside('root', 'export LIBMOUNT_FORCE_MOUNT2=always; unshare -m mount --rbind /srv /mnt');
-    // Read-write: Debian 12's parser turns the rules for read-only remounts into rules for any read-only mount.
-    for (const escape of [
-      'mount -w -t proc proc /mnt',
-      'mount --rbind / /mnt',
-      'echo h >/proc/sysrq-trigger',
-    ])
+    // Debian 12's parser turns the rules for read-only remounts into rules for any read-only mount.
+    const mountProc = `mount ${suite === 'bookworm' ? '-w ' : ''}-t proc proc /mnt`;
+    for (const escape of [mountProc, 'mount --rbind / /mnt', 'echo h >/proc/sysrq-trigger'])
       await assert.rejects(inside('root', `export LIBMOUNT_FORCE_MOUNT2=always; ${escape}`), escape);
     await muster('delete root --force');
   });
