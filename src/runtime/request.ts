@@ -33,7 +33,7 @@ export function createRequester(options: RequesterOptions): Requester {
     const { method, path } = apiRequest;
     const doing = `${method} ${path} at ${server}`;
     using deadline = createDeadline(clock, deadlineMs, doing, signal);
-    const answer = await exchangeWithRetries(options, apiRequest, deadline.signal).catch((error: unknown) => {
+    const answer = await exchange(options, apiRequest, deadline.signal).catch((error: unknown) => {
       signal.throwIfAborted();
       if (deadline.signal.aborted) throw apiError('Timeout', `${doing}: no answer in ${deadlineMs} ms`);
       throw unreachable(doing, error);
@@ -64,40 +64,42 @@ export async function requestOnce<T>(
 
 const resetRetryDelaysMs = [0, 100, 300, 1_000];
 
-/** A server may close an idle connection just as a request is sent on it. Only a GET is safe to send again. */
-async function exchangeWithRetries(
+async function exchange(
   options: RequesterOptions,
   apiRequest: ApiRequest,
   signal: AbortSignal,
-): ReturnType<typeof exchange> {
-  for (const delayMs of apiRequest.method === 'GET' ? resetRetryDelaysMs : []) {
-    try {
-      return await exchange(options, apiRequest, signal);
-    } catch (error) {
-      if (systemCodeOf(error) !== 'ECONNRESET' && systemCodeOf(error) !== 'EPIPE') throw error;
-      await options.clock.sleep(delayMs, signal);
-    }
-  }
-  return exchange(options, apiRequest, signal);
-}
-
-async function exchange(
-  { connection, mostBytes = Infinity }: RequesterOptions,
-  { method, path, query = {}, body, contentType = defaultContentType(method) }: ApiRequest,
-  signal: AbortSignal,
 ): Promise<{ readonly code: number; readonly body: string }> {
-  const response = await connection.send(
-    {
-      method,
-      path: withQuery(path, query),
-      headers: { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': contentType }) },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    },
-    signal,
-  );
+  const { mostBytes = Infinity } = options;
+  const response = await sendWithRetries(options, apiRequest, signal);
   const text = await readText(response, mostBytes);
   if (mostBytes < Infinity) checkValues(text, mostBytes / bytesPerValue);
   return { code: response.statusCode ?? 0, body: text };
+}
+
+/**
+ * A server may close an idle connection just as a request is sent on it. Only a GET is safe to send again. A response that
+ * breaks off is not retried: a proxy ends an oversized one that way, and every retry would download it again.
+ */
+async function sendWithRetries(
+  { connection, clock }: RequesterOptions,
+  { method, path, query = {}, body, contentType = defaultContentType(method) }: ApiRequest,
+  signal: AbortSignal,
+): ReturnType<ApiConnection['send']> {
+  const request = {
+    method,
+    path: withQuery(path, query),
+    headers: { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': contentType }) },
+    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+  };
+  for (const delayMs of method === 'GET' ? resetRetryDelaysMs : []) {
+    try {
+      return await connection.send(request, signal);
+    } catch (error) {
+      if (systemCodeOf(error) !== 'ECONNRESET' && systemCodeOf(error) !== 'EPIPE') throw error;
+      await clock.sleep(delayMs, signal);
+    }
+  }
+  return connection.send(request, signal);
 }
 
 // About what real objects have. Three bytes, "{},", become a hundred in memory.

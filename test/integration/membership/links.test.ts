@@ -17,7 +17,11 @@ import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { readIdentity } from '../../../src/membership/files/member-identity.ts';
 import { fingerprintOf } from '../../../src/membership/pki/keys.ts';
 import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-connection.ts';
-import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
+import {
+  createClusterApi,
+  type ClusterApiConnection,
+  type ClusterApiOptions,
+} from '../../../src/runtime/create-cluster-api.ts';
 import { linkEndpoint } from '../../../src/runtime/link-connection.ts';
 import { requestOnce } from '../../../src/runtime/request.ts';
 import { grant, whoAmI } from '../../support/apiserver/rights.ts';
@@ -69,7 +73,7 @@ describe('daemon: links between two clusters of one member', function () {
   });
   const end = (side: Side, name: string, spec = {}): LinkEnd => ({ api: hosts.api(side), name, spec });
 
-  function open(endpoint: ApiEndpoint): ClusterApiConnection {
+  function open(endpoint: ClusterApiOptions): ClusterApiConnection {
     const api = createClusterApi(endpoint);
     opened.push(api);
     return api;
@@ -353,13 +357,18 @@ describe('daemon: links between two clusters of one member', function () {
     const flood = function* () {
       for (;;) yield 'x'.repeat(65_536);
     };
-    await suffer(
-      (_request, response) => void Readable.from(flood()).pipe(response),
-      /longer than 65536 bytes/,
-    );
+    let lists = 0;
+    await suffer((request, response) => {
+      if (request.url?.endsWith('/members') === true) lists += 1;
+      Readable.from(flood()).pipe(response);
+    }, /longer than 65536 bytes/);
     const { member } = await readIdentity(describeDataDir(hosts.dataDir('b')));
-    const flooded = open(linkEndpoint({ ...admin('b'), ...member }, 'hostile')).list(members, {}, signal);
-    await assert.rejects(flooded, (error) => isApiError(error, 'ServiceUnavailable'));
+    // 64 MiB pass through TLS twice before the proxy gives up, which takes a busy host a while.
+    const patient = open({ ...linkEndpoint({ ...admin('b'), ...member }, 'hostile'), deadlineMs: 60_000 });
+    await assert.rejects(patient.list(members, {}, signal), (error) =>
+      isApiError(error, 'ServiceUnavailable'),
+    );
+    assert.equal(lists, 1, 'a response that was cut off is not downloaded again');
     await suffer(
       (_request, response) => void response.end('{"member":"h1","addresses":["a b"]}'),
       /not that of a member/,
