@@ -56,6 +56,12 @@ struct address {
 
 /* --- Addresses ------------------------------------------------------------------------------------- */
 
+static void refuse_address(const char *text)
+{
+	errno = EINVAL;
+	fail("reading the address", text);
+}
+
 static struct address parse_address(char *text)
 {
 	struct address address = { .type = SOCK_STREAM, .port_count = 1 };
@@ -77,6 +83,8 @@ static struct address parse_address(char *text)
 		address.type = SOCK_DGRAM;
 	char host[64] = "";
 	char *port = strrchr(text, ':');
+	if (port == NULL || port - text < 4)
+		refuse_address(text);
 	size_t length = port - (text + 4);
 	const char *start = text + 4;
 	if (*start == '[') {
@@ -90,10 +98,10 @@ static struct address parse_address(char *text)
 	unsigned last;
 	if (sscanf(port + 1, "%5[0-9]-%u", first, &last) == 2)
 		address.port_count = last - atoi(first) + 1;
-	if (address.port_count < 1 || address.port_count > PORTS_MAX || getaddrinfo(host, first, &hints, &found) != 0) {
-		errno = EINVAL;
-		fail("reading the address", text);
-	}
+	/* getaddrinfo() would keep the low 16 bits of a larger port. */
+	if (address.port_count < 1 || address.port_count > PORTS_MAX || strspn(port + 1, "0123456789") != strlen(first) ||
+	    first[0] == '\0' || atoi(first) + address.port_count - 1 > UINT16_MAX || getaddrinfo(host, first, &hints, &found) != 0)
+		refuse_address(text);
 	memcpy(&address.at, found->ai_addr, found->ai_addrlen);
 	address.length = found->ai_addrlen;
 	freeaddrinfo(found);
@@ -237,10 +245,10 @@ static bool names_client, connects_to_udp;
 enum { LISTENER, CONTAINER, PEER, PAIR_FIRST, PAIR_SECOND };
 #define TAG(kind, index) ((uint64_t)(index) << 3 | (kind))
 
-static void watch(int operation, int socket, uint32_t events, uint64_t tag)
+static void watch(int socket, uint32_t events, uint64_t tag)
 {
 	struct epoll_event event = { .events = events, .data.u64 = tag };
-	epoll_ctl(queue, operation, socket, &event);
+	epoll_ctl(queue, EPOLL_CTL_ADD, socket, &event);
 }
 
 static void close_pair(unsigned index)
@@ -275,37 +283,23 @@ static bool pump(struct flow *flow, int from, int to)
 	}
 }
 
-static uint32_t wanted_events(const struct pair *pair, int side)
-{
-	const struct flow *in = &pair->flows[side], *out = &pair->flows[!side];
-	bool reads = !pair->is_connecting && !in->has_ended && in->start == in->end;
-	bool writes = out->start != out->end || (side == 1 && pair->is_connecting);
-	return (reads ? EPOLLIN : 0) | (writes ? EPOLLOUT : 0);
-}
-
 static void serve_pair(unsigned index, int side)
 {
 	struct pair *pair = pairs[index];
 	int problem = 0;
 	socklen_t length = sizeof problem;
 	if (pair->is_connecting) {
-		/* The client has gone before there was anybody for it. */
-		if (side == 0) {
-			close_pair(index);
+		getsockopt(pair->sockets[side], SOL_SOCKET, SO_ERROR, &problem, &length);
+		/* Even if the client has closed already, what it sent waits for the server. */
+		if (side == 0 && problem == 0)
 			return;
-		}
-		getsockopt(pair->sockets[1], SOL_SOCKET, SO_ERROR, &problem, &length);
 		pair->is_connecting = false;
 	}
 	bool works = problem == 0 && pump(&pair->flows[0], pair->sockets[0], pair->sockets[1]) &&
 		     pump(&pair->flows[1], pair->sockets[1], pair->sockets[0]);
 	/* udp has no end of its own to wait for. */
-	if (!works || (pair->flows[0].has_ended && (pair->flows[1].has_ended || connects_to_udp))) {
+	if (!works || (pair->flows[0].has_ended && (pair->flows[1].has_ended || connects_to_udp)))
 		close_pair(index);
-		return;
-	}
-	for (side = 0; side < 2; side++)
-		watch(EPOLL_CTL_MOD, pair->sockets[side], wanted_events(pair, side), TAG(PAIR_FIRST + side, index));
 }
 
 /* Puts the line of the PROXY protocol before all that the client sends. */
@@ -351,8 +345,9 @@ static void accept_one(int listener, const struct address *target)
 	if (names_client)
 		name_client(client, &pair->flows[0]);
 	pairs[index] = pair;
+	/* Edge-triggered, since pump() runs until it would block: a hang-up would otherwise be reported until both sides close. */
 	for (int side = 0; side < 2; side++)
-		watch(EPOLL_CTL_ADD, pair->sockets[side], wanted_events(pair, side), TAG(PAIR_FIRST + side, index));
+		watch(pair->sockets[side], EPOLLIN | EPOLLOUT | EPOLLET, TAG(PAIR_FIRST + side, index));
 }
 
 /* --- Datagrams ------------------------------------------------------------------------------------- */
@@ -377,7 +372,7 @@ static struct peer *find_peer(int listener, const struct sockaddr_storage *addre
 	if (oldest->socket != 0)
 		close(oldest->socket);
 	*oldest = (struct peer){ .socket = server, .listener = listener, .length = length, .address = *address };
-	watch(EPOLL_CTL_ADD, server, EPOLLIN, TAG(PEER, oldest - peers));
+	watch(server, EPOLLIN, TAG(PEER, oldest - peers));
 	return oldest;
 }
 
@@ -429,8 +424,8 @@ static void serve(unsigned port_count, int type, int process, const struct addre
 	struct epoll_event events[64];
 	queue = epoll_create1(EPOLL_CLOEXEC);
 	for (unsigned index = 0; index < port_count; index++)
-		watch(EPOLL_CTL_ADD, listeners[index], EPOLLIN, TAG(LISTENER, index));
-	watch(EPOLL_CTL_ADD, process, EPOLLIN, TAG(CONTAINER, 0));
+		watch(listeners[index], EPOLLIN, TAG(LISTENER, index));
+	watch(process, EPOLLIN, TAG(CONTAINER, 0));
 	for (;;) {
 		int count = epoll_wait(queue, events, 64, type == SOCK_DGRAM ? PEER_IDLE_S * 1000 : -1);
 		unsigned called[64], called_count = 0;
