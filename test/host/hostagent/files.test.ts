@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -12,7 +21,7 @@ import type { FileWork } from '../../../src/hostagent/instance/driver.ts';
 import { createTestHost, eventually, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
-const [noSuchFile, notEmpty] = [2, 39];
+const [noSuchFile, notEmpty, badMessage] = [2, 39, 74];
 
 describe('host: files of a container', function () {
   this.timeout(60_000);
@@ -163,6 +172,25 @@ describe('host: files of a container', function () {
           const listed = execFileSync('tar', ['tv', '--numeric-owner'], { input: output, encoding: 'utf8' });
           assert.match(listed, /^-rwxr-xr-x 3\/4 +4 .*\/file$/m);
         }
+      });
+
+      it("takes an owner from a pax record, in place of the header's", async () => {
+        const flags = ['--format=pax', '--pax-option=uid:=1234,gid:=2345'];
+        const sent = execFileSync('tar', ['c', ...flags, '-C', '/etc', 'passwd']);
+        assert.equal((await work({ action: 'unpack', path: '/srv/owned' }, sent)).error, 0);
+        assert.partialDeepStrictEqual((await get('/srv/owned/passwd')).entry, { user: 1234, group: 2345 });
+      });
+
+      it('refuses a hard link that leads out, and keeps the file of that name', async () => {
+        const unpack = { action: 'unpack', path: '/srv/linked' } as const;
+        const tree = join(test.dataDir, `links-${state}`);
+        mkdirSync(tree);
+        writeFileSync(join(tree, 'a'), 'kept');
+        linkSync(join(tree, 'a'), join(tree, 'b'));
+        const archive = (...flags: string[]) => execFileSync('tar', ['cP', ...flags, '-C', tree, 'a', 'b']);
+        assert.equal((await work(unpack, archive())).error, 0);
+        assert.equal((await work(unpack, archive('--transform=s,^a,../a,RS'))).error, badMessage);
+        assert.equal(String((await get('/srv/linked/b')).rest), 'kept');
       });
 
       it('refuses an archive that leads out, is cut off or is none', async () => {

@@ -27,7 +27,8 @@ _Static_assert(sizeof(struct header) == BLOCK_BYTES, "a header fills a block");
 
 struct entry {
 	char name[PATH_MAX], link[PATH_MAX];
-	int64_t size;
+	/* 0 unless a record has given them. */
+	int64_t size, user, group;
 };
 
 static unsigned sum_of(const struct header *header)
@@ -194,6 +195,7 @@ int pack(const char *path)
 	last = basename(strdupa(path));
 	snprintf(name, PATH_MAX, "%s", strcmp(last, "/") == 0 || strcmp(last, "..") == 0 ? "." : last);
 	error = pack_entry(AT_FDCWD, real, name);
+	free(real);
 	return error != 0 ? error : write_all(1, end, sizeof end) ? 0 : errno;
 }
 
@@ -216,11 +218,11 @@ static int64_t read_number(const char *field, size_t length)
 static bool skip(int64_t size)
 {
 	static char chunk[BLOCK_BYTES * 128];
-	for (int64_t left = size + (int64_t)padding_of(size); left > 0;) {
-		size_t wanted = left < (int64_t)sizeof chunk ? (size_t)left : sizeof chunk;
+	for (uint64_t left = (uint64_t)size + padding_of(size); left > 0;) {
+		size_t wanted = left < sizeof chunk ? (size_t)left : sizeof chunk;
 		if (read_full(0, chunk, wanted) != (ssize_t)wanted)
 			return false;
-		left -= (int64_t)wanted;
+		left -= wanted;
 	}
 	return true;
 }
@@ -258,6 +260,10 @@ static bool read_records(char type, int64_t size, struct entry *entry)
 			return false;
 		if (strncmp(value, "size=", 5) == 0)
 			entry->size = strtoll(value + 5, NULL, 10);
+		if (strncmp(value, "uid=", 4) == 0)
+			entry->user = strtoll(value + 4, NULL, 10);
+		if (strncmp(value, "gid=", 4) == 0)
+			entry->group = strtoll(value + 4, NULL, 10);
 	}
 	return true;
 }
@@ -304,7 +310,7 @@ static int unpack_entry(const struct header *header, struct entry *entry)
 	char *slash;
 	while (length > 1 && entry->name[length - 1] == '/')
 		entry->name[--length] = '\0';
-	if (length == 0 || !is_below(entry->name))
+	if (length == 0 || !is_below(entry->name) || (header->type == '1' && !is_below(entry->link)))
 		return EBADMSG;
 	slash = strrchr(entry->name, '/');
 	if (slash != NULL) {
@@ -322,20 +328,23 @@ static int unpack_entry(const struct header *header, struct entry *entry)
 	case '2':
 		return (unlink(entry->name) == 0 || errno == ENOENT) && symlink(entry->link, entry->name) == 0 ? 0 : errno;
 	case '1':
-		return (unlink(entry->name) == 0 || errno == ENOENT) && is_below(entry->link) && link(entry->link, entry->name) == 0
-			       ? 0
-			       : errno;
+		return (unlink(entry->name) == 0 || errno == ENOENT) && link(entry->link, entry->name) == 0 ? 0 : errno;
 	default:
 		return skip(entry->size) ? 0 : EBADMSG;
 	}
 }
 
 /* An owner that the container does not have is left out, as LXD does it. */
-static void own_entry(const struct header *header, const char *name, const char *user, const char *group)
+static void own_entry(const struct header *header, const struct entry *entry, const char *user, const char *group)
 {
-	uid_t uid = user == NULL ? (uid_t)read_number(header->user, sizeof header->user) : (uid_t)strtoul(user, NULL, 10);
-	gid_t gid = group == NULL ? (gid_t)read_number(header->group, sizeof header->group) : (gid_t)strtoul(group, NULL, 10);
+	const char *name = entry->name;
+	uid_t uid = (uid_t)(entry->user != 0 ? entry->user : read_number(header->user, sizeof header->user));
+	gid_t gid = (gid_t)(entry->group != 0 ? entry->group : read_number(header->group, sizeof header->group));
 	struct stat found;
+	if (user != NULL)
+		uid = (uid_t)strtoul(user, NULL, 10);
+	if (group != NULL)
+		gid = (gid_t)strtoul(group, NULL, 10);
 	/* A change of owner takes the marks of set-user-ID away. */
 	if (lchown(name, uid, gid) == 0 && lstat(name, &found) == 0 && S_ISREG(found.st_mode))
 		chmod(name, (mode_t)read_number(header->mode, sizeof header->mode) & 07777);
@@ -351,7 +360,7 @@ static bool is_end(const struct header *header)
 
 int unpack(const char *directory, const char *user, const char *group)
 {
-	static struct entry entry;
+	struct entry entry = {0};
 	struct header header;
 	char path[PATH_MAX];
 	snprintf(path, sizeof path, "%s", directory);
@@ -385,7 +394,7 @@ int unpack(const char *directory, const char *user, const char *group)
 		error = unpack_entry(&header, &entry);
 		if (error != 0)
 			return error;
-		own_entry(&header, entry.name, user, group);
+		own_entry(&header, &entry, user, group);
 		memset(&entry, 0, sizeof entry);
 	}
 	/* What follows the end is padding, and whoever sends it waits until it is taken. */
