@@ -21,6 +21,7 @@ export const levels: readonly Level[] = [
   { name: 'unit', what: 'decisions, formats', timeoutMs: 10_000, covered: ['src/reconcilers'] },
   { name: 'integration', what: 'rooms with real neighbours', timeoutMs: 30_000, hasFilesApart: true },
   { name: 'conformance', what: "the API to Kubernetes' own clients", timeoutMs: 30_000 },
+  { name: 'fuzz', what: 'the parsers of the C helpers, under libFuzzer', timeoutMs: 120_000 },
   { name: 'host', what: 'real containers, networks and disks', timeoutMs: 60_000, hasFilesApart: true },
   { name: 'cluster', what: 'several members in network namespaces', timeoutMs: 180_000, hasFilesApart: true },
   { name: 'browser', what: 'the web page in Chromium', timeoutMs: 120_000, hasFilesApart: true },
