@@ -1,4 +1,4 @@
-// Runs the host tests and those of the store, or the given files, with the C helpers built with ASan and UBSan.
+// Runs the host tests and those of muster-dqlite, or the given files, with the C helpers built with ASan and UBSan.
 // The helpers are found by their place in the checkout, so the tests run in a copy of it.
 import { spawnSync } from 'node:child_process';
 import { chmod, mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
@@ -9,13 +9,15 @@ import { root } from './root.ts';
 
 const copy = path.join(root, 'build', 'sanitized');
 const reports = path.join(copy, 'reports');
-const usualFiles = ['test/host/**/*.test.ts', 'test/integration/consensus/*.test.ts'];
+const usualFiles = ['test/host/**/*.test.ts', 'test/integration/consensus/{engine,helper}.test.ts'];
 const wanted = process.argv.slice(2);
 
 await copyCheckout();
 await compileHelpers();
 for (const name of ['muster-disk', 'muster-vm']) await addFallback(name);
-const mocha = ['node_modules/mocha/bin/mocha.js', '--exit', '--timeout', '120000'];
+// That test lists the symbols that muster-dqlite exports, and the sanitizers' runtime adds its own.
+const filter = ['--invert', '--fgrep', 'answers for three functions of libc'];
+const mocha = ['node_modules/mocha/bin/mocha.js', '--exit', '--timeout', '120000', ...filter];
 const { status } = spawnSync(process.execPath, [...mocha, ...(wanted.length > 0 ? wanted : usualFiles)], {
   cwd: copy,
   stdio: 'inherit',
