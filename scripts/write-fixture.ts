@@ -1,0 +1,78 @@
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup]: see test/fixtures/releases/README.md.
+import { cp, mkdir, rm, symlink } from 'node:fs/promises';
+import path from 'node:path';
+
+import { createFixtureHost } from '../test/support/members/fixture-host.ts';
+import { runCommand } from './lab/run-command.ts';
+import { root } from './root.ts';
+
+/** Each writes its files into `out`, while the instance is stopped and has no BusyBox. */
+const formats: Readonly<Record<string, string>> = {
+  backup: 'muster backup backup.tar; gzip -9n <backup.tar >out/backup.tar.gz',
+  export: 'muster snapshot web first; muster export web out/export.tar',
+  'cluster-backup': `
+    mkdir backups
+    muster backup create nightly "$PWD/backups" --member n1 --key-file out/backup.key
+    muster backup run nightly
+    tar -cJf out/cluster-backup.tar.xz backups`,
+};
+
+// The image has only links to BusyBox. The binary is added to the disk for as long as the instance runs.
+const fillMember = `
+  mkdir -p out rootfs/{bin,sbin,dev,proc,sys,run,tmp}
+  cp -r release/images/busybox/. rootfs
+  for name in bin/{sh,cat,stat,hostname} sbin/{init,udhcpc,ip}; do ln -s /bin/busybox "rootfs/$name"; done
+  sed -i /getty/d rootfs/etc/inittab
+  printf 'architecture: %s\\ncreation_date: 0\\n' "$(uname -m)" >metadata.yaml
+  musterd init --data-dir "$DIR" --name n1 --address 127.0.0.1:8443 --no-run
+  imports=$DIR/import/default
+  grep -q import/NAMESPACE release/crds/image.yaml || imports=$DIR/import
+  mkdir -p "$imports"
+  tar -cJf "$imports/tiny.tar.xz" metadata.yaml rootfs
+  start_member
+  until kubectl get profile default && kubectl apply -f objects.yaml; do sleep 1; done
+  kubectl wait --for=jsonpath={.status.state}=Stopped instance/web --timeout=60s
+  disk=$(echo "$DIR"/pools/local/instances/*/rootfs)
+  base=$(stat -c %u "$disk/bin")
+  mkdir "$disk/kept"; echo precious >"$disk/kept/file"; ln "$disk/kept/file" "$disk/kept/hard"; ln -s file "$disk/kept/soft"
+  chown -hR "$base:$base" "$disk/kept"; chown "$((base + 1000)):$((base + 50))" "$disk/kept/file"; chmod 4750 "$disk/kept/file"
+  cp /bin/busybox "$disk/bin"
+  kubectl patch instance web --type merge -p '{"spec":{"running":true}}'
+  until grep -s 10.201.0 "$DIR/networks/shopnet/dnsmasq.leases"; do sleep 1; done
+  cut -d' ' -f2,3 "$DIR/networks/shopnet/dnsmasq.leases" >out/lease.txt
+  kubectl patch instance web --type merge -p '{"spec":{"running":false}}'
+  kubectl wait --for=jsonpath={.status.state}=Stopped instance/web --timeout=60s
+  rm "$disk/bin/busybox"`;
+
+const saveMember = `
+  kubectl get -f objects.yaml -o json >out/objects.json
+  stop_member
+  tar --numeric-owner --xattrs --sparse -cJf out/member.tar.xz muster`;
+
+const [checkout, ...wanted] = process.argv.slice(2);
+if (checkout === undefined || wanted.some((name) => !(name in formats))) {
+  console.error(`usage: node scripts/write-fixture.ts CHECKOUT [${Object.keys(formats).join('] [')}]`);
+  process.exit(2);
+}
+const fixtures = path.join(root, 'test/fixtures/releases');
+const commit = (await runCommand('git', ['-C', checkout, 'rev-parse', '--short=8', 'HEAD'])).trim();
+await using host = await createFixtureHost({
+  muster: [process.execPath, '/var/opt/release/src/cli/main.ts'],
+  musterd: [process.execPath, '/var/opt/release/src/daemon/main.ts'],
+});
+await copyRelease(path.resolve(checkout), path.join(host.directory, 'release'));
+await cp(path.join(fixtures, 'objects.yaml'), path.join(host.directory, 'objects.yaml'));
+await host.run([fillMember, ...wanted.map((name) => formats[name]), saveMember].join('\n'));
+await rm(path.join(fixtures, commit), { recursive: true, force: true });
+await cp(path.join(host.directory, 'out'), path.join(fixtures, commit), { recursive: true });
+console.log(`wrote test/fixtures/releases/${commit}`);
+
+/** Changes one constant: certificates last a hundred years instead of ten, so that the fixture does not expire. */
+async function copyRelease(from: string, to: string): Promise<void> {
+  await mkdir(to);
+  await symlink(path.join(from, 'node_modules'), path.join(to, 'node_modules'));
+  const script = `
+    cd "$0"; cp -a --parents package.json src crds manifests images build/muster-* "$1"
+    sed -i 's/validityMs = 3_650 /validityMs = 36_500 /' $(grep -rl 'validityMs = 3_650 ' "$1/src")`;
+  await runCommand('sh', ['-ec', script, from, to]);
+}

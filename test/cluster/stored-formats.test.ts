@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { cp, readFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { ownFeatureLevels } from '../../src/api/cluster/feature-level.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { clusterTimeoutMs } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { createFixtureHost, type FixtureHost } from '../support/members/fixture-host.ts';
+
+const fixtures = path.join(import.meta.dirname, '../fixtures/releases');
+const commits = readdirSync(fixtures).filter((name) => /^[0-9a-f]{8}$/.test(name));
+const restoreFlags = '--data-dir "$DIR" --name n1 --address 127.0.0.1:8443';
+
+interface List {
+  readonly items: readonly (KubernetesObject & { readonly status?: unknown })[];
+}
+
+describe('cluster: what earlier commits have stored', function () {
+  this.timeout(clusterTimeoutMs);
+  let host: FixtureHost;
+
+  beforeEach(async () => {
+    host = await createFixtureHost();
+    await cp(fixtures, host.directory, { recursive: true });
+  });
+  afterEach(() => host[Symbol.asyncDispose]());
+
+  const readFixture = (name: string): Promise<string> => readFile(path.join(fixtures, name), 'utf8');
+
+  async function expectOutput(script: string, wanted: string): Promise<void> {
+    await eventually(script, 60_000, async () => assert.equal((await host.run(script)).trim(), wanted));
+  }
+
+  async function expectObjects(commit: string): Promise<void> {
+    const stored = JSON.parse(await readFixture(`${commit}/objects.json`)) as List;
+    const found = JSON.parse(await host.run('kubectl get -f objects.yaml -o json')) as List;
+    assert.equal(stored.items.length, 5);
+    for (const [index, { status: _status, metadata, ...content }] of stored.items.entries()) {
+      const { uid, name, creationTimestamp, labels } = metadata;
+      const kept = { uid, name, creationTimestamp, ...(labels === undefined ? {} : { labels }) };
+      assert.partialDeepStrictEqual(found.items[index], { ...content, metadata: kept });
+    }
+  }
+
+  /** The fixtures have no binaries, so the instance gets the host's BusyBox before it starts. */
+  async function expectInstanceFiles(): Promise<void> {
+    await host.run(`
+      kubectl wait --for=jsonpath={.status.state}=Stopped instance/web --timeout=60s
+      cp /bin/busybox "$DIR"/pools/local/instances/default_web_????????????/rootfs/bin
+      muster start web`);
+    const look = 'cat /kept/soft; stat -c "%u:%g %a %h" /kept/file; stat -c %u /bin; echo new >/kept/new';
+    assert.equal(await host.run(`muster exec web -- sh -ec '${look}'`), 'precious\n1000:50 4750 2\n0\n');
+  }
+
+  for (const commit of commits) {
+    it(`opens the data directory of ${commit}, with its disk, lease, image and file to import`, async () => {
+      await host.run(
+        `tar --numeric-owner --xattrs --xattrs-include='*' -xf ${commit}/member.tar.xz; start_member`,
+      );
+      await expectObjects(commit);
+      const level = 'kubectl get cluster cluster -o jsonpath={.status.featureLevel}';
+      await expectOutput(level, String(ownFeatureLevels.newest));
+      await expectInstanceFiles();
+      const nic = `muster exec web -- ip addr show eth0 | awk '/ether|inet / { sub("/.*", "", $2); print $2 }' | xargs`;
+      await expectOutput(nic, (await readFixture(`${commit}/lease.txt`)).trim());
+      const spec = { source: { file: 'tiny.tar.xz', member: 'n1' } };
+      const image = { apiVersion: 'muster.dev/v1alpha1', kind: 'Image', metadata: { name: 'again' }, spec };
+      await host.run(
+        `muster launch --no-start tiny second
+        kubectl create -f -
+        kubectl wait --for=condition=Imported image/again --timeout=60s`,
+        JSON.stringify(image),
+      );
+      // Every pool lets the root of any container pass, and the first release's did not.
+      assert.equal(await host.run('stat -c %a "$DIR"/pools/local{,/instances}'), '711\n711\n');
+    });
+  }
+
+  it('restores muster-backup/1', async () => {
+    await host.run(`
+      gunzip 3efc411a/backup.tar.gz
+      musterd cluster restore 3efc411a/backup.tar ${restoreFlags}
+      start_member`);
+    await expectObjects('3efc411a');
+  });
+
+  it('imports muster-export/1, with its snapshot', async () => {
+    await host.run(`musterd init ${restoreFlags} --no-run; start_member`);
+    await eventually('the objects', 60_000, () => host.run("kubectl apply -f objects.yaml -l '!team'"));
+    await host.run('muster import 97522a7b/export.tar');
+    assert.equal(
+      await host.run("kubectl get instance web -o jsonpath='{.spec.config.user\\.note}'"),
+      'grüße',
+    );
+    await host.run(
+      'rm -r "$DIR"/pools/local/instances/default_web_????????????/rootfs/kept; muster restore web first',
+    );
+    await expectInstanceFiles();
+  });
+
+  it('restores muster-cluster-backup/1, with its disk and image', async () => {
+    const backup = '"$PWD/backups" --key-file 3e5d5bdf/backup.key';
+    await host.run(`
+      tar -xf 3e5d5bdf/cluster-backup.tar.xz
+      muster backup verify ${backup}
+      musterd cluster restore ${backup} ${restoreFlags}
+      start_member
+      muster backup restore ${backup}
+      muster launch --no-start tiny second`);
+    await expectObjects('3e5d5bdf');
+    await expectInstanceFiles();
+  });
+});
