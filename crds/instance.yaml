@@ -841,6 +841,14 @@ spec:
                         Whether root inside is root on the member, who may well get out. The hostAccess of the Cluster has to
                         allow it. Default false: inside, root has the id of a nobody. LXD: security.privileged.
                       type: boolean
+                    idmapSize:
+                      description: >-
+                        How many user and group IDs an unprivileged container has. Its root disk reserves them when it is
+                        created, so a higher value needs a copy of the instance. Default 65536. LXD: security.idmap.size.
+                      type: integer
+                      format: int32
+                      minimum: 65536
+                      maximum: 16777216
                     secureBoot:
                       description: >-
                         Whether a virtual machine boots only what is signed with Microsoft's keys, as the boot loaders of the

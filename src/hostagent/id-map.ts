@@ -8,7 +8,9 @@ export interface IdMap {
 }
 
 // The kernel's own users of an ordinary distribution: ids up to 65534 (nobody).
-const fewestIds = 65_536;
+export const fewestIds = 65_536;
+/** The maximum of `security.idmap.size`. */
+export const mostIds = 256 * fewestIds;
 
 /**
  * The range that belongs to root in both files. Users and groups get the same map, so that one number says who
@@ -44,11 +46,46 @@ export function chooseIds(all: IdMap, seed: string, taken: ReadonlySet<number>):
   return { base: free ?? baseOf(0), count: fewestIds };
 }
 
-/** The ids of a volume whose folder belongs to this user: those of the part that it is in. */
-export function idsOfOwner(all: IdMap, owner: number): IdMap {
+/**
+ * Consecutive free parts for at least `count` ids. They come from the upper half of the range, so that large maps cannot take
+ * so many that two ordinary containers have to share.
+ */
+export function chooseManyIds(all: IdMap, count: number, taken: ReadonlySet<number>): IdMap {
+  const wanted = roundIdCount(count) / fewestIds;
+  const parts = Math.floor(all.count / fewestIds);
+  let free = 0;
+  for (let part = parts - 1; part >= parts / 2; part--) {
+    const base = all.base + part * fewestIds;
+    free = taken.has(base) ? 0 : free + 1;
+    if (free === wanted) return { base, count: wanted * fewestIds };
+  }
+  throw new HostError(
+    'NotSupported',
+    `no ${count} consecutive IDs are free on this member; lower security.idmap.size, or enlarge root's range in /etc/subuid and /etc/subgid`,
+  );
+}
+
+/** How many ids a volume gets whose container needs this many. */
+export function roundIdCount(count = fewestIds): number {
+  return Math.max(1, Math.ceil(count / fewestIds)) * fewestIds;
+}
+
+/** The group of a volume's directory is the first id of its last part, and so records how many ids the volume has. */
+export function groupOfIds({ base, count }: IdMap): number {
+  return count > mostIds ? base : base + (Math.floor(count / fewestIds) - 1) * fewestIds;
+}
+
+/** The inverse of `groupOfIds`. */
+export function countIds(owner: number, group: number): number {
+  const count = group - owner + fewestIds;
+  return count > fewestIds && count <= mostIds && count % fewestIds === 0 ? count : fewestIds;
+}
+
+/** The ids of a volume whose folder belongs to this user: `count` of them, from the part that the user is in. */
+export function idsOfOwner(all: IdMap, owner: number, count = fewestIds): IdMap {
   const part = Math.floor((owner - all.base) / fewestIds);
-  const isPart = part > 0 && (part + 1) * fewestIds <= all.count;
-  return isPart ? { base: all.base + part * fewestIds, count: fewestIds } : all;
+  const isPart = part > 0 && part * fewestIds + count <= all.count;
+  return isPart ? { base: all.base + part * fewestIds, count } : all;
 }
 
 function parseRanges(text: string): readonly IdMap[] {

@@ -22,7 +22,8 @@ import { instanceHostName, volumeName } from '../hostagent/instance/names.ts';
 import { locateSnapshot } from '../hostagent/snapshot/locate-snapshot.ts';
 import type { Sending } from '../hostagent/storage/driver.ts';
 import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
-import { completeOutcome, outcomeTrailer, transferSilenceMs } from '../hostagent/transfer/remote-source.ts';
+import { isHostError } from '../hostagent/exec/host-error.ts';
+import { completeOutcome, outcomeTrailer, refusedOutcome, transferSilenceMs } from '../hostagent/transfer/remote-source.ts';
 import { aboutSnapshot, parseCall, type TransferCall } from '../hostagent/transfer/volume-transfer.ts';
 import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
 import { forwardRequest, type Surroundings } from './forward-request.ts';
@@ -116,8 +117,11 @@ function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): 
   if (linkOfUser(user.name) === undefined || (admit !== admitCopy && !isMachine))
     throw apiError('Forbidden', 'only members transfer disks; "muster export" writes one into a file');
   if (isMachine) return; // Its own member decides.
-  if (query.has('machine') || !['blocks', 'files', 'state'].includes(readCall(query).kind))
+  const call = query.has('machine') ? undefined : readCall(query);
+  if (call === undefined || !['archive', 'blocks', 'files', 'state', 'survey'].includes(call.kind))
     throw apiError('Forbidden', 'a linked cluster fetches the files of a snapshot and nothing else');
+  if ('rights' in call && call.rights === 'hostRoot')
+    throw apiError('Forbidden', 'files that only a privileged container can create are not sent to a linked cluster');
 }
 
 async function sendMachine(
@@ -183,7 +187,7 @@ async function answer(
       if (!response.write(chunk)) await once(response, 'drain', { signal });
     }
   } catch (error) {
-    outcome = encodeURIComponent(describeError(error).toWellFormed());
+    outcome = (isHostError(error, 'NotSupported') ? refusedOutcome : '') + encodeURIComponent(describeError(error).toWellFormed());
   }
   request.unpipe().resume();
   response.addTrailers({ [outcomeTrailer]: outcome });

@@ -6,6 +6,7 @@ import { describeBlockDriver } from '../support/contracts/block-driver-contract.
 import { describeMachineDisk } from '../support/contracts/machine-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 import { describeTransfer, runInVolume } from '../support/contracts/transfer-contract.ts';
+import { describeWholeDisk } from '../support/contracts/whole-disk-contract.ts';
 import { blankDisks, useGuestHost } from '../support/guest/guest-host.ts';
 
 const signal = new AbortController().signal;
@@ -58,6 +59,7 @@ describe('transfers:', () => {
   const [here, there] = [() => open('here'), () => open('there', thick)];
   before(() => Promise.all([here, there].map((end) => end().apply(createPool()))));
   describeTransfer('thin to thick', here, there);
+  describeWholeDisk('lvm', here, there);
   after(() => Promise.all([here, there].map((end) => end().apply(deletePool))));
 });
 

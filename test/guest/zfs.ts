@@ -15,6 +15,7 @@ import {
   sent,
   transferOnce,
 } from '../support/contracts/transfer-contract.ts';
+import { describeWholeDisk } from '../support/contracts/whole-disk-contract.ts';
 import { describeDelegation } from '../support/guest/describe-delegation.ts';
 import { describeZfsImports } from '../support/guest/describe-zfs-imports.ts';
 import { blankDisks, uidOf, useGuestHost, wornDisk } from '../support/guest/guest-host.ts';
@@ -114,6 +115,7 @@ function describeTransfers(): void {
   describeTransfer('zfs to zfs', here, there);
   describeTransfer('zfs to dir', here, folder);
   describeTransfer('dir to zfs', folder, there);
+  describeWholeDisk('zfs', here, there);
 
   it('renews a copy by what has changed since a snapshot that is gone', async () => {
     await here().apply(create(sent));

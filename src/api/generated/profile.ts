@@ -152,6 +152,10 @@ export interface ProfileSecurity {
    */
   privileged?: boolean | undefined;
   /**
+   * How many user and group IDs an unprivileged container has. Its root disk reserves them when it is created, so a higher value needs a copy of the instance. Default 65536. LXD: security.idmap.size.
+   */
+  idmapSize?: number | undefined;
+  /**
    * Whether a virtual machine boots only what is signed with Microsoft's keys, as the boot loaders of the large distributions are. Default false; containers take no notice. LXD: security.secureboot.
    */
   secureBoot?: boolean | undefined;

@@ -62,6 +62,7 @@ export const fieldOfConfigKey: ReadonlyMap<string, string> = new Map([
   ['oci.gid', 'spec.application.group of an Instance'],
   ['oci.uid', 'spec.application.user of an Instance'],
   ['placement.group', 'spec.placement.placementGroup'],
+  ['security.idmap.size', 'spec.security.idmapSize'],
   ['security.nesting', 'spec.security.nesting'],
   ['security.privileged', 'spec.security.privileged'],
   ['security.protection.delete', 'spec.security.protectedFromDeletion'],

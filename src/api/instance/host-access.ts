@@ -37,6 +37,14 @@ export function findHostAccess(cluster: Cluster | undefined, instance: ObjectNam
   };
 }
 
+/** Whether any instance of the namespace may be privileged. Its users then gain nothing from privileged files. */
+export function allowsPrivileged(cluster: Cluster | undefined, namespace = 'default'): boolean {
+  return (cluster?.spec?.hostAccess ?? []).some(
+    ({ instances, privileged }) =>
+      privileged === true && instances.some((entry) => entry === '*' || entry.startsWith(`${namespace}/`)),
+  );
+}
+
 export function namesInstance(
   entries: readonly string[],
   { namespace = 'default', name }: ObjectName,

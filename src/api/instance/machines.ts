@@ -22,6 +22,7 @@ export function findUnservedForMachine({ devices, resources, security }: Asked):
     ...(['nesting', 'privileged'] as const)
       .filter((key) => security[key] === true)
       .map((key) => `security.${key}`),
+    ...(security.idmapSize === undefined ? [] : ['security.idmapSize']),
     ...[...devices].flatMap(([name, device]) => {
       const fault = findFault(device);
       return fault === undefined ? [] : [`the ${device.type} device "${name}" (${fault})`];

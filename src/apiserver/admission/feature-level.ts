@@ -8,6 +8,7 @@ import {
   clusters,
   fenceDevices,
   instances,
+  profiles,
   replicators,
   restrictions,
   snapshots,
@@ -51,6 +52,8 @@ const novelties: readonly Novelty[] = [
   [3, storagePools, 'spec', 'waitsForEntries'],
   [4, clusters, 'spec', 'oidc', 'clientSecretName'],
   [4, clusters, 'spec', 'proxy'],
+  [4, instances, 'spec', 'security', 'idmapSize'],
+  [4, profiles, 'spec', 'security', 'idmapSize'],
   [4, fenceDevices, 'spec', 'group'],
 ];
 

@@ -188,6 +188,7 @@ export const profileKeys: KeyTable = {
     'migration.bandwidth': text('migration', 'bandwidth'),
     'migration.max_pause_ms': integer('migration', 'maxPauseMilliseconds'),
     'migration.stateful': flag('migration', 'stateful'),
+    'security.idmap.size': integer('security', 'idmapSize'),
     'security.nesting': flag('security', 'nesting'),
     'security.privileged': flag('security', 'privileged'),
     'security.protection.delete': flag('security', 'protectedFromDeletion'),

@@ -16,6 +16,7 @@ const needless = [
   // What is wanted running is started with its host.
   'boot\\.(autostart|autorestart)=.*',
   'security\\.idmap\\.isolated=.*',
+  'security\\.idmap\\.size=auto',
   'security\\.(devlxd|guestapi|csm|syscalls\\.intercept\\.\\w+)=false',
   'limits\\.memory\\.(enforce=hard|swap=true)',
 ];

@@ -210,6 +210,8 @@ export interface InstanceSpec {
   readonly isNesting?: boolean;
   /** Whether root inside is root of the host. */
   readonly isPrivileged?: boolean;
+  /** How many ids an unprivileged container has; by default all that its disk has. */
+  readonly idCount?: number;
   /** What a container runs otherwise than its disk says. */
   readonly application?: InstanceApplication;
   /** What cloud-init inside finds, by the names of its files. */

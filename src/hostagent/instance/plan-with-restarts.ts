@@ -137,6 +137,7 @@ export function buildSpec({ stored, hostName, rootfs, parts }: Described): Insta
     ...(parts.cpuModel === undefined ? {} : { cpuModel: parts.cpuModel }),
     ...(parts.isNesting ? { isNesting: true } : {}),
     ...(parts.isPrivileged ? { isPrivileged: true } : {}),
+    ...(parts.idCount === undefined ? {} : { idCount: parts.idCount }),
     ...(stored.spec.application && { application: stored.spec.application }),
     ...(parts.cloudInit === undefined ? {} : { cloudInit: parts.cloudInit }),
   };

@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { allowsPrivileged } from '../../api/instance/host-access.ts';
+import { clusterName } from '../../api/names.ts';
 import { cephName, isCephReady } from '../../api/storage/ceph.ts';
 import { configFileOf } from '../ceph/format-config.ts';
 import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
@@ -103,6 +105,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       placed: informers.instances,
       volumes: informers.volumes,
       volumeRecords: ofVolumes.records,
+allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),
       wake: (key) => snapshotQueue.add(key),
     }),
   );

@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { allowsPrivileged } from '../../api/instance/host-access.ts';
+import { clusterName } from '../../api/names.ts';
 import { listDiscards } from '../../api/healing/strays.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -40,6 +42,7 @@ export function createVolumeLoop(
     placed,
     snapshots,
     volumes,
+allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),
     instances: host.instances,
   });
   const queue = queueOf(deps, 'volumes', 2, reconcile);

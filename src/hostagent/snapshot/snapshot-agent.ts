@@ -38,6 +38,8 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDe
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'memory' | 'observe' | 'whileStill'>;
+  /** Whether the namespace may have privileged containers, and so their files. */
+  readonly allowsPrivileged: (namespace: string) => boolean;
   /** Looks at a snapshot again. */
   readonly wake: (key: string) => void;
 }
@@ -143,7 +145,7 @@ function describeTaking({ metadata }: Snapshot): string {
 
 /** What it is to hold in place of the disk; undefined where it is that. */
 async function findImage(
-  { images, store }: SnapshotAgentDeps,
+  { allowsPrivileged, images, store }: SnapshotAgentDeps,
   { metadata: { namespace = 'default' }, spec }: Snapshot,
 ): Promise<Extract<VolumeOrigin, { kind: 'image' }> | 'missing' | undefined> {
   if (spec.image === undefined) return undefined;
@@ -154,7 +156,7 @@ async function findImage(
     : {
         kind: 'image',
         digest: found.digest,
-        image: { ...found.file, isData: spec.of.kind === 'StorageVolume' },
+        image: { ...found.file, isData: spec.of.kind === 'StorageVolume', isTrusted: allowsPrivileged(namespace) },
       };
 }
 

@@ -11,6 +11,11 @@ export function withIds({ base, count }: IdMap, words: readonly string[]): Comma
   return { program: diskProgram, args: ['as', `${base}`, `${count}`, ...words] };
 }
 
+/** The command for these words as root of the host. It writes only in the directory, and follows no link and opens no device there. */
+export function sealedIn(directory: string, words: readonly string[]): Command {
+  return { program: diskProgram, args: ['seal', directory, ...words] };
+}
+
 /** Has what `withBorrowed` shows, as its `rootfs/`. */
 export const borrowedFolder = '/run';
 

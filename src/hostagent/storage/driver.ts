@@ -118,6 +118,8 @@ export interface VolumeSpec {
   readonly from: VolumeOrigin;
   /** For several containers, or for root of the host: its files are stored with the ids that they have inside. */
   readonly isShared?: true;
+  /** How many ids its container needs, if more than 65,536. A copy never gets fewer than its original has. */
+  readonly idCount?: number | undefined;
   /** What it will have to hold, for drivers that make a volume with a size. Only `limitVolume` sets a limit. */
   readonly sizeBytes?: number | undefined;
 }
@@ -140,6 +142,8 @@ export interface VolumeImage {
   readonly isData?: boolean;
   /** From a backup: its host name stays, and no other volume will be made of it. */
   readonly isOfOneHost?: boolean;
+  /** Its owner may run privileged containers, so in a shared volume root of the host unpacks what nobody else can. */
+  readonly isTrusted?: boolean;
 }
 
 export type ImageCompression = 'bzip2' | 'gzip' | 'none' | 'xz' | 'zstd';

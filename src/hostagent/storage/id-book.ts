@@ -1,9 +1,11 @@
 import { readOnce } from '../../base/read-once.ts';
-import { chooseIds, idsOfOwner, type IdMap } from '../id-map.ts';
+import { chooseIds, chooseManyIds, fewestIds, idsOfOwner, type IdMap } from '../id-map.ts';
 import type { RecordStore } from '../record-store.ts';
 
 export interface IdRecord {
   readonly base: number;
+  /** Absent for the usual 65,536. */
+  readonly count?: number;
 }
 
 /**
@@ -11,7 +13,7 @@ export interface IdRecord {
  * remembers only what is taken, without a look at every pool, one of which may hang.
  */
 export interface IdBook {
-  take(volume: string): Promise<IdMap>;
+  take(volume: string, count?: number): Promise<IdMap>;
   release(volume: string): Promise<void>;
   /** Notes that another name has the same ids, for a volume that is about to get that name. */
   share(volume: string, other: string): Promise<void>;
@@ -20,22 +22,23 @@ export interface IdBook {
 export function createIdBook(all: IdMap, records: RecordStore<IdRecord>): IdBook {
   const open = readOnce(() => read(all, records));
   return {
-    async take(volume) {
+    async take(volume, count = fewestIds) {
       const taken = await open();
       // No wait between the choice and its note: two volumes may be made at the same time.
       const known = taken.get(volume);
-      const ids =
-        known === undefined ? chooseIds(all, volume, new Set(taken.values())) : idsOfOwner(all, known);
-      taken.set(volume, ids.base);
-      await records.put(volume, { base: ids.base });
+      const isEnough = known !== undefined && (known.count ?? fewestIds) >= count;
+      const ids = isEnough ? idsOfOwner(all, known.base, known.count) : choose(all, volume, count, taken);
+      const record = ids === all || ids.count === fewestIds ? { base: ids.base } : ids;
+      taken.set(volume, record);
+      await records.put(volume, record);
       return ids;
     },
     async share(volume, other) {
       const taken = await open();
-      const base = taken.get(volume);
-      if (base === undefined) return;
-      taken.set(other, base);
-      await records.put(other, { base });
+      const record = taken.get(volume);
+      if (record === undefined) return;
+      taken.set(other, record);
+      await records.put(other, record);
     },
     async release(volume) {
       (await open()).delete(volume);
@@ -44,13 +47,20 @@ export function createIdBook(all: IdMap, records: RecordStore<IdRecord>): IdBook
   };
 }
 
-async function read(all: IdMap, records: RecordStore<IdRecord>): Promise<Map<string, number>> {
+function choose(all: IdMap, volume: string, count: number, taken: ReadonlyMap<string, IdRecord>): IdMap {
+  const parts = new Set<number>();
+  for (const { base, count: had = fewestIds } of taken.values())
+    for (let part = base; part < base + had; part += fewestIds) parts.add(part);
+  return count > fewestIds ? chooseManyIds(all, count, parts) : chooseIds(all, volume, parts);
+}
+
+async function read(all: IdMap, records: RecordStore<IdRecord>): Promise<Map<string, IdRecord>> {
   const names = await records.list();
   const known = await Promise.all(
     names.map(async (name) => {
       // One that cannot be read must not keep all others from being made: it most likely has what comes first for it.
       const record = await records.get(name).catch(() => undefined);
-      return [name, record?.base ?? chooseIds(all, name, new Set()).base] as const;
+      return [name, record ?? { base: chooseIds(all, name, new Set()).base }] as const;
     }),
   );
   return new Map(known);

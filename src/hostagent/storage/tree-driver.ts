@@ -4,7 +4,7 @@ import { withRevert } from '../exec/revert.ts';
 import type { Tell } from '../jobs.ts';
 import { receiveForeign } from '../transfer/foreign-snapshot.ts';
 import { counted } from '../transfer/receive-tree.ts';
-import { requirePackable } from './content/audit-tree.ts';
+import { auditTree } from './content/audit-tree.ts';
 import { copyMs } from './content/copy-files.ts';
 import { diskProgram } from './disk-program.ts';
 import type {
@@ -36,7 +36,8 @@ import {
   volumeOfPart,
   withDraft,
 } from './content/tree-entries.ts';
-import { giveTo, readIds, readOwned, sharedIds, workerOf } from './content/tree-owners.ts';
+import { formatOwner, giveTo, readIds, readMark, readOwned, sharedIds, workerOf } from './content/tree-owners.ts';
+import { allowanceOf, equipReader, rightsFor } from './content/tree-rights.ts';
 import type { TreeDriverDeps, TreeDriver } from './content/trees.ts';
 import { growDisk } from './content/grow-disk.ts';
 
@@ -53,8 +54,8 @@ export function createTreeDriver(
       const { entries } = await lookInto(deps.files, pool, signal);
       const folder = findEntry(pool, entries, nameSnapshot(snapshot));
       const tree = await readOwned(deps, folder, signal);
-      await requirePackable(deps.files, tree, signal);
-      return packTree(deps.sessions, tree, signal);
+      const rights = rightsFor(await auditTree(deps.files, tree, signal));
+      return packTree(deps.sessions, equipReader(tree, rights), signal);
     },
   };
 }
@@ -173,15 +174,18 @@ async function measure({ files }: TreeDriver, { source }: PoolRef, signal: Abort
 async function createVolume(
   deps: TreeDriver,
   pool: PoolRef,
-  { name, from, isShared }: VolumeSpec,
+  { name, from, isShared, idCount = 0 }: VolumeSpec,
   tell: Tell,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, ids } = deps;
   const { entries } = await lookInto(files, pool, signal);
   if (entries.includes(name)) return;
+  // A copy with fewer ids than its original would lose owners.
+  const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.kind === 'volume' && from.volume;
+  const { count } = origin === false ? sharedIds : await readMark(files, findEntry(pool, entries, origin), signal);
   await withRevert(async (revert) => {
-    const own = isShared === true ? sharedIds : await ids.take(name);
+    const own = isShared === true ? sharedIds : await ids.take(name, Math.max(idCount, count));
     revert.add(() => ids.release(name));
     await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
       await fill(deps, pool, { from, draft, own, entries }, tell, signal);
@@ -189,7 +193,7 @@ async function createVolume(
       // Only its deadline ends the last step: called off halfway, it could leave a volume whose ids were released.
       const { signal: unstoppable } = new AbortController();
       // An image may hold an entry for this folder as well, and its owner says which ids the container gets.
-      await files.run(diskProgram, ['give', draft, `${own.base}`, join(volumesOf(pool), name)], unstoppable);
+      await files.run(diskProgram, ['give', draft, formatOwner(own), join(volumesOf(pool), name)], unstoppable);
     });
   });
 }
@@ -216,7 +220,8 @@ async function createSnapshot(
       const storedAs = trees.rootOf(own);
       await giveTo(files, { base: storedAs }, draft, signal);
       const tree = { folder: draft, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
-      await receiveForeign(deps, tree, { ...step.from, source: counted(deps, source, tell) }, signal);
+      const origin = { ...step.from, source: counted(deps, source, tell) };
+      await receiveForeign(deps, { draft: tree, allowance: allowanceOf(own, false) }, origin, signal);
       await giveTo(files, own, draft, signal);
     } else {
       await fill(deps, pool, { from: step.from, draft, own, entries }, tell, signal);

@@ -1,8 +1,7 @@
 import type { SessionRunner } from '../exec/session.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
-import type { OwnedTree } from '../storage/content/as-root-of.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
-import { receiveFiles, receiveState } from './sync-files.ts';
+import { receiveFiles, receiveState, type FilesPass } from './sync-files.ts';
 import type { ForeignOrigin } from './volume-transfer.ts';
 
 // Root of the host opens what lies beside rootfs/, and mounts rootfs/ itself. Saved memory would be read by QEMU.
@@ -18,15 +17,15 @@ exec find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs \\( ! -type f -o -links +1
  */
 export async function receiveForeign(
   { files, sessions }: { readonly files: PoolFiles; readonly sessions: SessionRunner },
-  draft: OwnedTree,
+  { draft, allowance }: Pick<FilesPass, 'allowance' | 'draft'>,
   { source, isDisk }: ForeignOrigin,
   signal: AbortSignal,
 ): Promise<void> {
   const pass = {
-    ...{ draft, source, offer: { hasDisk: isDisk }, snapshot: undefined },
+    ...{ draft, allowance, source, offer: { hasDisk: isDisk }, snapshot: undefined },
     ...{ isFirst: false, isChanging: false, isUnrelated: true },
   };
-  await receiveFiles(sessions, pass, signal);
+  await receiveFiles({ files, sessions }, pass, signal);
   await receiveState(sessions, pass, signal);
   await files.run('sh', ['-c', sealScript, 'seal', draft.folder], signal);
   await flushFiles(files, draft.folder, signal);

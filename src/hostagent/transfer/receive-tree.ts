@@ -1,16 +1,18 @@
 import { join } from 'node:path';
 import { sayBytes } from '../../api/formats/quantity.ts';
+import { isHostError } from '../exec/host-error.ts';
 import { feedCommand } from '../exec/stream-command.ts';
 import type { IdMap } from '../id-map.ts';
 import type { Tell } from '../jobs.ts';
 import { lookInto, nameSnapshot, parseSnapshot, removeEntry } from '../storage/content/tree-entries.ts';
 import { giveTo, sharedIds, workerOf } from '../storage/content/tree-owners.ts';
+import { allowanceOf } from '../storage/content/tree-rights.ts';
 import type { PoolRef } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { indexFile, receiveFiles, receiveState } from './sync-files.ts';
 import { nameArriving, tagStream, volumeOfTransfer } from './transfer-entries.ts';
 import type { TreeStreams, TreeTransferDeps } from './tree-streams.ts';
-import type { Reception, VolumeSource } from './volume-transfer.ts';
+import { readSurvey, type Reception, type VolumeSource } from './volume-transfer.ts';
 
 const tellEveryMs = 1_000;
 const flushMs = 30 * 60_000;
@@ -43,7 +45,7 @@ export async function receiveTree(
 ): Promise<void> {
   const { volume, offer, isChanging } = reception;
   let { entries } = await lookInto(deps.files, pool, signal);
-  const own = offer.isShared ? sharedIds : await deps.ids.take(volume);
+  const own = offer.isShared ? sharedIds : await deps.ids.take(volume, offer.idCount);
   for (const [index, snapshot] of offer.snapshots.entries()) {
     const entry = nameSnapshot({ volume, snapshot });
     if (entries.includes(entry)) continue;
@@ -71,12 +73,34 @@ async function receivePart(deps: TreeTransferDeps, part: Part, signal: AbortSign
   const { files, streams } = deps;
   const { pool, entry, offer, own } = part;
   const draft = join(volumesOf(pool), nameArriving(entry));
-  if (streams !== undefined && streams.format === offer.format)
-    await fillByStream(deps, streams, part, draft, signal);
-  else await fillByFiles(deps, part, draft, signal);
+  const isStreamed =
+    streams !== undefined && streams.format === offer.format && (await tryStream(deps, streams, part, draft, signal));
+  if (!isStreamed) await fillByFiles(deps, part, draft, signal);
   if (part.isChanging) return;
   await giveTo(files, own, draft, signal);
   await files.run('sh', ['-c', placeScript, 'place', draft, join(volumesOf(pool), entry)], signal, flushMs);
+}
+
+/** Returns false if only an archive can carry the tree: a stream drops file flags, and fails on a long path. */
+async function tryStream(
+  deps: TreeTransferDeps,
+  streams: TreeStreams,
+  part: Part,
+  draft: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const needsArchive = async (): Promise<boolean> =>
+    (await readSurvey(part.source, part.snapshot, signal))?.needsArchive === true;
+  // A survey visits every file, so other trees get one only after a failure.
+  if (part.offer.isShared && (await needsArchive())) return false;
+  try {
+    await fillByStream(deps, streams, part, draft, signal);
+    return true;
+  } catch (error) {
+    const mayBeTooLong = isHostError(error, 'CommandFailed') && !part.offer.isShared;
+    if (mayBeTooLong && (await needsArchive().catch((other: unknown) => isHostError(other, 'NotSupported')))) return false;
+    throw error;
+  }
 }
 
 async function fillByFiles(
@@ -98,10 +122,11 @@ async function fillByFiles(
   const storedAs = trees.rootOf(own);
   await giveTo(files, { base: storedAs }, folder, signal);
   const draft = { folder, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
-  await receiveFiles(deps.sessions, { ...part, draft, isFirst }, signal);
+  const pass = { ...part, draft, isFirst, allowance: allowanceOf(own, storedAs === 0) };
+  await receiveFiles(deps, pass, signal);
   // Now, and not while the instance stands still.
   if (part.isChanging) await files.run('sync', ['-f', '--', folder], signal, flushMs);
-  else if (part.offer.hasState) await receiveState(deps.sessions, { ...part, draft, isFirst }, signal);
+  else if (part.offer.hasState) await receiveState(deps.sessions, pass, signal);
 }
 
 async function fillByStream(

@@ -36,6 +36,8 @@ export interface RemoteSource extends Disposable {
 /** The trailer of each answer: `complete`, or what went wrong, percent-encoded. */
 export const outcomeTrailer = 'muster-outcome';
 export const completeOutcome = 'complete';
+/** Precedes a failure that a retry would not fix. */
+export const refusedOutcome = 'refused:';
 /** A transfer may take any time, but not without a byte in either direction. */
 export const transferSilenceMs = 150_000;
 const mostRefusalBytes = 65_536;
@@ -66,6 +68,8 @@ export function openRemoteSource(
         throw refusalFrom(response.statusCode ?? 0, await readText(response, mostRefusalBytes), doing);
       yield* response as AsyncIterable<Buffer>;
       const outcome = response.trailers[outcomeTrailer] ?? 'it was cut off';
+      if (outcome.startsWith(refusedOutcome))
+        throw new HostError('NotSupported', decodeURIComponent(outcome.slice(refusedOutcome.length)));
       if (outcome !== completeOutcome)
         throw new HostError('CommandFailed', `${doing}: ${decodeURIComponent(outcome)}`);
     } catch (error) {

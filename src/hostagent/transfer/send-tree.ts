@@ -1,9 +1,14 @@
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { HostError } from '../exec/host-error.ts';
+import type { SessionRunner } from '../exec/session.ts';
 import { readCommand, type StreamedCommand } from '../exec/stream-command.ts';
-import { requireCopyable } from '../storage/content/audit-tree.ts';
+import { countIds, fewestIds } from '../id-map.ts';
+import { auditTree } from '../storage/content/audit-tree.ts';
+import { archiveTree } from '../storage/content/pack-tree.ts';
 import { findEntry, lookInto, nameSnapshot, parseSnapshot } from '../storage/content/tree-entries.ts';
 import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
+import { equipReader } from '../storage/content/tree-rights.ts';
 import type { PoolRef, Sending } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { describeSendingBlocks, findDiskScript } from './sync-blocks.ts';
@@ -12,7 +17,7 @@ import { nameSent } from './transfer-entries.ts';
 import type { TreeTransferDeps } from './tree-streams.ts';
 import type { TransferCall, VolumeOffer } from './volume-transfer.ts';
 
-const offerScript = `${findDiskScript}; exec find "$@" -maxdepth 1 -printf '%d%y %U %C@\\n'`;
+const offerScript = `${findDiskScript}; exec find "$@" -maxdepth 1 -printf '%d%y %U %C@ %G\\n'`;
 
 interface Sent {
   readonly pool: PoolRef;
@@ -33,7 +38,12 @@ export async function* sendTree(
     for (const entry of entries.filter((name) => name.startsWith(nameSent(volume, call.tag)))) {
       await deps.trees.remove(join(volumesOf(pool), entry), signal);
     }
-  } else yield* readCommand(deps.sessions, await describeCall(deps, sent, call, signal), signal, input);
+  } else {
+    const { snapshot } = call;
+    const folder = findEntry(pool, entries, snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }));
+    if (call.kind === 'stream') yield* readCommand(deps.sessions, describeStream(deps, sent, folder, call), signal, input);
+    else yield* answerFilesCall(deps, { folder, call, input }, signal);
+  }
 }
 
 async function makeOffer(
@@ -50,31 +60,27 @@ async function makeOffer(
   const answer = await files.run('sh', ['-c', offerScript, 'offer', ...folders], signal);
   const lines = answer.split('\n').map((line) => line.split(' '));
   const [own, ...others] = lines.filter(([what]) => what === '0d').map((words) => words.slice(1).map(Number));
+  const [owner = 0, , group = 0] = own ?? [];
+  const idCount = countIds(owner, group);
   return {
     snapshots: snapshots
       .map(({ snapshot }, index) => ({ snapshot, at: others[index]?.[1] ?? 0 }))
       .toSorted((a, b) => a.at - b.at)
       .map(({ snapshot }) => snapshot),
     isShared: own?.[0] === 0,
+    ...(owner !== 0 && idCount > fewestIds ? { idCount } : {}),
     hasState: lines.some(([what]) => what === '1f'),
     hasDisk: lines.some(([what]) => what === 'disk'),
     format: streams !== undefined && (await streams.canSend(folder, signal)) ? streams.format : undefined,
   };
 }
 
-async function describeCall(
+function describeStream(
   deps: TreeTransferDeps,
   { pool, entries, volume }: Sent,
-  call: Exclude<TransferCall, { kind: 'end' | 'offer' }>,
-  signal: AbortSignal,
-): Promise<StreamedCommand> {
-  const { snapshot } = call;
-  const folder = findEntry(
-    pool,
-    entries,
-    snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }),
-  );
-  if (call.kind !== 'stream') return describeFilesCall(deps, folder, call, signal);
+  folder: string,
+  call: Extract<TransferCall, { kind: 'stream' }>,
+): StreamedCommand {
   if (deps.streams === undefined)
     throw new HostError('NotSupported', `sending ${volume}: pool ${pool.name} makes no streams`);
   const pathOf = (tag: string): string => join(volumesOf(pool), nameSent(volume, tag));
@@ -83,17 +89,34 @@ async function describeCall(
   return deps.streams.describeSending(folder, pathOf(tag), hasParent ? pathOf(parent) : undefined);
 }
 
-export async function describeFilesCall(
-  deps: OwnerTools,
-  folder: string,
-  call: Extract<TransferCall, { kind: 'blocks' | 'files' | 'index' | 'state' }>,
+interface FilesAsked {
+  readonly folder: string;
+  readonly call: Exclude<TransferCall, { kind: 'end' | 'offer' | 'stream' }>;
+  readonly input: Readable | undefined;
+}
+
+export async function* answerFilesCall(
+  deps: OwnerTools & { readonly sessions: SessionRunner },
+  { folder, call, input }: FilesAsked,
   signal: AbortSignal,
-): Promise<StreamedCommand> {
-  if (call.kind === 'index') return describeIndexing(await readOwned(deps, folder, signal), call.isChanging);
-  if (call.kind === 'blocks') return describeSendingBlocks(folder);
-  if (call.kind === 'state') return describePackingState(folder);
-  const tree = await readOwned(deps, folder, signal);
-  // In every pass: the first refuses while the instance still runs, and the last sees what was written since.
-  await requireCopyable(deps.files, tree, signal);
-  return describeSending(tree, call);
+): AsyncGenerator<Buffer> {
+  const { files, sessions } = deps;
+  const run = (command: StreamedCommand) => readCommand(sessions, command, signal, input);
+  if (call.kind === 'blocks') return yield* run(describeSendingBlocks(folder));
+  if (call.kind === 'state') return yield* run(describePackingState(folder));
+  const found = await readOwned(deps, folder, signal);
+  if (call.kind === 'survey') {
+    yield Buffer.from(JSON.stringify(await auditTree(files, found, signal)));
+    return;
+  }
+  const tree = equipReader(found, call.rights ?? 'usual');
+  if (call.kind === 'archive') return yield* archiveTree(sessions, tree, signal);
+  if (call.kind === 'index') return yield* run(describeIndexing(tree, call.isChanging));
+  // A receiver of an earlier release makes no survey, and would lose what needs more rights.
+  if (call.rights === undefined && tree.storedAs === 0) {
+    const needs = await auditTree(files, tree, signal);
+    if (needs.isPrivileged || needs.highestId >= tree.ids.count)
+      throw new HostError('NotSupported', `${needs.cause}, which the target cannot receive; upgrade it first`);
+  }
+  yield* run(describeSending(tree, call));
 }

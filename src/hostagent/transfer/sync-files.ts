@@ -1,14 +1,21 @@
+import { join } from 'node:path';
 import type { SessionRunner } from '../exec/session.ts';
 import { feedCommand, type StreamedCommand } from '../exec/stream-command.ts';
 import { asRootOf, type OwnedTree } from '../storage/content/as-root-of.ts';
+import { auditTree, type TreeNeeds } from '../storage/content/audit-tree.ts';
+import { copyMs } from '../storage/content/copy-files.ts';
+import { extractTree } from '../storage/content/extract-archive.ts';
+import { equip, rightsFor, type Allowance, type Rights } from '../storage/content/tree-rights.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
+import { diskProgram } from '../storage/disk-program.ts';
+import type { PoolFiles } from '../storage/pool-files.ts';
 import { describeReceivingBlocks } from './sync-blocks.ts';
-import type { TransferCall, VolumeOffer, VolumeSource } from './volume-transfer.ts';
+import { readSurvey, type TransferCall, type VolumeOffer, type VolumeSource } from './volume-transfer.ts';
 
 type FilesCall = Extract<TransferCall, { kind: 'files' }>;
 
-// Everything that a file has: links, hard links, owners, devices, times, modes, ACLs, attributes, holes.
-const everything = '-lHogDtpAXrS';
+// Everything that a file has: links, hard links, owners, devices, times, modes, ACLs, attributes (twice: also rsync's own), holes.
+const everything = '-lHogDtpAXXrS';
 // What a client of rsync 3.2 or later tells its server that it can do.
 const abilities = 'e.iLsfxCIvu';
 // Holes travel as zeros. This level costs next to nothing, and makes nothing of them.
@@ -31,7 +38,7 @@ const markScript = `
 set -e -o pipefail
 cd -- "$1"
 sort -z -T . -S 64M >${indexFile}.new
-# rsync tells of these as of files that went, so only the last pass would fail: after the instance has stopped.
+# From a sender without surveys. rsync reports these as vanished, so only the last pass would fail, after the instance has stopped.
 long=$(cut -z -d ' ' -f 3- ${indexFile}.new | grep -z -a -P -m 1 '^.{4098}' | cut -z -b 2-200 | tr -d '\\0' || true)
 [ -z "$long" ] || { echo "a path is too long to be copied; shorten it to 4,095 bytes: $long..." >&2; exit 1; }
 if [ -d rootfs ]; then
@@ -106,6 +113,7 @@ export async function receiveState(
 
 export interface FilesPass {
   readonly draft: OwnedTree;
+  readonly allowance: Allowance;
   readonly source: VolumeSource;
   readonly offer: Pick<VolumeOffer, 'hasDisk'>;
   readonly snapshot: string | undefined;
@@ -116,12 +124,42 @@ export interface FilesPass {
   readonly isUnrelated?: boolean;
 }
 
-/** Makes the draft hold what the source holds. Only what differs travels, and rsync checks each such file by its digest. */
+interface SurveyedPass extends FilesPass {
+  /** Those of the sender. */
+  readonly rights?: Rights | undefined;
+}
+
+/** Makes the draft hold what the source holds. Every pass refuses what cannot be kept, so the first does while the instance runs. */
 export async function receiveFiles(
-  sessions: SessionRunner,
+  { files, sessions }: { readonly files: PoolFiles; readonly sessions: SessionRunner },
   pass: FilesPass,
   signal: AbortSignal,
 ): Promise<void> {
+  const { source, snapshot, allowance } = pass;
+  const [needs, held] = await Promise.all([
+    readSurvey(source, snapshot, signal),
+    pass.isFirst ? undefined : auditTree(files, pass.draft, signal),
+  ]);
+  const draft = needs === undefined ? pass.draft : equip(pass.draft, needs, allowance);
+  // An archive replaces everything, so an early pass would save nothing.
+  if (needs?.needsArchive === true && pass.isChanging) return;
+  if (held !== undefined && (needs?.needsArchive === true || !canUpdate(draft, held))) {
+    await files.run('rm', ['-f', '--', join(draft.folder, indexFile)], signal);
+    await files.run(diskProgram, ['remove', join(draft.folder, 'rootfs')], signal, copyMs);
+  }
+  if (needs?.needsArchive === true) {
+    const call = { kind: 'archive', snapshot, rights: rightsFor(needs) } as const;
+    await extractTree(sessions, draft, (until) => source(call, until), signal);
+  } else await syncFiles(sessions, { ...pass, draft, rights: needs && rightsFor(needs) }, signal);
+}
+
+/** Whether rsync can change or delete all that an earlier pass has left in the draft. */
+function canUpdate({ isHostRoot, ids }: OwnedTree, held: TreeNeeds): boolean {
+  return !held.needsArchive && (isHostRoot === true || (!held.isPrivileged && held.highestId < ids.count));
+}
+
+/** Only what differs travels, and rsync checks each such file by its digest. */
+async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: AbortSignal): Promise<void> {
   const { draft, source, snapshot, isFirst, isChanging, isUnrelated = false } = pass;
   const { hasDisk = false } = pass.offer;
   if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst))
@@ -141,6 +179,7 @@ export async function receiveFiles(
     snapshot,
     isChanging,
     isInPlace: isFirst || snapshot !== undefined,
+    rights: pass.rights,
     ...(isUnrelated && !hasDisk ? { isCompared: true } : {}),
   };
   await pullFiles(
@@ -155,14 +194,14 @@ export async function receiveFiles(
 /** Gives the files of the draft that have changed at the source since the last pass a time that rsync cannot miss. */
 export async function markChanged(
   sessions: SessionRunner,
-  { draft, source, isChanging }: Pick<FilesPass, 'draft' | 'isChanging' | 'source'>,
+  { draft, source, isChanging, rights }: Pick<SurveyedPass, 'draft' | 'isChanging' | 'rights' | 'source'>,
   signal: AbortSignal,
 ): Promise<void> {
   const mark = asRootOf(draft, ['bash', '-c', markScript, 'mark', draft.folder]);
   await feedCommand(
     sessions,
     { ...mark, doing: `receiving ${draft.folder}` },
-    (_output, until) => source({ kind: 'index', isChanging }, until),
+    (_output, until) => source({ kind: 'index', isChanging, rights }, until),
     signal,
   );
 }

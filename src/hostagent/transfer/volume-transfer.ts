@@ -1,8 +1,12 @@
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
+import { isApiError } from '../../api/api-error.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { HostError } from '../exec/host-error.ts';
+import { fewestIds, mostIds } from '../id-map.ts';
+import type { TreeNeeds } from '../storage/content/audit-tree.ts';
+import type { Rights } from '../storage/content/tree-rights.ts';
 
 /**
  * A volume on another member or in another pool. The receiver drives a transfer by calls; the sender only answers. An answer ends with an
@@ -17,8 +21,12 @@ export type VolumeSource = (
 export type TransferCall =
   /** Answers a `VolumeOffer` as JSON. */
   | { readonly kind: 'offer' }
+  /** Answers `TreeNeeds` as JSON. The calls that follow name the `rights` that these call for. */
+  | { readonly kind: 'survey'; readonly snapshot: string | undefined }
+  /** A tarball of `rootfs/`, for what rsync cannot carry. */
+  | { readonly kind: 'archive'; readonly snapshot: string | undefined; readonly rights: Rights }
   /** Lists the files of the volume, so that the receiver can tell which have changed since its last pass. */
-  | { readonly kind: 'index'; readonly snapshot?: string | undefined; readonly isChanging: boolean }
+  | { readonly kind: 'index'; readonly snapshot?: string | undefined; readonly isChanging: boolean; readonly rights?: Rights | undefined }
   /** The way that every driver knows: a conversation of rsync. */
   | {
       readonly kind: 'files';
@@ -27,6 +35,8 @@ export type TransferCall =
       readonly isInPlace: boolean;
       /** Files are compared by their digests, whatever their times say. */
       readonly isCompared?: boolean;
+      /** Absent if the receiver has made no survey. */
+      readonly rights?: Rights | undefined;
     }
   /** The disk of a machine, before the other files: a conversation of `muster-blocks`. */
   | { readonly kind: 'blocks'; readonly snapshot: string | undefined }
@@ -47,6 +57,7 @@ export interface VolumeOffer {
   readonly snapshots: readonly string[];
   /** See `VolumeSpec`. */
   readonly isShared: boolean;
+  readonly idCount?: number | undefined;
   /** Whether the call `state` is worth making. */
   readonly hasState: boolean;
   /** The same of the call `blocks`. */
@@ -89,6 +100,7 @@ export interface Reception {
 
 // Also of a transfer that was given up, so it cannot take that one's signal.
 const endMs = 5_000;
+const mostSurveyBytes = 4_096;
 
 export function tagReceiver(name: string): string {
   return sha256Hex(name).slice(0, 12);
@@ -96,7 +108,7 @@ export function tagReceiver(name: string): string {
 
 export async function readOffer(source: VolumeSource, signal: AbortSignal): Promise<VolumeOffer> {
   const offer = await json(source({ kind: 'offer' }, signal));
-  const { snapshots, isShared, hasState, hasDisk, format, sizeBytes } = isJsonObject(offer) ? offer : {};
+  const { snapshots, isShared, hasState, hasDisk, format, sizeBytes, idCount } = isJsonObject(offer) ? offer : {};
   if (!Array.isArray(snapshots))
     throw new HostError('NotSupported', 'reading the offer of a volume: it lists no snapshots');
   return {
@@ -106,6 +118,34 @@ export async function readOffer(source: VolumeSource, signal: AbortSignal): Prom
     hasDisk: hasDisk === true,
     format: readOptional(format),
     ...(typeof sizeBytes === 'number' ? { sizeBytes } : {}),
+    ...(typeof idCount === 'number' && idCount > fewestIds ? { idCount: Math.min(idCount, mostIds) } : {}),
+  };
+}
+
+/** Returns undefined if the sender is of a release without surveys. It then refuses what it cannot send. */
+export async function readSurvey(
+  source: VolumeSource,
+  snapshot: string | undefined,
+  signal: AbortSignal,
+): Promise<TreeNeeds | undefined> {
+  let text = '';
+  try {
+    for await (const chunk of source({ kind: 'survey', snapshot }, signal)) {
+      text += chunk.toString();
+      if (text.length > mostSurveyBytes)
+        throw new HostError('NotSupported', 'reading the survey of a volume: it is too long');
+    }
+  } catch (error) {
+    if (isApiError(error, 'BadRequest')) return undefined;
+    throw error;
+  }
+  const survey: unknown = JSON.parse(text);
+  const { highestId, isPrivileged, needsArchive, cause } = isJsonObject(survey) ? survey : {};
+  return {
+    highestId: typeof highestId === 'number' ? highestId : 0,
+    isPrivileged: isPrivileged === true,
+    needsArchive: needsArchive === true,
+    cause: typeof cause === 'string' ? cause : '',
   };
 }
 
@@ -121,12 +161,16 @@ export function aboutSnapshot(call: TransferCall, snapshot: string): TransferCal
 
 export function parseCall(text: string): TransferCall {
   const call: unknown = JSON.parse(text);
-  const { kind, snapshot, tag, parent, isChanging, isInPlace, isCompared } = isJsonObject(call) ? call : {};
+  const { kind, snapshot, tag, parent, isChanging, isInPlace, isCompared, rights: asked } = isJsonObject(call) ? call : {};
+  const rights = (['usual', 'wide', 'hostRoot'] as const).find((one) => one === asked);
+  const surveyed = rights === undefined ? {} : { rights };
   switch (kind) {
     case 'offer':
       return { kind };
     case 'index':
-      return { kind, snapshot: readOptional(snapshot), isChanging: isChanging === true };
+      return { kind, snapshot: readOptional(snapshot), isChanging: isChanging === true, ...surveyed };
+    case 'archive':
+      return { kind, snapshot: readOptional(snapshot), rights: rights ?? 'usual' };
     case 'files':
       return {
         kind,
@@ -134,9 +178,11 @@ export function parseCall(text: string): TransferCall {
         isChanging: isChanging === true,
         isInPlace: isInPlace === true,
         ...(isCompared === true ? { isCompared } : {}),
+        ...surveyed,
       };
     case 'blocks':
     case 'state':
+    case 'survey':
       return { kind, snapshot: readOptional(snapshot) };
     case 'stream':
       return { kind, snapshot: readOptional(snapshot), tag: readName(tag), parent: readOptional(parent) };

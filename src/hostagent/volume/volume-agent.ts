@@ -45,6 +45,8 @@ export interface VolumeAgentDeps extends AgentTools, RestoreVolumeDeps, Snapshot
     | 'remove'
     | 'takeOver'
   >;
+  /** Whether the namespace may have privileged containers, and so their files. */
+  readonly allowsPrivileged: (namespace: string) => boolean;
   /** Looks at a volume again. */
   readonly wake: (key: string) => void;
 }
@@ -201,14 +203,14 @@ async function findOrigin(
 ): Promise<DiskOrigin | Saying> {
   if (status?.recovery !== undefined) {
     const { backup, digest } = status.recovery;
-    return (await findFiles(deps, digest)) ?? { status: 'False', ...sayAwaitedBackup(backup) };
+    return (await findFiles(deps, namespace, digest)) ?? { status: 'False', ...sayAwaitedBackup(backup) };
   }
   if (spec.from === undefined || beginsEmpty(spec)) return { kind: 'nothing' };
   const { kind, name } = spec.from;
   if (kind === 'Image') {
     const digest = deps.images.get(formatKey({ namespace, name }))?.status?.digest;
     const message = `image ${name} is not on this member yet`;
-    return (await findFiles(deps, digest)) ?? { status: 'False', reason: 'ImageNotHere', message };
+    return (await findFiles(deps, namespace, digest)) ?? { status: 'False', reason: 'ImageNotHere', message };
   }
   const found = await findSnapshotOrigin(
     deps,
@@ -222,11 +224,12 @@ async function findOrigin(
 }
 
 async function findFiles(
-  { disks }: VolumeAgentDeps,
+  { allowsPrivileged, disks }: VolumeAgentDeps,
+  namespace: string,
   digest: string | undefined,
 ): Promise<DiskOrigin | undefined> {
   const found = digest === undefined ? undefined : await disks.findImage(digest);
-  return found && { kind: 'image', digest: found.digest, image: { ...found.file, isData: true } };
+  return found && { kind: 'image', digest: found.digest, image: { ...found.file, isData: true, isTrusted: allowsPrivileged(namespace) } };
 }
 
 async function remove(

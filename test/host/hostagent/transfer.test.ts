@@ -11,16 +11,16 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import { load } from 'js-yaml';
+import { apiError } from '../../../src/api/api-error.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost, type Host } from '../../../src/hostagent/host.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
-import { readOffer } from '../../../src/hostagent/transfer/volume-transfer.ts';
+import { readOffer, type VolumeSource } from '../../../src/hostagent/transfer/volume-transfer.ts';
 import {
   describeTransfer,
   received,
@@ -30,6 +30,7 @@ import {
   transferOnce,
   type TransferEnd,
 } from '../../support/contracts/transfer-contract.ts';
+import { describeWholeDisk } from '../../support/contracts/whole-disk-contract.ts';
 import { mountSmallDisk } from '../../support/disks/small-disk.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
@@ -77,6 +78,9 @@ describe('host: hostagent: transfers', function () {
         () => end('to', to),
       );
   }
+
+  describeWholeDisk('dir', () => end('from', 'dir'), () => end('to', 'dir'));
+  describeWholeDisk('btrfs', () => end('from', 'btrfs'), () => end('to', 'btrfs'));
 
   async function prepare(fromDriver: StorageDriver['name'], toDriver: StorageDriver['name'], script: string) {
     const [from, to] = [end('from', fromDriver), end('to', toDriver)];
@@ -225,87 +229,41 @@ describe('host: hostagent: transfers', function () {
     );
   });
 
-  it('refuses a path that rsync cannot carry while the instance still runs', async () => {
-    const bury =
-      'mkdir d; touch d/file; for i in $(seq 21); do mkdir up; mv d up/$(printf %0200d 0); mv up d; done';
-    await using pair = await prepare('dir', 'dir', bury);
-    await assert.rejects(transferOnce(pair.from, pair.to, true), /a path is too long .*: \/d\/000/);
-  });
-
   /** As a privileged container runs it. */
   function runAsHostRoot(rootfs: string, script: string): string {
     return execFileSync('sh', ['-ec', script], { cwd: rootfs, encoding: 'utf8' });
   }
 
   const apply = ({ driver, pool }: TransferEnd, step: StorageStep) => driver.apply(pool, step, signal);
-  const snapshot = { volume: sent, snapshot: 's' };
 
   async function findRootfs({ driver, pool }: TransferEnd, volume: string): Promise<string> {
     const { volumes } = await driver.observe(pool, signal);
     return volumes.find(({ name }) => name === volume)?.rootfs ?? assert.fail();
   }
 
-  async function pack({ driver, pool }: TransferEnd): Promise<Buffer> {
-    return buffer(await (driver.pack ?? assert.fail())(pool, snapshot, signal));
-  }
-
-  const aclOfUser200000 =
-    '0x0200000001000600ffffffff02000400400d030004000400ffffffff10000400ffffffff20000400ffffffff';
-  const privilegedFiles = [
-    ['a high owner', 'touch f; chmod 600 f; chown 200000 f', /data\/f: .* ID 200000/],
-    ['a high group', 'mkdir f; chgrp 65536 f', /data\/f: .* ID 65536/],
-    [
-      'a high ID in an ACL',
-      `touch f; setfattr -n system.posix_acl_access -v ${aclOfUser200000} f`,
-      /data\/f: its ACL .* ID 200000/,
-    ],
-    ['a trusted attribute', 'ln -s /etc f; setfattr -h -n trusted.note -v hi f', /data\/f: .* trusted.note/],
-    ['a security attribute', 'touch f; setfattr -n security.NTACL -v hi f', /data\/f: .* security.NTACL/],
-    ['a device node', 'mknod f c 1 3', /data\/f: it is a device node/],
-  ] as const;
-  const describeFile = `stat -c '%F %a %u:%g %t:%T' data/f; getfattr -h -d -m - -e hex data/f`;
-
-  for (const driver of drivers) {
-    for (const [what, script, refusal] of privilegedFiles) {
-      it(`${driver} keeps ${what} in snapshots, and refuses to pack it or send it as files`, async () => {
-        await using pair = await prepare(driver, 'dir', 'mkdir data');
-        const { from, to } = pair;
-        const rootfs = await findRootfs(from, sent);
-        const before = runAsHostRoot(rootfs, `(cd data; ${script}); ${describeFile}`);
-        await assert.rejects(transferOnce(from, to, true), refusal);
-        await assert.rejects(transferOnce(from, to, false), refusal);
-        assert.equal(await pair.countVolumes(), 0);
-        await apply(from, { action: 'createSnapshot', ...snapshot });
-        await assert.rejects(pack(from), refusal);
-        runAsHostRoot(rootfs, 'rm -r data');
-        await apply(from, { action: 'restoreSnapshot', ...snapshot });
-        assert.equal(runAsHostRoot(rootfs, describeFile), before);
-      });
-    }
-  }
-
-  it('packs the longest path that tar unpacks, and refuses a longer one', async () => {
-    // With its slashes, the path of the file has 4,094 bytes.
-    const bury = `mkdir d; touch d/${'f'.repeat(71)}
-        for i in $(seq 20); do mkdir up; mv d up/$(printf %0200d 0); mv up d; done`;
-    await using pair = await prepare('btrfs', 'dir', bury);
+  it('refuses to send privileged files to a receiver that makes no survey, and receives from such a sender', async () => {
+    await using pair = await prepare('dir', 'dir', 'echo kept >f');
     const { from, to } = pair;
-    await apply(from, { action: 'createSnapshot', ...snapshot });
-    const image = {
-      path: join(test.dataDir, 'packed'),
-      compression: 'gzip',
-      isBare: true,
-      isData: true,
-    } as const;
-    writeFileSync(image.path, await pack(from));
-    await apply(to, {
-      action: 'createVolume',
-      volume: { name: received, from: { kind: 'image', digest: 'sha256:0', image } },
+    const source: VolumeSource = (call, ...rest) => {
+      if (call.kind === 'survey') throw apiError('BadRequest', 'this release does not know its kind');
+      return sourceOf(from)(call, ...rest);
+    };
+    const pass = { volume: received, source, offer: await readOffer(source, signal), tag: 'test' };
+    const receive = () => to.driver.receive(to.pool, { ...pass, isChanging: false }, signal, () => undefined);
+    await receive();
+    assert.equal(await runInVolume(to, received, 'cat f'), 'kept\n');
+    runAsHostRoot(await findRootfs(from, sent), 'chown 200000 f');
+    await assert.rejects(receive(), /ID 200000, which the target cannot receive; upgrade it first/);
+  });
+
+  it('refuses a path of more than 65,536 bytes while the instance still runs', async () => {
+    const bury = `mkdir d; n=$(printf %0250d 0); p=$n/$n/$n/$n/$n/$n/$n/$n/$n/$n
+      for i in $(seq 27); do mkdir -p up/$p; mv d up/$p; mv up d; done`;
+    await using pair = await prepare('dir', 'dir', bury);
+    await assert.rejects(transferOnce(pair.from, pair.to, true), {
+      code: 'NotSupported',
+      message: /cannot copy \/d\/000.*longer than 65,536 bytes/,
     });
-    await apply(from, { action: 'deleteSnapshot', ...snapshot });
-    await runInVolume(from, sent, 'mv d dd');
-    await apply(from, { action: 'createSnapshot', ...snapshot });
-    await assert.rejects(pack(from), /cannot copy \/dd\/000.*too long/);
   });
 
   it('adopts a directory, but none with an attribute that would be lost', async () => {
@@ -322,28 +280,6 @@ describe('host: hostagent: transfers', function () {
       fill(filling, () => undefined, signal),
       /cannot copy \/f: .* trusted.note/,
     );
-  });
-
-  it('dir copies neither a custom volume nor for an unprivileged container as root of the host', async () => {
-    await using pair = await prepare('dir', 'dir', 'touch f');
-    const { from, to } = pair;
-    const custom = 'volume_default_data_1';
-    await apply(to, {
-      action: 'createVolume',
-      volume: { name: custom, from: { kind: 'nothing' }, isShared: true },
-    });
-    try {
-      for (const rootfs of [await findRootfs(from, sent), await findRootfs(to, custom)])
-        runAsHostRoot(rootfs, 'touch f; chown 200000 f');
-      const copy = { name: received, from: { kind: 'volume', volume: sent } } as const;
-      await assert.rejects(apply(from, { action: 'createVolume', volume: copy }), /ID 200000/);
-      await assert.rejects(
-        apply(to, { action: 'createSnapshot', volume: custom, snapshot: 's' }),
-        /ID 200000/,
-      );
-    } finally {
-      await apply(to, { action: 'deleteVolume', name: custom });
-    }
   });
 
   it('copies no file of the host when a folder becomes a link under way', async () => {

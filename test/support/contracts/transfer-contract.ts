@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
+import { countIds } from '../../../src/hostagent/id-map.ts';
 import { asRootOf } from '../../../src/hostagent/storage/content/as-root-of.ts';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import {
@@ -51,7 +52,7 @@ export async function runInVolume(
     folder,
     owner,
     storedAs: statSync(rootfs).uid,
-    ids: { base: owner || 1_000_000, count: 65_536 },
+    ids: { base: owner || 1_000_000, count: countIds(owner, statSync(folder).gid) },
   };
   const { program, args } = asRootOf(tree, ['sh', '-ec', `cd "$0"; ${script}`, rootfs]);
   return execFileSync(program, args, { encoding: 'utf8' });
@@ -150,7 +151,7 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
     async function fetchForeign(snapshot: string, state?: () => Buffer): Promise<number> {
       let bytes = 0;
       const source: VolumeSource = async function* (call, until, input) {
-        assert(['files', 'state'].includes(call.kind), `a stranger is asked for ${call.kind}`);
+        assert(['files', 'state', 'survey'].includes(call.kind), `a stranger is asked for ${call.kind}`);
         if (state !== undefined && call.kind === 'state') {
           yield state();
           return;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chooseIds, idsOfOwner } from '../../../src/hostagent/id-map.ts';
+import { chooseIds, chooseManyIds, countIds, groupOfIds, idsOfOwner } from '../../../src/hostagent/id-map.ts';
 
 const each = 65_536;
 const all = { base: 1_000_000, count: 4 * each };
@@ -19,6 +19,15 @@ describe('hostagent/id-map', () => {
     assert(taken.has(chooseIds(all, 'd', taken).base));
     const small = { base: 100_000, count: each };
     assert.deepEqual(chooseIds(small, 'a', new Set()), small);
+  });
+
+  it('gives a large map consecutive free parts of the upper half, or refuses', () => {
+    const range = { base: all.base, count: 10 * each };
+    const taken = new Set([range.base + 8 * each]);
+    const own = chooseManyIds(range, 2 * each + 1, taken);
+    assert.deepEqual(own, { base: range.base + 5 * each, count: 3 * each });
+    assert.deepEqual(idsOfOwner(range, own.base, countIds(own.base, groupOfIds(own))), own);
+    assert.throws(() => chooseManyIds(range, 4 * each, taken), /no 262144 consecutive IDs are free/);
   });
 
   it('knows them again by the owner of the folder', () => {

@@ -43,7 +43,7 @@ export interface InstanceDisks {
     pool: string,
     volume: string,
     from: DiskOrigin,
-    shape?: Pick<VolumeSpec, 'isShared' | 'sizeBytes'>,
+    shape?: Pick<VolumeSpec, 'idCount' | 'isShared' | 'sizeBytes'>,
   ): string;
   /** One pass of a transfer, which takes its time: for a job of the caller's. */
   receive(pool: string, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
@@ -248,7 +248,7 @@ export function createInstanceDisks({
           if ((await find(pool, volume, signal)) === undefined)
             await copyRemote(
               place,
-              { volume, open: origin.open, isShared: shape?.isShared === true, sizeBytes: shape?.sizeBytes },
+              { ...shape, volume, open: origin.open },
               signal,
               tell,
             );
@@ -367,12 +367,11 @@ async function copyRemote(
     volume,
     open,
     isShared,
+    idCount = 0,
     sizeBytes,
-  }: {
+  }: Pick<VolumeSpec, 'idCount' | 'isShared' | 'sizeBytes'> & {
     readonly volume: string;
     readonly open: () => Omit<RemoteSource, 'machine'>;
-    readonly isShared: boolean;
-    readonly sizeBytes: number | undefined;
   },
   signal: AbortSignal,
   tell: Tell,
@@ -380,7 +379,8 @@ async function copyRemote(
   using remote = open();
   const { source } = remote;
   const tag = tagReceiver(volume);
-  const offer = { ...(await readOffer(source, signal)), snapshots: [], isShared };
+  const found = await readOffer(source, signal);
+  const offer = { ...found, snapshots: [], isShared: isShared === true, idCount: Math.max(idCount, found.idCount ?? 0) };
   try {
     await driver.receive(pool, { volume, source, tag, offer, sizeBytes, isChanging: false }, signal, tell);
   } finally {

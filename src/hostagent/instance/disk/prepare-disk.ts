@@ -118,12 +118,17 @@ export async function prepareDisk(
   if (origin.kind === 'blocked') return origin;
   const newFrom = classifyOrigin(deps, stored, origin.from);
   await remember({ pool: poolName, imageDigest: origin.digest, isMade: false, newFrom });
-  const progress = disks.create(poolName, volume, origin.from, {
+  const progress = disks.create(poolName, volume, trustIf(isPrivileged, origin.from), {
+    ...(parts.idCount === undefined ? {} : { idCount: parts.idCount }),
     sizeBytes: rootSizeOf(parts),
     // Its files belong to root itself.
     ...(isPrivileged ? { isShared: true } : {}),
   });
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
+}
+
+function trustIf(isTrusted: boolean, from: DiskOrigin): DiskOrigin {
+  return isTrusted && from.kind === 'image' ? { ...from, image: { ...from.image, isTrusted } } : from;
 }
 
 /** Until then it runs on as it is, and is started again when it ends. */

@@ -47,7 +47,8 @@ export async function rebuildDisk(
   const doing = `rebuilding it from image ${name}`;
   if (!(await killFor(deps, order, 'Rebuilding', doing, signal)))
     return { kind: 'preparing', progress: `${doing}: stopping it` };
-  const { digest, file } = image;
+  const { digest } = image;
+  const file = { ...image.file, isTrusted: parts.isPrivileged };
   // The new disk has no limit yet, and may be in its place also if the job fails.
   await remember({ ...known, sizeBytes: undefined });
   const progress = disks.changeSnapshot(

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../base/clock.ts';
 import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
 import { readBootId } from '../../exec/process-identity.ts';
-import { idsOfOwner, type IdMap } from '../../id-map.ts';
+import { countIds, idsOfOwner, type IdMap } from '../../id-map.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { refuseDefinition } from '../backend/refuse-definition.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
@@ -59,7 +59,7 @@ export class ContainerLifecycle {
       const message = `starting container ${name} with root of the host: the files of its disk belong to other users; ${advice}`;
       throw new HostError('NotSupported', message);
     }
-    const ids = isPrivileged ? { ...found, base: 0 } : found;
+    const ids = isPrivileged ? { ...found, base: 0 } : takeIds(found, spec);
     using pinned = await this.#deps.cpus.reserve(spec);
     const withCpus = { ...spec, limits: pinned.limits };
     const boot = await prepareBoot(this.#deps, withCpus, { ...step, ids, isStoredAsInside }, signal);
@@ -108,8 +108,8 @@ export class ContainerLifecycle {
         signal.throwIfAborted();
         throw hostErrorFrom(error, `opening the root file system of ${name}: looking at ${rootfs}`);
       });
-    const [owner = 0, root = 0] = owners;
-    const ids = idsOfOwner(this.#deps.host.idMap, owner);
+    const [owner = 0, group = 0, root = 0] = owners;
+    const ids = idsOfOwner(this.#deps.host.idMap, owner, countIds(owner, group));
     return { ids, isStoredAsInside: root < ids.base };
   }
 
@@ -155,4 +155,12 @@ export class ContainerLifecycle {
 
 function linksOf(spec: InstanceSpec | undefined): readonly string[] {
   return spec?.devices.filter(({ type }) => type === 'nic').map(({ id }) => id) ?? [];
+}
+
+function takeIds(ofDisk: IdMap, { name, idCount = ofDisk.count }: InstanceSpec): IdMap {
+  if (idCount <= ofDisk.count) return { ...ofDisk, count: idCount };
+  throw new HostError(
+    'NotSupported',
+    `starting container ${name}: security.idmap.size is ${idCount}, but its disk was created with ${ofDisk.count} IDs; lower it, or use "muster copy" to get a disk with more`,
+  );
 }

@@ -16,6 +16,7 @@ export interface LxcTools {
   allowDevice(name: string, rule: string, signal: AbortSignal): Promise<void>;
   removeLinks(links: readonly string[], signal: AbortSignal): Promise<void>;
   /** The users that directories belong to. */
+  /** Returns the user and then the group of each. */
   readOwners(directories: readonly string[], signal: AbortSignal): Promise<readonly number[]>;
 }
 
@@ -70,7 +71,7 @@ export function createLxcTools(commands: CommandRunner, lxcPath: string): LxcToo
     },
 
     async readOwners(directories, signal) {
-      const args = ['--format=%u', '--', ...directories];
+      const args = ['--format=%u\n%g', '--', ...directories];
       return (await commands.run({ program: 'stat', args }, signal)).trim().split('\n').map(Number);
     },
   };

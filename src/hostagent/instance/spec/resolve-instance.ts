@@ -85,6 +85,7 @@ export interface InstanceParts {
   readonly machine?: MachineSpec;
   readonly isNesting: boolean;
   readonly isPrivileged: boolean;
+  readonly idCount?: number;
   readonly cpuModel?: string | undefined;
   readonly migration?: InstanceMigration | undefined;
   /** Absent when nothing is to be said. */
@@ -140,6 +141,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
     ...(expanded.security.protectedFromDeletion === true ? { isProtectedFromDeletion: true } : {}),
     isNesting: expanded.security.nesting ?? false,
     isPrivileged: expanded.security.privileged ?? false,
+    ...(expanded.security.idmapSize === undefined ? {} : { idCount: expanded.security.idmapSize }),
     ...(cloudInit === undefined ? {} : { cloudInit }),
     readiness: expanded.readiness,
     ...readMobility(expanded, world),

@@ -20,6 +20,7 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
   machine: 'atNextStart',
   isNesting: 'atNextStart',
   isPrivileged: 'atNextStart',
+  idCount: 'atNextStart',
   cpuModel: 'atNextStart',
   cloudInit: 'atNextStart',
   application: 'atNextStart',
@@ -30,6 +31,7 @@ const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
   machine: 'Secure Boot, huge pages or boot order',
   isNesting: 'security.nesting',
   isPrivileged: 'security.privileged',
+  idCount: 'security.idmap.size',
   cpuModel: "the cluster's cpuBaselines",
 };
 

@@ -31,6 +31,7 @@ btrfs qgroup destroy "0/$id" "\${1%/*}" 2>/dev/null || :
 const removalScript = `
 [ -e "$1" ] || exit 0
 find "$1" -inum 256 -type d -execdir btrfs property set -f -ts {} ro false ';'
+"$3" clear-flags "$1"
 find "$1" -depth -inum 256 -type d ! -exec sh -c "$2" delete {} ';' -execdir rm -rf --one-file-system {} ';'
 exec rm -rf --one-file-system -- "$1"
 `;
@@ -117,7 +118,7 @@ function createSubvolumes(files: PoolFiles): Trees {
     removeAtOnce,
     async remove(folder, signal) {
       if (!(await removeAtOnce(folder, signal)))
-        await files.run('sh', ['-c', removalScript, 'remove', folder, deletionScript], signal, removalMs);
+        await files.run('sh', ['-c', removalScript, 'remove', folder, deletionScript, diskProgram], signal, removalMs);
     },
   };
 }

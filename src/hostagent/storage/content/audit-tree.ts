@@ -1,80 +1,89 @@
 import { join } from 'node:path';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
+import { fewestIds, mostIds } from '../../id-map.ts';
 import { borrowedFolder, diskProgram, withBorrowed } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-root-of.ts';
 import { copyMs } from './copy-files.ts';
-import { sharedIds } from './tree-owners.ts';
 
-type AuditedTree = Pick<OwnedTree, 'folder' | 'ids' | 'storedAs'>;
-
-/** A file that a program in a user namespace cannot copy as it is. */
-export interface Obstacle {
-  /** Only root of the host can create such a file, and so can copy it. */
+/** What it takes to copy a tree whole. */
+export interface TreeNeeds {
+  /** Among owners, groups and ACL entries, as the container sees them. 0 if there can be none above 65535. */
+  readonly highestId: number;
+  /** It holds a file that only a privileged container can create, and only root of the host can copy. */
   readonly isPrivileged: boolean;
-  readonly error: HostError;
+  /** It has a long path or a file flag, which neither cp nor rsync can carry. */
+  readonly needsArchive: boolean;
+  /** Names the file that needs the most rights, for a refusal. */
+  readonly cause: string;
 }
 
-/** Returns the first obstacle to a copy. A tree that is stored with shifted ids has none: no privileged container runs on it. */
-export async function findObstacle(
-  files: PoolFiles,
-  tree: AuditedTree,
-  signal: AbortSignal,
-): Promise<Obstacle | undefined> {
-  return tree.storedAs === 0 ? audit(files, tree, signal) : undefined;
+/** By the kinds of `native/audit.c`, each as the start of a message. */
+type Findings = ReadonlyMap<string, { readonly cause: string; readonly detail: string }>;
+
+const privilegedKinds = ['attribute', 'device', 'flags'];
+
+/** Throws `NotSupported` if nothing can copy the tree. */
+export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: AbortSignal): Promise<TreeNeeds> {
+  const { folder, owner, ids, storedAs } = tree;
+  // No privileged container runs on a tree that is stored with shifted ids.
+  const isShifted = storedAs !== 0;
+  const base = isShifted && ids.count === fewestIds ? undefined : storedAs;
+  const found = await audit(files, describeAudit(folder, base), signal);
+  const highestId = Number(found.get('id')?.detail ?? 0);
+  const needsArchive = found.has('deep') || (found.has('flags') && !isShifted);
+  // cp and rsync get by with the nodes in /dev, but tar fails on them.
+  const kinds = isShifted ? [] : [...privilegedKinds, ...(needsArchive ? ['dev'] : [])];
+  const privileged = kinds.find((kind) => found.has(kind));
+  const isAboveMap = !isShifted && highestId >= (owner === 0 ? mostIds : ids.count);
+  return {
+    highestId: isShifted ? Math.min(highestId, ids.count - 1) : highestId,
+    isPrivileged: privileged !== undefined || isAboveMap,
+    needsArchive,
+    cause: found.get(privileged ?? 'id')?.cause ?? '',
+  };
 }
 
-export async function requireCopyable(
-  files: PoolFiles,
-  tree: AuditedTree,
-  signal: AbortSignal,
-): Promise<void> {
-  const obstacle = await findObstacle(files, tree, signal);
-  if (obstacle !== undefined) throw obstacle.error;
-}
-
-/** Checks every tree, because tar packs paths that it cannot unpack. */
-export async function requirePackable(
-  files: PoolFiles,
-  tree: AuditedTree,
-  signal: AbortSignal,
-): Promise<void> {
-  const obstacle = await audit(files, tree, signal);
-  if (obstacle !== undefined) throw obstacle.error;
-}
-
-/** The same for the directory of another process, which is reached as `withBorrowed` shows it. */
+/** Adoption reads the directory of another process, as `withBorrowed` shows it, and only with the usual rights. */
 export async function requireAdoptable(
   files: PoolFiles,
   { pid, folder, base }: { readonly pid: number; readonly folder: string; readonly base: number },
   signal: AbortSignal,
 ): Promise<void> {
-  const tree = { folder: borrowedFolder, ids: sharedIds, storedAs: base };
-  const obstacle = await audit(files, tree, signal, (command) => withBorrowed({ pid, folder }, command));
-  if (obstacle !== undefined) throw obstacle.error;
+  const found = await audit(files, withBorrowed({ pid, folder }, describeAudit(borrowedFolder, base)), signal);
+  const hasHighId = Number(found.get('id')?.detail) >= fewestIds;
+  const kinds = [...privilegedKinds, 'deep', ...(hasHighId ? ['id'] : [])];
+  const [cause] = kinds.flatMap((kind) => found.get(kind)?.cause ?? []);
+  if (cause !== undefined)
+    throw new HostError('NotSupported', `${cause}, which adoption cannot keep; change or remove the file`);
 }
 
-async function audit(
-  files: PoolFiles,
-  { folder, ids, storedAs }: AuditedTree,
-  signal: AbortSignal,
-  wrap = (command: Command): Command => command,
-): Promise<Obstacle | undefined> {
-  const { program, args } = wrap({
-    program: diskProgram,
-    args: ['audit', join(folder, 'rootfs'), `${storedAs + ids.count}`],
-  });
-  const [kind = '', path = '', detail = ''] = (await files.run(program, args, signal, copyMs)).split('\n');
-  if (kind === '') return undefined;
-  const highId = `ID ${detail}, and IDs above ${ids.count - 1} would be lost`;
-  const causes: Readonly<Record<string, string>> = {
-    owner: `it belongs to user or group ${highId}; change its owner`,
-    acl: `its ACL names user or group ${highId}; remove that entry`,
-    attribute: `its extended attribute ${detail} would be lost; remove the attribute`,
-    device: 'it is a device node, which cannot be recreated; remove it',
-    path: 'its path is too long to be recreated; shorten it to 4,094 bytes',
+function describeAudit(folder: string, base: number | undefined): Command {
+  const args = ['audit', join(folder, 'rootfs'), ...(base === undefined ? [] : [`${base}`])];
+  return { program: diskProgram, args };
+}
+
+async function audit(files: PoolFiles, { program, args }: Command, signal: AbortSignal): Promise<Findings> {
+  const answer = await files.run(program, args, signal, copyMs);
+  const found: Findings = new Map(
+    [...answer.matchAll(/([^\n]*)\n([^\n]*)\n([^\n]*)\n/g)].map(([, kind = '', path = '', detail = '']) => [
+      kind,
+      { detail, cause: `cannot copy ${path}: ${describeFinding(kind, detail)}` },
+    ]),
+  );
+  const tooLong = found.get('path');
+  if (tooLong === undefined) return found;
+  throw new HostError('NotSupported', `${tooLong.cause}; shorten it, and delete any snapshots that contain it`);
+}
+
+function describeFinding(kind: string, detail: string): string {
+  const descriptions: Readonly<Record<string, string>> = {
+    id: `its owner, group or ACL has ID ${detail}`,
+    attribute: `it has the extended attribute ${detail}`,
+    flags: 'it is immutable or append-only',
+    deep: 'its path is longer than 3,500 bytes',
+    path: 'its path is longer than 65,536 bytes or 4,096 levels',
   };
-  const message = `cannot copy ${path}: ${causes[kind] ?? kind}, and delete any snapshots that contain it`;
-  return { isPrivileged: kind !== 'path', error: new HostError('NotSupported', message) };
+  return descriptions[kind] ?? 'it is a device node';
 }

@@ -1,12 +1,14 @@
 import { join } from 'node:path';
 import { orAborted } from '../../../base/or-aborted.ts';
-import type { IdMap } from '../../id-map.ts';
+import { isHostError } from '../../exec/host-error.ts';
+import { fewestIds, type IdMap } from '../../id-map.ts';
 import type { Tell } from '../../jobs.ts';
 import type { PoolRef, VolumeImage, VolumeOrigin } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
 import { flushFiles } from './copy-files.ts';
 import { findEntry, lookInto, nameImage, nameSnapshot, withDraft } from './tree-entries.ts';
 import { giveTo, workerOf } from './tree-owners.ts';
+import { allowanceOf, exceedsUsual, usualAllowance, type Allowance } from './tree-rights.ts';
 import type { TreeDriver } from './trees.ts';
 import { unpackImage } from './unpack-image.ts';
 
@@ -27,13 +29,7 @@ export async function fill(
   const { files, trees } = deps;
   switch (from.kind) {
     case 'image':
-      if (trees.areCopiedAtOnce && from.image.isData !== true && from.image.isOfOneHost !== true) {
-        const name = nameImage(from.digest);
-        const kept = entries.includes(name)
-          ? findEntry(pool, entries, name)
-          : await keepImage(deps, pool, { from, ids: own }, tell, signal);
-        await trees.copy(kept, draft, own, signal);
-      } else await unpack(deps, { image: from.image, folder: draft, ids: own }, tell, signal);
+      await fillFromImage(deps, pool, { from, draft, own, entries }, tell, signal);
       return;
     case 'nothing': {
       const rootfs = join(draft, 'rootfs');
@@ -50,21 +46,45 @@ export async function fill(
   }
 }
 
+async function fillFromImage(
+  deps: TreeDriver,
+  pool: PoolRef,
+  { from, draft, own, entries }: Filling & Pick<KeptImage, 'from'>,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<void> {
+  const { image } = from;
+  const allowance = allowanceOf(own, own.base === 0 && image.isTrusted === true);
+  if (deps.trees.areCopiedAtOnce && image.isData !== true && image.isOfOneHost !== true) {
+    const name = nameImage(from.digest);
+    const kept = entries.includes(name)
+      ? findEntry(pool, entries, name)
+      : await keepImage(deps, pool, { from, ids: { ...own, count: fewestIds } }, tell, signal).catch((error: unknown) => {
+          // Every tenant gets copies of a kept image, so one that needs more rights is unpacked for each volume.
+          if (isHostError(error, 'NotSupported') && exceedsUsual(allowance)) return undefined;
+          throw error;
+        });
+    if (kept !== undefined) return deps.trees.copy(kept, draft, own, signal);
+  }
+  await unpack(deps, { image, folder: draft, ids: own, allowance }, tell, signal);
+}
+
 interface Unpacking {
   readonly image: VolumeImage;
   readonly folder: string;
   /** Whose files they are to be. */
   readonly ids: IdMap;
+  readonly allowance: Allowance;
 }
 
 async function unpack(
   deps: TreeDriver,
-  { image, folder, ids }: Unpacking,
+  { image, folder, ids, allowance }: Unpacking,
   tell: Tell,
   signal: AbortSignal,
 ): Promise<void> {
   await deps.trees.make(folder, signal);
-  const target = { folder, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids) };
+  const target = { folder, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids), allowance };
   await unpackImage(deps, image, target, tell, signal);
   // A system can be unpacked again, and each launch would wait for all that others have written.
   if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, folder, signal);
@@ -97,7 +117,7 @@ async function keepImage(
     const { entries } = await lookInto(files, pool, signal);
     if (entries.includes(name)) return;
     await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
-      await unpack(deps, { image, folder: draft, ids }, tell, signal);
+      await unpack(deps, { image, folder: draft, ids, allowance: usualAllowance }, tell, signal);
       await giveTo(files, { base: 0 }, draft, signal);
       await files.run('mv', ['-T', '--', draft, path], signal);
     });

@@ -1,22 +1,59 @@
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
+import { HostError } from '../../exec/host-error.ts';
 import type { SessionRunner } from '../../exec/session.ts';
-import { readCommand } from '../../exec/stream-command.ts';
+import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
+import { diskProgram } from '../disk-program.ts';
 import { asRootOf, type OwnedTree } from './as-root-of.ts';
+import { encodeFlags, mostFlagBytes } from './tar-entries.ts';
 
 /** The files of a tree as a gzipped tarball, with the owners that they have inside. The same tree gives the same bytes. */
-export function packTree(sessions: SessionRunner, tree: OwnedTree, signal: AbortSignal): Readable {
+export async function packTree(sessions: SessionRunner, tree: OwnedTree, signal: AbortSignal): Promise<Readable> {
+  // Before the first byte: an error in the middle of a download reaches the client without its message.
+  const flags = await readFlags(sessions, tree, signal);
+  async function* read(): AsyncGenerator<Buffer> {
+    if (flags !== undefined) yield gzipSync(flags);
+    yield* readCommand(sessions, describePacking(tree, ['--use-compress-program=gzip -1 -n']), signal);
+  }
+  return Readable.from(read(), { objectMode: false });
+}
+
+/** The same without compression, of a tree that may be in use. */
+export async function* archiveTree(
+  sessions: SessionRunner,
+  tree: OwnedTree,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const flags = await readFlags(sessions, tree, signal);
+  if (flags !== undefined) yield flags;
+  // tar exits with 1 if a file changed or vanished while it was read.
+  yield* readCommand(sessions, { ...describePacking(tree, []), tolerated: [1] }, signal);
+}
+
+function describePacking(tree: OwnedTree, options: readonly string[]): StreamedCommand {
   const tar = [
-    ...['tar', '--create', '--file=-', '--use-compress-program=gzip -1 -n', '--sort=name'],
-    ...[
-      '--numeric-owner',
-      '--sparse',
-      '--xattrs',
-      '--xattrs-include=*',
-      `--directory=${join(tree.folder, 'rootfs')}`,
-      '.',
-    ],
+    ...['tar', '--create', '--file=-', ...options, '--sort=name', '--numeric-owner', '--sparse'],
+    ...['--xattrs', '--xattrs-include=*', `--directory=${join(tree.folder, 'rootfs')}`, '.'],
   ];
-  const command = { ...asRootOf(tree, tar), doing: `packing ${tree.folder}` };
-  return Readable.from(readCommand(sessions, command, signal), { objectMode: false });
+  return { ...asRootOf(tree, tar), doing: `packing ${tree.folder}` };
+}
+
+/** Returns the tar entry that lists the immutable and append-only files, or undefined if there are none. */
+async function readFlags(
+  sessions: SessionRunner,
+  tree: OwnedTree,
+  signal: AbortSignal,
+): Promise<Buffer | undefined> {
+  if (tree.isHostRoot !== true) return undefined;
+  const listing = asRootOf(tree, [diskProgram, 'list-flags', join(tree.folder, 'rootfs')]);
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of readCommand(sessions, { ...listing, doing: `listing ${tree.folder}` }, signal)) {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes > mostFlagBytes)
+      throw new HostError('NotSupported', 'cannot pack the disk: it has too many immutable or append-only files');
+  }
+  return bytes === 0 ? undefined : encodeFlags(Buffer.concat(chunks));
 }

@@ -1,4 +1,3 @@
-import type { SessionRunner } from '../../exec/session.ts';
 import type { IdMap } from '../../id-map.ts';
 import type { IdBook } from '../id-book.ts';
 import type { UnpackTools } from './unpack-image.ts';
@@ -32,7 +31,6 @@ export interface TreeDriverDeps extends UnpackTools {
   readonly trees: Trees;
   readonly idMap: IdMap;
   readonly ids: IdBook;
-  readonly sessions: SessionRunner;
 }
 
 export interface TreeDriver extends TreeDriverDeps {

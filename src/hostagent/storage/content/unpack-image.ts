@@ -1,16 +1,21 @@
 import assert from 'node:assert/strict';
+import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import type { Command, CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { limitMemory } from '../../exec/limit-memory.ts';
+import type { SessionRunner } from '../../exec/session.ts';
+import { readCommand } from '../../exec/stream-command.ts';
 import type { IdMap } from '../../id-map.ts';
 import type { Tell } from '../../jobs.ts';
-import { showAs, withIds } from '../disk-program.ts';
+import { diskProgram, showAs, withIds } from '../disk-program.ts';
 import type { ImageCompression, VolumeImage } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
+import { extractArchive, findLoss, reportingLosses, tarOptions } from './extract-archive.ts';
 import { tellHowFar } from './tell-how-far.ts';
+import { equipFully, type Allowance } from './tree-rights.ts';
 import { imageDiskFile, unpackDisk } from './unpack-disk.ts';
 
 const unpackTimeoutMs = 15 * 60_000;
@@ -36,25 +41,29 @@ export interface UnpackTools {
   readonly commands: CommandRunner;
   readonly files: PoolFiles;
   readonly clock: Clock;
+  readonly sessions: SessionRunner;
 }
 
 export interface UnpackTarget {
   /** Is there, and empty. */
   readonly folder: string;
-  /** Those of the container: its root unpacks, and no other. */
+  /** Those of the container: its root unpacks, unless the archive needs more of the allowance. */
   readonly ids: IdMap;
   /** The user that files of the container's root are stored with. */
   readonly storedAs: number;
+  readonly allowance: Allowance;
 }
 
 /** Leaves `rootfs/` in the folder, and nothing else: metadata and templates belong to the image. */
 export async function unpackImage(
-  { commands, files, clock }: UnpackTools,
+  tools: UnpackTools,
   image: VolumeImage,
-  { folder, ids, storedAs }: UnpackTarget,
+  target: UnpackTarget,
   tell: Tell,
   signal: AbortSignal,
 ): Promise<void> {
+  const { commands, files, clock } = tools;
+  const { folder, ids, storedAs } = target;
   const rootfs = join(folder, 'rootfs');
   // The jail is rootfs/ and not the folder: an image that takes qemu-img over would put a link in its place, which root mounts later.
   const convert = async (file: string): Promise<void> => {
@@ -70,9 +79,13 @@ export async function unpackImage(
   const { size } = await stat(image.path).catch(() => ({ size: 0 }));
   const timeoutMs = unpackTimeoutMs + Math.floor(size / slowestBytesPerMs);
   const unpack = { ...buildUnpackCommand(image, folder, ids), timeoutMs };
-  {
+  try {
     using _ = tellHowFar(clock, image.path, tell);
     await commands.run(showAs(unpack, folder, { base: storedAs }, ids), signal);
+  } catch (error) {
+    const loss = findLoss(error);
+    if (loss === undefined) throw error;
+    await unpackAgain(tools, image, target, loss, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
   }
   const within = [folder, '-mindepth', '1', '-maxdepth', '1'];
   // A link in its place would lead out of the pool.
@@ -86,6 +99,37 @@ export async function unpackImage(
   await files.run('find', [...within, '!', '-name', 'rootfs', ...removal], signal);
 }
 
+/** The slower way, for an archive with long paths or with files that need more rights than root of its container has. */
+async function unpackAgain(
+  { files, sessions }: UnpackTools,
+  image: VolumeImage,
+  { folder, ids, storedAs, allowance }: UnpackTarget,
+  loss: HostError,
+  signal: AbortSignal,
+): Promise<void> {
+  const { compression, isBare = false, path } = image;
+  const usual = { folder, owner: storedAs, ids, storedAs };
+  const tree = equipFully(usual, allowance);
+  if (tree === usual && !loss.message.includes('File name too long')) throw loss;
+  const removal = ['-mindepth', '1', '-maxdepth', '1', '-exec', diskProgram, 'remove', '{}', ';'];
+  await files.run('find', [folder, ...removal], signal, unpackTimeoutMs);
+  // An archive may have set the owner and mode of the directory itself.
+  await files.run(diskProgram, ['give', folder, `${storedAs}`], signal);
+  const words = compression === 'none' ? ['cat'] : [compression, '--decompress', '--stdout'];
+  const decompressing = { ...limitMemory(withIds(ids, words)), doing: `unpacking ${path}` };
+  const archive = async function* (until: AbortSignal): AsyncGenerator<Buffer> {
+    const unread = new AbortController();
+    const file = createReadStream(path).on('error', (error) => unread.abort(error));
+    try {
+      yield* readCommand(sessions, decompressing, AbortSignal.any([until, unread.signal]), file);
+    } finally {
+      file.destroy();
+    }
+  };
+  const directory = isBare ? join(folder, 'rootfs') : folder;
+  await extractArchive(sessions, { tree, directory, options: exclusionsOf(image), archive }, signal);
+}
+
 /**
  * Runs tar as the root of the containers' user namespace: owners come out shifted, capabilities on files come
  * out bound to the namespace, and a path that points out of the archive meets the rights of an ordinary user.
@@ -94,10 +138,10 @@ export function buildUnpackCommand(image: VolumeImage, directory: string, idMap:
   const { compression, isBare = false, path } = image;
   assert(compression !== 'disk', 'a disk is converted, not unpacked');
   const target = isBare ? join(directory, 'rootfs') : directory;
-  const ofSystem = image.isOfOneHost === true ? [devices] : notOfSystems;
-  const leftOut = image.isData === true ? [] : ofSystem;
   const unpack =
-    compression === 'squashfs' ? unsquash(target, leftOut) : untar(compression, target, isBare, leftOut);
+    compression === 'squashfs'
+      ? unsquash(target, leftOutOf(image))
+      : reportingLosses(['tar', ...tarOptions(target), ...decompress[compression], ...exclusionsOf(image)]);
   return limitMemory({
     ...withIds(idMap, unpack),
     // Opened outside the namespace: in it, nobody may read the member's image store.
@@ -105,27 +149,15 @@ export function buildUnpackCommand(image: VolumeImage, directory: string, idMap:
   });
 }
 
-function untar(
-  compression: ImageCompression,
-  directory: string,
-  isBare: boolean,
-  leftOut: readonly string[],
-): readonly string[] {
-  const inside = isBare ? '' : 'rootfs/';
-  return [
-    'tar',
-    '--extract',
-    '--file=-',
-    ...decompress[compression],
-    `--directory=${directory}`,
-    '--numeric-owner',
-    '--preserve-permissions',
-    '--sparse',
-    '--xattrs',
-    '--xattrs-include=*',
-    '--anchored',
-    ...['', './'].flatMap((start) => leftOut.map((path) => `--exclude=${start}${inside}${path}`)),
-  ];
+function leftOutOf({ isData, isOfOneHost }: VolumeImage): readonly string[] {
+  if (isData === true) return [];
+  return isOfOneHost === true ? [devices] : notOfSystems;
+}
+
+function exclusionsOf(image: VolumeImage): readonly string[] {
+  const inside = image.isBare === true ? '' : 'rootfs/';
+  const exclude = (start: string) => leftOutOf(image).map((path) => `--exclude=${start}${inside}${path}`);
+  return ['--anchored', ...exclude(''), ...exclude('./')];
 }
 
 /** It has to move about in the file, so it opens its own input once more, which is allowed to everybody who has it. */

@@ -1,14 +1,17 @@
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
-import { ownerOfVolume, parseInstanceHostName } from '../../instance/names.ts';
-import { findObstacle } from '../content/audit-tree.ts';
-import { copyFiles, copyFilesAsHostRoot, copyMs, flushFiles } from '../content/copy-files.ts';
+import type { IdMap } from '../../id-map.ts';
+import { auditTree } from '../content/audit-tree.ts';
+import { copyFiles, copyMs, copyState, flushFiles } from '../content/copy-files.ts';
+import { extractTree } from '../content/extract-archive.ts';
+import { archiveTree } from '../content/pack-tree.ts';
+import { allowanceOf, equip, equipReader, rightsFor } from '../content/tree-rights.ts';
 import type { StorageDriver } from '../driver.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
 import { diskProgram } from '../disk-program.ts';
 import { createTreeDriver } from '../tree-driver.ts';
-import { sharedIds, workerOf } from '../content/tree-owners.ts';
+import { giveTo, readOwned, workerOf } from '../content/tree-owners.ts';
 import type { TreeDriverDeps, Trees } from '../content/trees.ts';
 
 interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
@@ -40,17 +43,36 @@ export function createDirDriver(deps: DirDriverDeps): StorageDriver {
   };
 }
 
-/** Whether the folder is the root disk of an instance, or a snapshot of one. */
-function isRootDisk(folder: string): boolean {
-  const [volume = ''] = basename(folder).split('@');
-  return parseInstanceHostName(ownerOfVolume(volume)) !== undefined;
+interface Copy {
+  readonly from: string;
+  readonly folder: string;
+  readonly own: IdMap;
+  readonly replaced: string | undefined;
 }
 
-function createFolders({
-  commands,
-  files,
-  idMap,
-}: Pick<TreeDriverDeps, 'commands' | 'files' | 'idMap'>): Trees {
+async function copyTree(
+  deps: DirDriverDeps,
+  { from: origin, folder, own, replaced }: Copy,
+  signal: AbortSignal,
+): Promise<void> {
+  const { commands, files } = deps;
+  const from = await readOwned(deps, origin, signal);
+  const needs = await auditTree(files, from, signal);
+  const draft = { folder, owner: own.base, storedAs: own.base, ids: workerOf(own, deps.idMap) };
+  const to = equip(draft, needs, allowanceOf(own, own.base === 0));
+  await files.run(diskProgram, ['project', folder], signal);
+  if (replaced === undefined || needs.needsArchive) await giveTo(files, own, folder, signal);
+  else await files.run(diskProgram, ['reuse', origin, replaced, folder], signal, copyMs);
+  if (needs.needsArchive) {
+    const source = equipReader(from, rightsFor(needs));
+    await extractTree(deps.sessions, to, (until) => archiveTree(deps.sessions, source, until), signal);
+    await copyState(commands, { from, to }, signal);
+  } else await copyFiles(commands, { from, to }, signal);
+  await flushFiles(files, folder, signal);
+}
+
+function createFolders(deps: DirDriverDeps): Trees {
+  const { files } = deps;
   const make: Trees['make'] = async (folder, signal) => {
     await files.run(diskProgram, ['project', folder], signal);
   };
@@ -68,21 +90,7 @@ function createFolders({
     areCopiedAtOnce: false,
     rootOf: ({ base }) => base,
     make,
-    async copy(from, folder, own, signal, replaced) {
-      const root = Number(await files.run('stat', ['--format=%u', '--', from], signal));
-      const ids = workerOf(own, idMap);
-      const obstacle = await findObstacle(files, { folder: from, storedAs: root, ids }, signal);
-      // Only the root disk of a privileged container is copied unconfined. Unprivileged ones write to custom volumes too.
-      const isPrivileged = own.base === sharedIds.base && isRootDisk(from);
-      if (obstacle !== undefined && !(obstacle.isPrivileged && isPrivileged)) throw obstacle.error;
-      await make(folder, signal);
-      if (replaced === undefined) await files.run('chown', [`${own.base}:${own.base}`, '--', folder], signal);
-      else await files.run(diskProgram, ['reuse', from, replaced, folder], signal, copyMs);
-      const trees = { from: { folder: from, root }, to: { folder, root: own.base } };
-      if (obstacle === undefined) await copyFiles(commands, { ...trees, ids }, signal);
-      else await copyFilesAsHostRoot(commands, { from, to: folder, ids: own }, signal);
-      await flushFiles(files, folder, signal);
-    },
+    copy: (from, folder, own, signal, replaced) => copyTree(deps, { from, folder, own, replaced }, signal),
     limit,
     async tryLimit(folder, signal) {
       await limit(folder, 1, signal);

@@ -1,7 +1,9 @@
 import { isHostError } from '../../exec/host-error.ts';
+import { mostIds, roundIdCount } from '../../id-map.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
-import { giveTo, readIds, sharedIds, workerOf } from '../content/tree-owners.ts';
+import { giveTo, readIds, readMark, sharedIds, workerOf } from '../content/tree-owners.ts';
+import { exceedsUsual, type Allowance } from '../content/tree-rights.ts';
 import { unpackImage } from '../content/unpack-image.ts';
 import type { VolumeImage, VolumeOrigin } from '../driver.ts';
 import { nameSuccessor } from './disk-names.ts';
@@ -12,6 +14,7 @@ import { findDisk, folderOf, look, requireDisk, type PoolWork, type Turn } from 
 /** See `VolumeSpec`. */
 export interface Shape {
   readonly isShared?: boolean;
+  readonly idCount?: number | undefined;
   readonly sizeBytes?: number | undefined;
 }
 
@@ -25,7 +28,7 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, sha
     const kept = await findKept(turn, from, shape);
     if (kept === undefined) return unpack(turn, name, from.image, shape);
     const disk = await clone(turn, kept, name);
-    return shape.isShared === true ? markOwner(turn, disk, shape) : disk;
+    return shape.isShared === true || shape.idCount !== undefined ? markOwner(turn, disk, shape) : disk;
   }
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.volume;
   const disk = await clone(turn, findDisk(turn, nameSuccessor(origin)) ?? requireDisk(turn, origin), name);
@@ -33,9 +36,9 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, sha
 }
 
 /** Of a volume, and so of its snapshots and their clones. False where only mounting it would tell. */
-async function isMarkedAs(work: PoolWork, volume: string, { isShared }: Shape): Promise<boolean> {
+async function isMarkedAs(work: PoolWork, volume: string, { isShared, idCount }: Shape): Promise<boolean> {
   // Root also owns a folder on which nothing is mounted, so only another owner proves anything.
-  if (isShared === true) return false;
+  if (isShared === true || idCount !== undefined) return false;
   const { base } = await readIds(work, folderOf(work, volume), work.signal).catch(() => sharedIds);
   return base !== sharedIds.base;
 }
@@ -52,12 +55,18 @@ export async function createEmpty(
 }
 
 /** Any owner but root says that it gets ids of its own where it is attached. */
-export async function markOwner(work: PoolWork, disk: Disk, { isShared }: Shape): Promise<Disk> {
+export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promise<Disk> {
   const folder = await mount(work, disk);
-  await giveTo(work.files, isShared === true ? sharedIds : work.idMap, folder, work.signal);
+  // A clone with fewer ids than its origin would lose owners.
+  const count = Math.max(roundIdCount(shape.idCount), (await readMark(work.files, folder, work.signal)).count);
+  await giveTo(work.files, shape.isShared === true ? sharedIds : { ...work.idMap, count }, folder, work.signal);
   // Unlike umount, it tells when what was written has found no room in a thin pool.
   await work.files.run('sync', ['-f', '--', folder], work.signal, flushMs);
   return disk;
+}
+
+export function allowanceOfShape({ isShared, idCount }: Shape, isPrivileged: boolean): Allowance {
+  return { idCount: isShared === true ? mostIds : roundIdCount(idCount), isPrivileged };
 }
 
 async function unpack(
@@ -70,12 +79,16 @@ async function unpack(
   const disk = await createEmpty(work, name, shape.sizeBytes);
   const folder = folderOf(work, name);
   if (image === undefined) await files.run('mkdir', ['--mode=755', '--', `${folder}/rootfs`], signal);
-  else await unpackImage(work, image, { folder, ids: workerOf(sharedIds, idMap), storedAs: 0 }, tell, signal);
+  else {
+    const allowance = allowanceOfShape(shape, shape.isShared === true && image.isTrusted === true);
+    await unpackImage(work, image, { folder, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance }, tell, signal);
+  }
   return markOwner(work, disk, shape);
 }
 
 /** The disk of an image that volumes are clones of; undefined where this one is better unpacked by itself. */
-async function findKept(turn: Turn, from: ImageOrigin, { sizeBytes }: Shape): Promise<Disk | undefined> {
+async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Disk | undefined> {
+  const { sizeBytes } = shape;
   const { fileSystems, pool } = turn;
   const { room } = fileSystems;
   const moreBytes = room.kind === 'sizes' ? room.choose(pool, sizeBytes) - room.choose(pool) : 0;
@@ -93,6 +106,8 @@ async function findKept(turn: Turn, from: ImageOrigin, { sizeBytes }: Shape): Pr
     // Another member may have been first.
     const other = findDisk(await look(turn), name);
     if (other !== undefined || (moreBytes > 0 && isHostError(error, 'NoSpace'))) return other;
+    // Every tenant gets clones of a kept image, so one that needs more rights is unpacked for each volume.
+    if (isHostError(error, 'NotSupported') && exceedsUsual(allowanceOfShape(shape, false))) return undefined;
     throw error;
   }
 }

@@ -7,7 +7,7 @@ import { inTurn } from './drafts.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
 import { folderOf, look, requireDisk, type MountedTools, type PoolWork } from './pool-work.ts';
 import { receiveDisk } from './receive-disk.ts';
-import { packDisk, requirePackableDisk, sendDisk } from './send-disk.ts';
+import { findPackingRights, packDisk, sendDisk } from './send-disk.ts';
 import { makeRoom } from './sizes.ts';
 import { applyVolumeStep } from './volume-steps.ts';
 
@@ -40,8 +40,8 @@ export function createMountedDriver({ name, defaultSource, ...tools }: MountedDr
     async pack(pool, snapshot, signal) {
       const work = await look(begin(pool, signal));
       requireDisk(work, nameSnapshot(snapshot));
-      await requirePackableDisk(work, snapshot);
-      return Readable.from(packDisk(work, snapshot), { objectMode: false });
+      const rights = await findPackingRights(work, snapshot);
+      return Readable.from(packDisk(work, snapshot, rights), { objectMode: false });
     },
     async makeRoom(pool, volume, wanted, signal) {
       const work = begin(pool, signal);

@@ -4,7 +4,7 @@ import { systemCodeOf } from '../../../base/system-code-of.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { giveTo, readIds, sharedIds } from '../content/tree-owners.ts';
+import { giveTo, readMark, sharedIds } from '../content/tree-owners.ts';
 import { readMounts } from '../read-mounts.ts';
 import { subjectOf } from './disk-names.ts';
 import { findDisk, folderOf, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
@@ -43,8 +43,8 @@ export async function mountAsOwn(
 ): Promise<string> {
   const { files, ids, signal } = work;
   const folder = await mount(work, disk, how);
-  const { base } = await readIds(work, folder, signal);
-  const own = base === sharedIds.base ? sharedIds : await ids.take(subjectOf(disk.name));
+  const { base, count } = await readMark(files, folder, signal);
+  const own = base === sharedIds.base ? sharedIds : await ids.take(subjectOf(disk.name), count);
   if (own.base !== base) await giveTo(files, own, folder, signal);
   return folder;
 }

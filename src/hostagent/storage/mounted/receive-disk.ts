@@ -9,7 +9,7 @@ import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import { giveTo, sharedIds, workerOf } from '../content/tree-owners.ts';
 import type { DiskStreams, StreamPart } from './disk-streams.ts';
 import { clone, discard, place, withDraft } from './drafts.ts';
-import { createEmpty, markOwner } from './fill-disk.ts';
+import { allowanceOfShape, createEmpty, markOwner } from './fill-disk.ts';
 import { attach, mount, unmount } from './mounts.ts';
 import { findDisk, look, requireDisk, type Turn } from './pool-work.ts';
 import { readShape } from './sizes.ts';
@@ -48,12 +48,13 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
     draft: { folder, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) },
     source: counted(turn, reception.source, turn.tell),
     isFirst: (begun ?? findDisk(turn, name)) === undefined,
+    allowance: allowanceOfShape(offer, true),
     offer,
     snapshot,
     isChanging,
   };
   try {
-    await receiveFiles(sessions, pass, signal);
+    await receiveFiles(turn, pass, signal);
   } catch (error) {
     if (!isHostError(error, 'NoSpace') || !(await enlarge(turn, disk))) throw error;
     return receivePart(await look(turn), reception, snapshot);
@@ -81,7 +82,8 @@ export async function receiveForeignDisk(
     const folder = await mount(turn, disk);
     await giveTo(files, sharedIds, folder, signal);
     const tree = { folder, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) };
-    await receiveForeign(turn, tree, { ...from, source: counted(turn, from.source, turn.tell) }, signal);
+    const target = { draft: tree, allowance: allowanceOfShape(shape, false) };
+    await receiveForeign(turn, target, { ...from, source: counted(turn, from.source, turn.tell) }, signal);
     return markOwner(turn, disk, shape);
   });
 }

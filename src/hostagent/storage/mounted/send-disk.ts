@@ -1,13 +1,14 @@
 import { HostError } from '../../exec/host-error.ts';
 import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
-import { describeFilesCall } from '../../transfer/send-tree.ts';
+import { answerFilesCall } from '../../transfer/send-tree.ts';
 import { findDiskScript } from '../../transfer/sync-blocks.ts';
 import { nameSent } from '../../transfer/transfer-entries.ts';
 import type { VolumeOffer } from '../../transfer/volume-transfer.ts';
-import { requirePackable } from '../content/audit-tree.ts';
+import { auditTree } from '../content/audit-tree.ts';
 import { packTree } from '../content/pack-tree.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import { readOwned } from '../content/tree-owners.ts';
+import { equipReader, rightsFor, type Rights } from '../content/tree-rights.ts';
 import type { Sending, SnapshotRef } from '../driver.ts';
 import { subjectOf } from './disk-names.ts';
 import type { StreamCall } from './disk-streams.ts';
@@ -28,18 +29,19 @@ export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending
   }
   await using read = await borrow(work, name);
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(read.turn, volume)));
-  else yield* readCommand(sessions, await describeFilesCall(work, read.folder, call, signal), signal, input);
+  else yield* answerFilesCall(work, { folder: read.folder, call, input }, signal);
 }
 
 /** Separate from `packDisk`, because an error in the middle of a download reaches the client without its message. */
-export async function requirePackableDisk(work: PoolWork, snapshot: SnapshotRef): Promise<void> {
+export async function findPackingRights(work: PoolWork, snapshot: SnapshotRef): Promise<Rights> {
   await using read = await borrow(work, nameSnapshot(snapshot));
-  await requirePackable(work.files, await readOwned(work, read.folder, work.signal), work.signal);
+  return rightsFor(await auditTree(work.files, await readOwned(work, read.folder, work.signal), work.signal));
 }
 
-export async function* packDisk(work: PoolWork, snapshot: SnapshotRef): AsyncGenerator<Buffer> {
+export async function* packDisk(work: PoolWork, snapshot: SnapshotRef, rights: Rights): AsyncGenerator<Buffer> {
   await using read = await borrow(work, nameSnapshot(snapshot));
-  yield* packTree(work.sessions, await readOwned(work, read.folder, work.signal), work.signal);
+  const tree = equipReader(await readOwned(work, read.folder, work.signal), rights);
+  yield* await packTree(work.sessions, tree, work.signal);
 }
 
 function describeStream(work: PoolWork, name: string, call: StreamCall): Promise<StreamedCommand> {

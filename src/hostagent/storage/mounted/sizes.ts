@@ -3,7 +3,7 @@ import { sayBytes } from '../../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { roomForDisk, type DiskRoom } from '../room-for-disk.ts';
-import { readIds, sharedIds } from '../content/tree-owners.ts';
+import { readMark, sharedIds } from '../content/tree-owners.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import { clone, withDraft } from './drafts.ts';
 import type { FixedSizes } from './file-systems.ts';
@@ -19,9 +19,9 @@ export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Sh
     pool,
     signal,
   } = work;
-  const { base } = await readIds(work, folderOf(work, disk.name), signal);
+  const { base, count } = await readMark(work.files, folderOf(work, disk.name), signal);
   const sizeBytes = room.kind === 'sizes' ? await room.read(pool, disk, signal) : undefined;
-  return { isShared: base === sharedIds.base, sizeBytes };
+  return { isShared: base === sharedIds.base, idCount: count > sharedIds.count ? count : undefined, sizeBytes };
 }
 
 /** One that cannot be without a size keeps what it has when none is asked for. */

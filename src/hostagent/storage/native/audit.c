@@ -1,18 +1,21 @@
 /*
  * Finds what cp, tar and rsync would lose or fail on in a user namespace. They cannot find it themselves: the kernel shows them
- * unmapped owners as "nobody" and hides trusted.* attributes. Reads metadata only, follows no link and enters no mount.
+ * unmapped owners as "nobody" and hides trusted.* attributes. None of them knows the immutable and append-only flags, so those
+ * are listed, set and cleared here. Follows no link and enters no mount.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <linux/limits.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -20,12 +23,24 @@
 
 #include "disk.h"
 
-/* tar puts a dot in front, and the kernel counts the terminator. This also bounds the depth of the walk. */
-#define LONGEST_PATH (PATH_MAX - 2)
+/* Leaves room for the path of the pool within PATH_MAX. */
+#define LONGEST_PLAIN_PATH 3500
+/* These bound the memory and the descriptors of a walk. */
+#define LONGEST_PATH 65536
+#define DEEPEST_LEVEL 4096
 #define SHOWN_BYTES 200
+#define KEPT_FLAGS (FS_IMMUTABLE_FL | FS_APPEND_FL)
 
-static char path[PATH_MAX + NAME_MAX + 1];
-static unsigned long id_count;
+enum finding { ID, ATTRIBUTE, DEVICE, DEV, FLAGS, DEEP, PATH, FINDINGS };
+static const char *const finding_names[FINDINGS] = { "id", "attribute", "device", "dev", "flags", "deep", "path" };
+static struct {
+	char path[SHOWN_BYTES + 2], detail[SHOWN_BYTES + 2];
+} findings[FINDINGS];
+
+static char path[LONGEST_PATH + NAME_MAX + 2];
+static unsigned long first_id, highest_id;
+/* Called for each entry of the working directory. Without it, only paths are measured. */
+static void (*visit)(const char *name, const struct statx *found);
 
 /* A container chooses these names, and they end up on a terminal. */
 static void print_name(const char *name)
@@ -35,21 +50,22 @@ static void print_name(const char *name)
 	puts(strlen(name) > SHOWN_BYTES ? "..." : "");
 }
 
-static _Noreturn void report(const char *kind, const char *detail)
+static void note(enum finding kind, const char *detail)
 {
-	puts(kind);
-	print_name(*path == '\0' ? "/" : path);
-	print_name(detail);
-	exit(0);
+	if (*findings[kind].path != '\0' && kind != ID)
+		return;
+	snprintf(findings[kind].path, sizeof findings[kind].path, "%.*s", SHOWN_BYTES + 1, *path == '\0' ? "/" : path);
+	snprintf(findings[kind].detail, sizeof findings[kind].detail, "%.*s", SHOWN_BYTES + 1, detail);
 }
 
-static void check_id(const char *kind, unsigned long id)
+static void check_id(unsigned long id)
 {
 	char digits[24];
-	if (id < id_count)
+	if (id < first_id || id - first_id <= highest_id)
 		return;
-	snprintf(digits, sizeof digits, "%lu", id);
-	report(kind, digits);
+	highest_id = id - first_id;
+	snprintf(digits, sizeof digits, "%lu", highest_id);
+	note(ID, digits);
 }
 
 static bool starts_with(const char *text, const char *prefix)
@@ -86,7 +102,7 @@ static void check_acl(const char *name, const char *attribute)
 	for (ssize_t at = sizeof(struct posix_acl_xattr_header); at + step <= length; at += step) {
 		memcpy(&entry, value + at, sizeof entry);
 		if (le16toh(entry.e_tag) == ACL_USER || le16toh(entry.e_tag) == ACL_GROUP)
-			check_id("acl", le32toh(entry.e_id));
+			check_id(le32toh(entry.e_id));
 	}
 }
 
@@ -98,27 +114,43 @@ static void check_attributes(const char *name)
 		fail_unless_gone();
 	for (ssize_t at = 0; at < length; at += strlen(names + at) + 1) {
 		if (needs_host_root(names + at))
-			report("attribute", names + at);
+			note(ATTRIBUTE, names + at);
 		if (starts_with(names + at, "system.posix_acl_"))
 			check_acl(name, names + at);
 	}
 }
 
-/* Of an entry of the working directory. Returns whether it is a directory. */
-static bool check_entry(const char *name)
+static int flags_of(const struct statx *found)
 {
-	struct stat found;
-	if (lstat(name, &found) < 0) {
+	return (found->stx_attributes & STATX_ATTR_IMMUTABLE ? FS_IMMUTABLE_FL : 0) |
+	       (found->stx_attributes & STATX_ATTR_APPEND ? FS_APPEND_FL : 0);
+}
+
+static void check_entry(const char *name, const struct statx *found)
+{
+	check_id(found->stx_uid);
+	check_id(found->stx_gid);
+	/* Any user may create a whiteout, and a container gets a new /dev at each start. */
+	if (S_ISBLK(found->stx_mode) || (S_ISCHR(found->stx_mode) && (found->stx_rdev_major | found->stx_rdev_minor) != 0))
+		note(starts_with(path, "/dev/") ? DEV : DEVICE, "");
+	if (flags_of(found) != 0)
+		note(FLAGS, "");
+	check_attributes(name);
+}
+
+/* Returns whether the entry is a directory. */
+static bool visit_entry(const char *name, unsigned char type)
+{
+	struct statx found;
+	if (visit == NULL && type != DT_UNKNOWN)
+		return type == DT_DIR;
+	if (statx(AT_FDCWD, name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_TYPE | STATX_UID | STATX_GID, &found) < 0) {
 		fail_unless_gone();
 		return false;
 	}
-	check_id("owner", found.st_uid);
-	check_id("owner", found.st_gid);
-	/* Any user may create a whiteout, and a container gets a new /dev at each start. */
-	if ((S_ISBLK(found.st_mode) || (S_ISCHR(found.st_mode) && found.st_rdev != 0)) && !starts_with(path, "/dev/"))
-		report("device", "");
-	check_attributes(name);
-	return S_ISDIR(found.st_mode);
+	if (visit != NULL)
+		visit(name, &found);
+	return S_ISDIR(found.stx_mode);
 }
 
 static void enter(int folder)
@@ -128,7 +160,7 @@ static void enter(int folder)
 }
 
 /* Closes the directory, whose path is the first `length` bytes of `path`. */
-static void check_folder(int folder, size_t length)
+static void walk_folder(int folder, size_t length, int level)
 {
 	DIR *entries = fdopendir(folder);
 	if (entries == NULL)
@@ -139,15 +171,19 @@ static void check_folder(int folder, size_t length)
 		if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
 			continue;
 		size_t end = length + snprintf(path + length, sizeof path - length, "/%s", name);
-		if (end > LONGEST_PATH)
-			report("path", "");
-		if (!check_entry(name))
+		if (end > LONGEST_PLAIN_PATH)
+			note(DEEP, "");
+		if (end > LONGEST_PATH || level == DEEPEST_LEVEL) {
+			note(PATH, "");
+			continue;
+		}
+		if (!visit_entry(name, entry->d_type))
 			continue;
 		int inner = open_in(folder, name, O_DIRECTORY);
 		if (inner < 0)
 			fail_unless_gone();
 		else
-			check_folder(inner, end);
+			walk_folder(inner, end, level + 1);
 		enter(folder);
 	}
 	if (errno != 0)
@@ -155,7 +191,7 @@ static void check_folder(int folder, size_t length)
 	closedir(entries);
 }
 
-void audit(const char *rootfs, unsigned long count)
+static void walk(const char *rootfs)
 {
 	struct rlimit files;
 	int top = open(rootfs, O_DIRECTORY | O_NOFOLLOW);
@@ -169,8 +205,92 @@ void audit(const char *rootfs, unsigned long count)
 		files.rlim_cur = files.rlim_max;
 		setrlimit(RLIMIT_NOFILE, &files);
 	}
-	id_count = count;
 	enter(top);
-	check_entry(".");
-	check_folder(top, 0);
+	visit_entry(".", DT_DIR);
+	walk_folder(top, 0, 0);
+}
+
+void audit(const char *rootfs, const char *base)
+{
+	if (base != NULL) {
+		first_id = strtoul(base, NULL, 10);
+		visit = check_entry;
+	}
+	walk(rootfs);
+	for (int kind = 0; kind < FINDINGS; kind++) {
+		if (*findings[kind].path == '\0')
+			continue;
+		puts(finding_names[kind]);
+		print_name(findings[kind].path);
+		print_name(findings[kind].detail);
+	}
+}
+
+static void list_entry(const char *name, const struct statx *found)
+{
+	(void)name;
+	if (flags_of(found) != 0)
+		printf("%d%s/%c", flags_of(found), path, '\0');
+}
+
+void list_flags(const char *rootfs)
+{
+	visit = list_entry;
+	walk(rootfs);
+}
+
+static bool change_flags(int file, int wanted)
+{
+	struct stat found;
+	int flags;
+	if (fstat(file, &found) < 0 || !(S_ISREG(found.st_mode) || S_ISDIR(found.st_mode)) || ioctl(file, FS_IOC_GETFLAGS, &flags) < 0)
+		return false;
+	flags = (flags & ~KEPT_FLAGS) | (wanted & KEPT_FLAGS);
+	return ioctl(file, FS_IOC_SETFLAGS, &flags) == 0;
+}
+
+/* The removal that follows reports what stays flagged. */
+static void clear_entry(const char *name, const struct statx *found)
+{
+	int file = flags_of(found) == 0 ? -1 : open_in(AT_FDCWD, name, O_RDONLY);
+	if (file < 0)
+		return;
+	change_flags(file, 0);
+	close(file);
+}
+
+void clear_flags(const char *folder)
+{
+	visit = clear_entry;
+	walk(folder);
+}
+
+/* One name at a time, because the path may be longer than PATH_MAX. */
+static int open_listed(const char *rootfs, char *names)
+{
+	int file = open(rootfs, O_DIRECTORY | O_NOFOLLOW);
+	for (char *name = strtok(names, "/"); name != NULL && file >= 0; name = strtok(NULL, "/")) {
+		int above = file, error;
+		errno = EINVAL;
+		file = strcmp(name, "..") == 0 ? -1 : open_in(above, name, O_RDONLY);
+		error = errno;
+		close(above);
+		errno = error;
+	}
+	return file;
+}
+
+void set_flags(const char *rootfs)
+{
+	char *line = NULL, *names;
+	for (size_t size = 0; getdelim(&line, &size, '\0', stdin) > 0;) {
+		int flags = strtol(line, &names, 10), file = open_listed(rootfs, names);
+		/* It was deleted between the listing and the copy, or is left out of images. */
+		if (file < 0 && errno == ENOENT)
+			continue;
+		if (file < 0 || !change_flags(file, flags))
+			fail("cannot keep", "the immutable or append-only flag of a file");
+		close(file);
+	}
+	free(line);
 }

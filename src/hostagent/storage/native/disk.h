@@ -11,7 +11,10 @@ struct space {
 _Noreturn void fail(const char *doing, const char *what);
 
 /* audit.c */
-void audit(const char *rootfs, unsigned long count);
+void audit(const char *rootfs, const char *base);
+void list_flags(const char *rootfs);
+void set_flags(const char *rootfs);
+void clear_flags(const char *folder);
 
 /* borrow.c */
 void borrow(const char *pid, const char *folder);
@@ -28,7 +31,7 @@ bool count_project(int folder, struct space *space);
 /* pool.c */
 void look(const char *mark_file, const char *folder);
 void measure(const char *folder);
-void give(const char *folder, unsigned owner, const char *name);
+void give(const char *folder, const char *owner, const char *name);
 
 /* remove.c */
 void remove_tree(const char *path);

@@ -8,7 +8,7 @@
  *   muster-disk space FOLDER...
  *       Prints a line for each volume: the bytes that it uses, its limit or 0, and what its file system has left. The line is
  *       empty where nobody counts them: see space.c.
- *   muster-disk give FOLDER OWNER [NAME]
+ *   muster-disk give FOLDER OWNER[:GROUP] [NAME]
  *       Makes the folder that user's alone, and then renames it.
  *   muster-disk exchange A B
  *       A becomes B and B becomes A, in one step: nobody, and no power failure, finds less than both.
@@ -16,9 +16,11 @@
  *       A copy of a btrfs subvolume, in that folder: see snapshot.c.
  *   muster-disk reuse SNAPSHOT VOLUME DRAFT
  *       Gives the empty draft to the snapshot's owner, and links into it what has not changed in the volume: see reuse.c.
- *   muster-disk audit FOLDER COUNT
- *       Prints the first file that a user namespace with the ids below COUNT cannot copy, as three lines: the cause, the path
- *       and the id or attribute. Prints nothing if there is none: see audit.c.
+ *   muster-disk audit FOLDER [BASE]
+ *       Prints one file of each kind that an ordinary copy would not keep, as three lines: the kind, the path, and the id (counted
+ *       from BASE) or attribute. Without BASE, only paths are checked: see audit.c.
+ *   muster-disk list-flags|set-flags|clear-flags FOLDER
+ *       Lists the immutable and append-only files, sets the flags of such a list on standard input, or clears them all.
  *   muster-disk remove FOLDER
  *       With all that is in it, but for what is mounted there: see remove.c.
  *   muster-disk project FOLDER
@@ -36,6 +38,8 @@
  *       those from TO on; what it makes there is stored the same way back.
  *   muster-disk confine FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
  *       The same, and the kernel follows no symbolic link and opens no device in the directory. The program can still read and make them.
+ *   muster-disk seal DIRECTORY PROGRAM ARGUMENT...
+ *       Like confine without a map, and every other mount is read-only.
  *   muster-disk borrow PID FOLDER PROGRAM ARGUMENT...
  *       Runs the program, which finds that process's folder at /run/rootfs, to be read only: see borrow.c.
  *   muster-disk as BASE COUNT PROGRAM ARGUMENT...
@@ -127,6 +131,15 @@ static void map_ids(char **ids, const char *directory, unsigned flags)
 		fail("mounting", directory);
 }
 
+static void seal(const char *directory)
+{
+	struct mount_attr closed = { .attr_set = MOUNT_ATTR_RDONLY }, opened = { .attr_clr = MOUNT_ATTR_RDONLY };
+	map_ids((char *[]){ "0", "0" }, directory, MOUNT_ATTR_NOSYMFOLLOW | MOUNT_ATTR_NODEV);
+	if (syscall(SYS_mount_setattr, AT_FDCWD, "/", AT_RECURSIVE, &closed, sizeof closed) < 0 ||
+	    syscall(SYS_mount_setattr, AT_FDCWD, directory, 0, &opened, sizeof opened) < 0)
+		fail("sealing", directory);
+}
+
 static void grow(const char *path, off_t bytes)
 {
 	int file = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0600);
@@ -163,7 +176,7 @@ int main(int argc, char **argv)
 		return 0;
 	}
 	if ((argc == 4 || argc == 5) && strcmp(argv[1], "give") == 0) {
-		give(argv[2], strtoul(argv[3], NULL, 10), argv[4]);
+		give(argv[2], argv[3], argv[4]);
 		return 0;
 	}
 	if (argc == 4 && strcmp(argv[1], "exchange") == 0) {
@@ -179,8 +192,20 @@ int main(int argc, char **argv)
 		reuse(argv[2], argv[3], argv[4]);
 		return 0;
 	}
-	if (argc == 4 && strcmp(argv[1], "audit") == 0) {
-		audit(argv[2], strtoul(argv[3], NULL, 10));
+	if ((argc == 3 || argc == 4) && strcmp(argv[1], "audit") == 0) {
+		audit(argv[2], argv[3]);
+		return 0;
+	}
+	if (argc == 3 && strcmp(argv[1], "list-flags") == 0) {
+		list_flags(argv[2]);
+		return 0;
+	}
+	if (argc == 3 && strcmp(argv[1], "set-flags") == 0) {
+		set_flags(argv[2]);
+		return 0;
+	}
+	if (argc == 3 && strcmp(argv[1], "clear-flags") == 0) {
+		clear_flags(argv[2]);
 		return 0;
 	}
 	if (argc == 3 && strcmp(argv[1], "remove") == 0) {
@@ -211,6 +236,11 @@ int main(int argc, char **argv)
 		map_ids(argv + 2, argv[5], strcmp(argv[1], "confine") == 0 ? MOUNT_ATTR_NOSYMFOLLOW | MOUNT_ATTR_NODEV : 0);
 		execvp(argv[6], argv + 6);
 		fail("starting", argv[6]);
+	}
+	if (argc > 3 && strcmp(argv[1], "seal") == 0) {
+		seal(argv[2]);
+		execvp(argv[3], argv + 3);
+		fail("starting", argv[3]);
 	}
 	if (argc > 4 && strcmp(argv[1], "borrow") == 0) {
 		borrow(argv[2], argv[3]);

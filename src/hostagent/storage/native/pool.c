@@ -43,9 +43,11 @@ void measure(const char *folder)
 	free(path);
 }
 
-void give(const char *folder, unsigned owner, const char *name)
+void give(const char *folder, const char *owner, const char *name)
 {
-	if (chown(folder, owner, owner) < 0 || chmod(folder, 0700) < 0)
+	char *end;
+	uid_t user = strtoul(owner, &end, 10);
+	if (chown(folder, user, *end == ':' ? strtoul(end + 1, NULL, 10) : user) < 0 || chmod(folder, 0700) < 0)
 		fail("setting the owner of", folder);
 	if (name != NULL && rename(folder, name) < 0)
 		fail("renaming", folder);

@@ -46,6 +46,7 @@ void remove_tree(const char *path)
 		pthread_join(threads[--count], NULL);
 	if (rmdir(path) == 0)
 		return;
+	clear_flags(path);
 	/* It goes to any depth, and says what is in the way. */
 	execlp("rm", "rm", "-rf", "--one-file-system", "--", path, NULL);
 	fail("starting", "rm");

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -37,13 +38,22 @@ static void copy_tree(int from, int parent, const char *name, int depth);
 static void copy_inner(int from, int copy, uint64_t tree, uint64_t folder, int depth)
 {
 	struct btrfs_ioctl_ino_lookup_user_args place = { .dirid = folder, .treeid = tree };
-	if (ioctl(from, BTRFS_IOC_INO_LOOKUP_USER, &place) < 0)
+	if (ioctl(from, BTRFS_IOC_INO_LOOKUP_USER, &place) < 0) {
+		if (errno == ENAMETOOLONG)
+			fail("copying", "a nested subvolume");
 		return;
+	}
 	int above = open_below(from, place.path), parent = open_below(copy, place.path);
 	int inner = above < 0 ? -1 : open_below(above, place.name);
 	/* An empty folder stands for it in the copy. */
-	if (inner >= 0 && parent >= 0 && unlinkat(parent, place.name, AT_REMOVEDIR) == 0)
-		copy_tree(inner, parent, place.name, depth + 1);
+	struct stat was;
+	if (inner >= 0 && parent >= 0 && fstat(parent, &was) == 0) {
+		if (unlinkat(parent, place.name, AT_REMOVEDIR) == 0)
+			copy_tree(inner, parent, place.name, depth + 1);
+		else if (errno == EPERM)
+			fail("copying", "a nested subvolume in an immutable or append-only directory");
+		futimens(parent, (struct timespec[]){ was.st_atim, was.st_mtim });
+	}
 	if (inner >= 0)
 		close(inner);
 	if (above >= 0)

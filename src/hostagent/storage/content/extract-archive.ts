@@ -1,0 +1,121 @@
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import { limitMemory } from '../../exec/limit-memory.ts';
+import type { SessionRunner } from '../../exec/session.ts';
+import { feedCommand } from '../../exec/stream-command.ts';
+import { diskProgram } from '../disk-program.ts';
+import { asRootOf, type OwnedTree } from './as-root-of.ts';
+import { foldPaths } from './fold-paths.ts';
+import { flagsKey } from './tar-entries.ts';
+
+// tar only warns of an attribute that it cannot set. Labels are assigned by the host's kernel, and attributes in other
+// namespaces belong to another file system, so neither is a loss.
+const lossFilter = `
+/Cannot set .(security[.](selinux|SMACK64|ima|evm)|trusted[.]SGI_ACL_[A-Z]+). / { next }
+/Cannot set .(user|trusted|security)[.]|Cannot set .system[.]posix_acl_|keyword .${flagsKey}|File name too long$/ ||
+/Cannot change ownership .*: Invalid argument$|Cannot mknod: Operation not permitted$/ {
+  if (lost == "") lost = $0
+  next
+}
+{ print }
+END {
+  if (lost == "") exit
+  if (length(lost) > 300) lost = substr(lost, 1, 180) "..." substr(lost, length(lost) - 100)
+  print "cannot keep " lost
+  exit 1
+}
+`;
+const lossScript = 'set -o pipefail; "$@" 2>&1 | awk "$0" >&2';
+
+// Reads on after tar has ended, because a sender reports its failure last. Then undoes `foldPaths`.
+const extractScript = `
+set -e
+directory=$1 stash=$2 disk=$3
+shift 3
+mkdir -p -- "$directory"
+"$@"
+cat >/dev/null
+cd -- "$directory"
+[ -d "$stash" ] || exit 0
+move() {
+  local time=$(stat -c %.9Y -- "$1")
+  "\${@:2}"
+  touch -h -m -d "@$time" -- "$1"
+}
+for level in $(ls "$stash" | grep -v flags | sort -r -n); do
+  for note in "$stash/$level"/*.to; do
+    to=$(cat "$note") && to=\${to%/}
+    mkdir -p -- "\${to%/*}"
+    [ ! -d "\${note%.to}" ] || move "\${to%/*}" mv -T -- "\${note%.to}" "$to"
+  done
+done
+[ ! -f "$stash/flags" ] || { exec <"$stash/flags"; flagged=1; }
+move . rm -rf -- "$stash"
+[ -z "$flagged" ] || exec "$disk" set-flags .
+`;
+
+export function tarOptions(directory: string): readonly string[] {
+  return [
+    ...['--extract', '--file=-', `--directory=${directory}`, '--numeric-owner', '--preserve-permissions'],
+    ...['--sparse', '--xattrs', '--xattrs-include=*'],
+  ];
+}
+
+/** Wraps a tar command so that it fails if it cannot keep something: see `findLoss`. */
+export function reportingLosses(tar: readonly string[]): readonly string[] {
+  return ['bash', '-c', lossScript, lossFilter, ...tar];
+}
+
+/** Returns a refusal if that is why the command failed. */
+export function findLoss(error: unknown): HostError | undefined {
+  if (!isHostError(error, 'CommandFailed')) return undefined;
+  const loss = /cannot keep (?:tar: )?(.*)$/.exec((error.failed?.stderrTail ?? error.message).trim())?.[1];
+  if (loss === undefined) return undefined;
+  const advice = /Invalid argument$/.test(loss)
+    ? '; IDs above 65535 need security.idmap.size or a privileged container'
+    : /not permitted$/.test(loss)
+      ? '; only a privileged container can have such a file'
+      : '';
+  const cause = loss.includes(flagsKey) ? 'immutable and append-only files need a privileged container' : loss;
+  return new HostError('NotSupported', `cannot unpack the archive without loss: ${cause}${advice}`);
+}
+
+type OpenArchive = (signal: AbortSignal) => AsyncIterable<Buffer>;
+
+interface Extraction {
+  readonly tree: OwnedTree;
+  /** Within the tree, and empty or absent. */
+  readonly directory: string;
+  readonly options: readonly string[];
+  /** An uncompressed tarball. */
+  readonly archive: OpenArchive;
+}
+
+/** Unlike tar alone, keeps paths longer than PATH_MAX, and file flags. */
+export async function extractArchive(
+  sessions: SessionRunner,
+  { tree, directory, options, archive }: Extraction,
+  signal: AbortSignal,
+): Promise<void> {
+  const folding = { stash: `.muster-${randomBytes(8).toString('hex')}`, allowsFlags: tree.isHostRoot === true };
+  // Folded directories interrupt their parents, whose times and modes must be set last.
+  const tar = reportingLosses(['tar', ...tarOptions(directory), '--delay-directory-restore', ...options]);
+  const words = ['bash', '-c', extractScript, 'extract', directory, folding.stash, diskProgram, ...tar];
+  const command = { ...limitMemory(asRootOf(tree, words)), doing: `unpacking into ${tree.folder}` };
+  try {
+    await feedCommand(sessions, command, (_output, until) => foldPaths(archive(until), folding), signal);
+  } catch (error) {
+    throw findLoss(error) ?? error;
+  }
+}
+
+/** Creates `rootfs/` from what `archiveTree` yields. */
+export function extractTree(
+  sessions: SessionRunner,
+  tree: OwnedTree,
+  archive: OpenArchive,
+  signal: AbortSignal,
+): Promise<void> {
+  return extractArchive(sessions, { tree, directory: join(tree.folder, 'rootfs'), options: [], archive }, signal);
+}

@@ -1,0 +1,61 @@
+import { HostError } from '../../exec/host-error.ts';
+import { fewestIds, mostIds, type IdMap } from '../../id-map.ts';
+import type { OwnedTree } from './as-root-of.ts';
+import type { TreeNeeds } from './audit-tree.ts';
+
+/** A user namespace with the ids of the tree's container, one with `mostIds` ids, or no user namespace. */
+export type Rights = 'hostRoot' | 'usual' | 'wide';
+
+/** The most that may be written to a tree. */
+export interface Allowance {
+  readonly idCount: number;
+  /** Files that only root of the host can create. Only for a tree that is stored with unshifted ids. */
+  readonly isPrivileged: boolean;
+}
+
+export const usualAllowance: Allowance = { idCount: fewestIds, isPrivileged: false };
+
+/** Above the containers' usual range and that of the OCI workshop, so these ids own no file. */
+const wideBase = 30_000 * fewestIds;
+
+/** Of the volume that has these ids. Containers with any size of map write to a shared one. */
+export function allowanceOf(own: IdMap, isPrivileged: boolean): Allowance {
+  return { idCount: own.base === 0 ? mostIds : own.count, isPrivileged };
+}
+
+export function exceedsUsual({ idCount, isPrivileged }: Allowance): boolean {
+  return isPrivileged || idCount > fewestIds;
+}
+
+export function rightsFor({ isPrivileged, highestId }: TreeNeeds): Rights {
+  if (isPrivileged) return 'hostRoot';
+  return highestId < fewestIds ? 'usual' : 'wide';
+}
+
+/** Returns the tree with the rights to read it. A container's own ids cover whatever it can create unprivileged. */
+export function equipReader(tree: OwnedTree, rights: Rights): OwnedTree {
+  if (rights === 'hostRoot' && tree.storedAs === 0) return { ...tree, isHostRoot: true };
+  return rights === 'wide' && tree.owner === 0 ? widen(tree, mostIds) : tree;
+}
+
+/** Returns the tree with the least rights that can write such files to it. Throws `NotSupported` if they are not allowed. */
+export function equip(tree: OwnedTree, needs: TreeNeeds, allowance: Allowance): OwnedTree {
+  if (!needs.isPrivileged && needs.highestId < allowance.idCount)
+    return needs.highestId < tree.ids.count ? tree : widen(tree, allowance.idCount);
+  if (allowance.isPrivileged) return { ...tree, isHostRoot: true };
+  const limit = needs.isPrivileged
+    ? 'which is kept only for a privileged container, within its cluster'
+    : `and the target has only ${allowance.idCount} IDs (security.idmap.size)`;
+  const advice = 'change or remove the file, and delete any snapshots that contain it';
+  throw new HostError('NotSupported', `${needs.cause}, ${limit}; ${advice}`);
+}
+
+/** Returns the tree with all the rights that are allowed, for files that are not known beforehand; the same object if it has them. */
+export function equipFully(tree: OwnedTree, { idCount, isPrivileged }: Allowance): OwnedTree {
+  if (isPrivileged) return { ...tree, isHostRoot: true };
+  return idCount > tree.ids.count ? widen(tree, idCount) : tree;
+}
+
+function widen(tree: OwnedTree, count: number): OwnedTree {
+  return { ...tree, ids: { base: wideBase, count } };
+}
