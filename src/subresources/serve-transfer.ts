@@ -23,7 +23,12 @@ import { locateSnapshot } from '../hostagent/snapshot/locate-snapshot.ts';
 import type { Sending } from '../hostagent/storage/driver.ts';
 import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
 import { isHostError } from '../hostagent/exec/host-error.ts';
-import { completeOutcome, outcomeTrailer, refusedOutcome, transferSilenceMs } from '../hostagent/transfer/remote-source.ts';
+import {
+  completeOutcome,
+  outcomeTrailer,
+  refusedOutcome,
+  transferSilenceMs,
+} from '../hostagent/transfer/remote-source.ts';
 import { aboutSnapshot, parseCall, type TransferCall } from '../hostagent/transfer/volume-transfer.ts';
 import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
 import { forwardRequest, type Surroundings } from './forward-request.ts';
@@ -121,7 +126,10 @@ function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): 
   if (call === undefined || !['archive', 'blocks', 'files', 'state', 'survey'].includes(call.kind))
     throw apiError('Forbidden', 'a linked cluster fetches the files of a snapshot and nothing else');
   if ('rights' in call && call.rights === 'hostRoot')
-    throw apiError('Forbidden', 'files that only a privileged container can create are not sent to a linked cluster');
+    throw apiError(
+      'Forbidden',
+      'files that only a privileged container can create are not sent to a linked cluster',
+    );
 }
 
 async function sendMachine(
@@ -187,7 +195,9 @@ async function answer(
       if (!response.write(chunk)) await once(response, 'drain', { signal });
     }
   } catch (error) {
-    outcome = (isHostError(error, 'NotSupported') ? refusedOutcome : '') + encodeURIComponent(describeError(error).toWellFormed());
+    outcome =
+      (isHostError(error, 'NotSupported') ? refusedOutcome : '') +
+      encodeURIComponent(describeError(error).toWellFormed());
   }
   request.unpipe().resume();
   response.addTrailers({ [outcomeTrailer]: outcome });

@@ -105,7 +105,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       placed: informers.instances,
       volumes: informers.volumes,
       volumeRecords: ofVolumes.records,
-allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),
+      allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),
       wake: (key) => snapshotQueue.add(key),
     }),
   );

@@ -42,7 +42,7 @@ export function createVolumeLoop(
     placed,
     snapshots,
     volumes,
-allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),
+    allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),
     instances: host.instances,
   });
   const queue = queueOf(deps, 'volumes', 2, reconcile);

@@ -156,7 +156,11 @@ async function findImage(
     : {
         kind: 'image',
         digest: found.digest,
-        image: { ...found.file, isData: spec.of.kind === 'StorageVolume', isTrusted: allowsPrivileged(namespace) },
+        image: {
+          ...found.file,
+          isData: spec.of.kind === 'StorageVolume',
+          isTrusted: allowsPrivileged(namespace),
+        },
       };
 }
 

@@ -36,7 +36,15 @@ import {
   volumeOfPart,
   withDraft,
 } from './content/tree-entries.ts';
-import { formatOwner, giveTo, readIds, readMark, readOwned, sharedIds, workerOf } from './content/tree-owners.ts';
+import {
+  formatOwner,
+  giveTo,
+  readIds,
+  readMark,
+  readOwned,
+  sharedIds,
+  workerOf,
+} from './content/tree-owners.ts';
 import { allowanceOf, equipReader, rightsFor } from './content/tree-rights.ts';
 import type { TreeDriverDeps, TreeDriver } from './content/trees.ts';
 import { growDisk } from './content/grow-disk.ts';
@@ -183,7 +191,8 @@ async function createVolume(
   if (entries.includes(name)) return;
   // A copy with fewer ids than its original would lose owners.
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.kind === 'volume' && from.volume;
-  const { count } = origin === false ? sharedIds : await readMark(files, findEntry(pool, entries, origin), signal);
+  const { count } =
+    origin === false ? sharedIds : await readMark(files, findEntry(pool, entries, origin), signal);
   await withRevert(async (revert) => {
     const own = isShared === true ? sharedIds : await ids.take(name, Math.max(idCount, count));
     revert.add(() => ids.release(name));
@@ -193,7 +202,11 @@ async function createVolume(
       // Only its deadline ends the last step: called off halfway, it could leave a volume whose ids were released.
       const { signal: unstoppable } = new AbortController();
       // An image may hold an entry for this folder as well, and its owner says which ids the container gets.
-      await files.run(diskProgram, ['give', draft, formatOwner(own), join(volumesOf(pool), name)], unstoppable);
+      await files.run(
+        diskProgram,
+        ['give', draft, formatOwner(own), join(volumesOf(pool), name)],
+        unstoppable,
+      );
     });
   });
 }

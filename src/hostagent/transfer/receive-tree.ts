@@ -74,7 +74,9 @@ async function receivePart(deps: TreeTransferDeps, part: Part, signal: AbortSign
   const { pool, entry, offer, own } = part;
   const draft = join(volumesOf(pool), nameArriving(entry));
   const isStreamed =
-    streams !== undefined && streams.format === offer.format && (await tryStream(deps, streams, part, draft, signal));
+    streams !== undefined &&
+    streams.format === offer.format &&
+    (await tryStream(deps, streams, part, draft, signal));
   if (!isStreamed) await fillByFiles(deps, part, draft, signal);
   if (part.isChanging) return;
   await giveTo(files, own, draft, signal);
@@ -98,7 +100,8 @@ async function tryStream(
     return true;
   } catch (error) {
     const mayBeTooLong = isHostError(error, 'CommandFailed') && !part.offer.isShared;
-    if (mayBeTooLong && (await needsArchive().catch((other: unknown) => isHostError(other, 'NotSupported')))) return false;
+    if (mayBeTooLong && (await needsArchive().catch((other: unknown) => isHostError(other, 'NotSupported'))))
+      return false;
     throw error;
   }
 }

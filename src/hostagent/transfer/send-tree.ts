@@ -40,8 +40,13 @@ export async function* sendTree(
     }
   } else {
     const { snapshot } = call;
-    const folder = findEntry(pool, entries, snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }));
-    if (call.kind === 'stream') yield* readCommand(deps.sessions, describeStream(deps, sent, folder, call), signal, input);
+    const folder = findEntry(
+      pool,
+      entries,
+      snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }),
+    );
+    if (call.kind === 'stream')
+      yield* readCommand(deps.sessions, describeStream(deps, sent, folder, call), signal, input);
     else yield* answerFilesCall(deps, { folder, call, input }, signal);
   }
 }
@@ -116,7 +121,10 @@ export async function* answerFilesCall(
   if (call.rights === undefined && tree.storedAs === 0) {
     const needs = await auditTree(files, tree, signal);
     if (needs.isPrivileged || needs.highestId >= tree.ids.count)
-      throw new HostError('NotSupported', `${needs.cause}, which the target cannot receive; upgrade it first`);
+      throw new HostError(
+        'NotSupported',
+        `${needs.cause}, which the target cannot receive; upgrade it first`,
+      );
   }
   yield* run(describeSending(tree, call));
 }

@@ -26,7 +26,12 @@ export type TransferCall =
   /** A tarball of `rootfs/`, for what rsync cannot carry. */
   | { readonly kind: 'archive'; readonly snapshot: string | undefined; readonly rights: Rights }
   /** Lists the files of the volume, so that the receiver can tell which have changed since its last pass. */
-  | { readonly kind: 'index'; readonly snapshot?: string | undefined; readonly isChanging: boolean; readonly rights?: Rights | undefined }
+  | {
+      readonly kind: 'index';
+      readonly snapshot?: string | undefined;
+      readonly isChanging: boolean;
+      readonly rights?: Rights | undefined;
+    }
   /** The way that every driver knows: a conversation of rsync. */
   | {
       readonly kind: 'files';
@@ -108,7 +113,9 @@ export function tagReceiver(name: string): string {
 
 export async function readOffer(source: VolumeSource, signal: AbortSignal): Promise<VolumeOffer> {
   const offer = await json(source({ kind: 'offer' }, signal));
-  const { snapshots, isShared, hasState, hasDisk, format, sizeBytes, idCount } = isJsonObject(offer) ? offer : {};
+  const { snapshots, isShared, hasState, hasDisk, format, sizeBytes, idCount } = isJsonObject(offer)
+    ? offer
+    : {};
   if (!Array.isArray(snapshots))
     throw new HostError('NotSupported', 'reading the offer of a volume: it lists no snapshots');
   return {
@@ -161,7 +168,16 @@ export function aboutSnapshot(call: TransferCall, snapshot: string): TransferCal
 
 export function parseCall(text: string): TransferCall {
   const call: unknown = JSON.parse(text);
-  const { kind, snapshot, tag, parent, isChanging, isInPlace, isCompared, rights: asked } = isJsonObject(call) ? call : {};
+  const {
+    kind,
+    snapshot,
+    tag,
+    parent,
+    isChanging,
+    isInPlace,
+    isCompared,
+    rights: asked,
+  } = isJsonObject(call) ? call : {};
   const rights = (['usual', 'wide', 'hostRoot'] as const).find((one) => one === asked);
   const surveyed = rights === undefined ? {} : { rights };
   switch (kind) {

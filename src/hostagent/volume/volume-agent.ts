@@ -229,7 +229,13 @@ async function findFiles(
   digest: string | undefined,
 ): Promise<DiskOrigin | undefined> {
   const found = digest === undefined ? undefined : await disks.findImage(digest);
-  return found && { kind: 'image', digest: found.digest, image: { ...found.file, isData: true, isTrusted: allowsPrivileged(namespace) } };
+  return (
+    found && {
+      kind: 'image',
+      digest: found.digest,
+      image: { ...found.file, isData: true, isTrusted: allowsPrivileged(namespace) },
+    }
+  );
 }
 
 async function remove(

@@ -24,7 +24,12 @@ describe('host: hostagent/storage/copy-files', function () {
     using stack = new DisposableStack();
     const test = stack.adopt(await createTestHost('copy'), (one) => one.dispose());
     const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
-    const treeIn = (place: string) => ({ folder: join(test.dataDir, place, 'tree'), owner: ids.base, storedAs: ids.base, ids });
+    const treeIn = (place: string) => ({
+      folder: join(test.dataDir, place, 'tree'),
+      owner: ids.base,
+      storedAs: ids.base,
+      ids,
+    });
     const [from, to] = [treeIn('source'), treeIn('target')];
     test.run('sh', '-ec', furnish, test.dataDir);
     const copying = copyFiles(commands, { from, to }, neverAborted);

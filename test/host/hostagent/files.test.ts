@@ -193,6 +193,16 @@ describe('host: files of a container', function () {
         assert.equal(String((await get('/srv/linked/b')).rest), 'kept');
       });
 
+      it('keeps the owner and mode of a file that a tree replaces', async () => {
+        const path = '/srv/kept';
+        const pack = (mode: string) => execFileSync('tar', ['c', `--mode=${mode}`, '-C', '/', 'etc/passwd']);
+        await work({ action: 'unpack', path, owner: { user: 3, group: 4 } }, pack('600'));
+        assert.equal((await work({ action: 'unpack', path }, pack('644'))).error, 0);
+        const { output } = await work({ action: 'pack', path });
+        const listed = execFileSync('tar', ['tv', '--numeric-owner'], { input: output, encoding: 'utf8' });
+        assert.match(listed, /^-rw------- 3\/4 .*\/passwd$/m);
+      });
+
       it('refuses an archive that leads out, is cut off or is none', async () => {
         const unpack = { action: 'unpack', path: '/srv/bad' } as const;
         const out = execFileSync('tar', ['c', '-P', '--transform=s,.*,../../escaped,', '/etc/hostname'], {

@@ -61,7 +61,13 @@ describe('host: hostagent: the jail of a virtual machine', () => {
     await writeFile(image.path, Buffer.alloc(512, '55aa', 'hex'));
     const sessions = createSessionRunner(broker, work);
     const tools = { commands, sessions, files: createPoolFiles(broker), clock: systemClock };
-    await unpackImage(tools, image, { folder, ids, storedAs: ids.base, allowance: usualAllowance }, () => undefined, neverAborted);
+    await unpackImage(
+      tools,
+      image,
+      { folder, ids, storedAs: ids.base, allowance: usualAllowance },
+      () => undefined,
+      neverAborted,
+    );
     assert((await lstat(join(folder, 'rootfs'))).isDirectory());
     await lstat(join(folder, 'rootfs', 'rootfs.done'));
   });

@@ -79,8 +79,16 @@ describe('host: hostagent: transfers', function () {
       );
   }
 
-  describeWholeDisk('dir', () => end('from', 'dir'), () => end('to', 'dir'));
-  describeWholeDisk('btrfs', () => end('from', 'btrfs'), () => end('to', 'btrfs'));
+  describeWholeDisk(
+    'dir',
+    () => end('from', 'dir'),
+    () => end('to', 'dir'),
+  );
+  describeWholeDisk(
+    'btrfs',
+    () => end('from', 'btrfs'),
+    () => end('to', 'btrfs'),
+  );
 
   async function prepare(fromDriver: StorageDriver['name'], toDriver: StorageDriver['name'], script: string) {
     const [from, to] = [end('from', fromDriver), end('to', toDriver)];

@@ -6,7 +6,14 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { StorageStep, VolumeOrigin, VolumeSpec } from '../../../src/hostagent/storage/driver.ts';
 import { aboutSnapshot, type VolumeSource } from '../../../src/hostagent/transfer/volume-transfer.ts';
-import { received, runInVolume, sent, sourceOf, transferOnce, type TransferEnd } from './transfer-contract.ts';
+import {
+  received,
+  runInVolume,
+  sent,
+  sourceOf,
+  transferOnce,
+  type TransferEnd,
+} from './transfer-contract.ts';
 
 const signal = new AbortController().signal;
 const copied = 'default_copied_1';
@@ -63,19 +70,35 @@ interface Case {
   readonly isPrivileged?: true;
 }
 
-const within = (directory: string, script: string): string => `mkdir ${directory}; (cd ${directory}\n${script}\n)\n`;
+const within = (directory: string, script: string): string =>
+  `mkdir ${directory}; (cd ${directory}\n${script}\n)\n`;
 const cases: readonly Case[] = [
   { name: 'an unprivileged container', shape: {}, script: within('top', ordinary) },
   { name: 'an unprivileged container with long paths', shape: {}, script: within('deep', ordinary) + bury },
-  { name: 'a container with 300,000 IDs', shape: { idCount: 300_000 }, script: within('top', ordinary + highIds) },
-  { name: 'a shared volume with high IDs', shape: { isShared: true }, script: within('top', ordinary + highIds) },
+  {
+    name: 'a container with 300,000 IDs',
+    shape: { idCount: 300_000 },
+    script: within('top', ordinary + highIds),
+  },
+  {
+    name: 'a shared volume with high IDs',
+    shape: { isShared: true },
+    script: within('top', ordinary + highIds),
+  },
   {
     ...{ name: 'a privileged container', shape: { isShared: true }, isPrivileged: true },
     script: within('top', ordinary + highIds + privileged),
   },
   {
-    ...{ name: 'a privileged container with long paths and flags', shape: { isShared: true }, isPrivileged: true },
-    script: within('deep', ordinary + highIds + privileged + within('sub', flagged)) + bury + within('top', flagged),
+    ...{
+      name: 'a privileged container with long paths and flags',
+      shape: { isShared: true },
+      isPrivileged: true,
+    },
+    script:
+      within('deep', ordinary + highIds + privileged + within('sub', flagged)) +
+      bury +
+      within('top', flagged),
   },
 ];
 
@@ -91,7 +114,8 @@ async function run(end: TransferEnd, volume: string, { shape }: Case, script: st
 
 /** What every storage driver keeps of a disk, in every operation. Both pools exist, and are empty before and afterwards. */
 export function describeWholeDisk(driver: string, from: () => TransferEnd, to: () => TransferEnd): void {
-  for (const one of cases) describe(`${driver} keeps the whole disk of ${one.name}`, () => describeCase(one, from, to));
+  for (const one of cases)
+    describe(`${driver} keeps the whole disk of ${one.name}`, () => describeCase(one, from, to));
 }
 
 function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd): void {
@@ -99,7 +123,8 @@ function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd)
   const held = { expected: '', directory: '' };
   const read = async (end: TransferEnd, volume: string) =>
     (await run(end, volume, one, describeTree)).replaceAll(/(0{250}\/?)+/g, (path) => `(${path.length})`);
-  const assertWhole = async (end: TransferEnd, volume: string) => assert.equal(await read(end, volume), held.expected);
+  const assertWhole = async (end: TransferEnd, volume: string) =>
+    assert.equal(await read(end, volume), held.expected);
   const imageOf = (isTrusted: boolean): VolumeOrigin => ({
     ...{ kind: 'image', digest: `sha256:${'0'.repeat(64)}` },
     image: { path: join(held.directory, 'packed'), compression: 'gzip', isBare: true, isTrusted },
@@ -167,8 +192,13 @@ function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd)
     await create(to(), { name: received, from: { kind: 'nothing' }, ...shape });
     const source: VolumeSource = (call, ...rest) => sourceOf(from())(aboutSnapshot(call, 's'), ...rest);
     const there = { ...snapshot, volume: received };
-    const taking = apply(to(), { action: 'createSnapshot', ...there, from: { kind: 'foreign', source, isDisk: false } });
-    if (isPrivileged) return assert.rejects(taking, { code: 'NotSupported', message: /only for a privileged/ });
+    const taking = apply(to(), {
+      action: 'createSnapshot',
+      ...there,
+      from: { kind: 'foreign', source, isDisk: false },
+    });
+    if (isPrivileged)
+      return assert.rejects(taking, { code: 'NotSupported', message: /only for a privileged/ });
     await taking;
     await apply(to(), { action: 'restoreSnapshot', ...there });
     await assertWhole(to(), received);
@@ -177,6 +207,9 @@ function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd)
   it('until it is deleted', async () => {
     await apply(from(), { action: 'deleteVolume', name: sent });
     const { volumes, snapshots, hasLeftovers } = await from().driver.observe(from().pool, signal);
-    assert.deepEqual({ volumes, snapshots, hasLeftovers }, { volumes: [], snapshots: [], hasLeftovers: false });
+    assert.deepEqual(
+      { volumes, snapshots, hasLeftovers },
+      { volumes: [], snapshots: [], hasLeftovers: false },
+    );
   });
 }

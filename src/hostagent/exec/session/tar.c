@@ -350,6 +350,20 @@ static void own_entry(const struct header *header, const struct entry *entry, co
 		chmod(name, (mode_t)read_number(header->mode, sizeof header->mode) & 07777);
 }
 
+/* A file or directory that is already there keeps its owner and mode. */
+static void keep_access(struct header *header, struct entry *entry)
+{
+	struct stat found;
+	bool is_file = header->type == '0' || header->type == '\0';
+	if (lstat(entry->name, &found) < 0 || !(is_file ? S_ISREG(found.st_mode) : header->type == '5' && S_ISDIR(found.st_mode)))
+		return;
+	snprintf(header->mode, sizeof header->mode, "%o", found.st_mode & 07777);
+	memset(header->user, 0, sizeof header->user);
+	memset(header->group, 0, sizeof header->group);
+	entry->user = found.st_uid;
+	entry->group = found.st_gid;
+}
+
 static bool is_end(const struct header *header)
 {
 	for (size_t i = 0; i < BLOCK_BYTES; i++)
@@ -391,6 +405,7 @@ int unpack(const char *directory, const char *user, const char *group)
 			entry.size = read_number(header.size, sizeof header.size);
 		if (entry.size < 0)
 			return EBADMSG;
+		keep_access(&header, &entry);
 		error = unpack_entry(&header, &entry);
 		if (error != 0)
 			return error;

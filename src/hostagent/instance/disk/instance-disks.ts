@@ -246,12 +246,7 @@ export function createInstanceDisks({
         const origin = await findOrigin(pool, from);
         if (origin.kind === 'remote') {
           if ((await find(pool, volume, signal)) === undefined)
-            await copyRemote(
-              place,
-              { ...shape, volume, open: origin.open },
-              signal,
-              tell,
-            );
+            await copyRemote(place, { ...shape, volume, open: origin.open }, signal, tell);
           return;
         }
         const wanted = { name: volume, from: origin, ...shape };
@@ -380,7 +375,12 @@ async function copyRemote(
   const { source } = remote;
   const tag = tagReceiver(volume);
   const found = await readOffer(source, signal);
-  const offer = { ...found, snapshots: [], isShared: isShared === true, idCount: Math.max(idCount, found.idCount ?? 0) };
+  const offer = {
+    ...found,
+    snapshots: [],
+    isShared: isShared === true,
+    idCount: Math.max(idCount, found.idCount ?? 0),
+  };
   try {
     await driver.receive(pool, { volume, source, tag, offer, sizeBytes, isChanging: false }, signal, tell);
   } finally {

@@ -118,7 +118,12 @@ function createSubvolumes(files: PoolFiles): Trees {
     removeAtOnce,
     async remove(folder, signal) {
       if (!(await removeAtOnce(folder, signal)))
-        await files.run('sh', ['-c', removalScript, 'remove', folder, deletionScript, diskProgram], signal, removalMs);
+        await files.run(
+          'sh',
+          ['-c', removalScript, 'remove', folder, deletionScript, diskProgram],
+          signal,
+          removalMs,
+        );
     },
   };
 }

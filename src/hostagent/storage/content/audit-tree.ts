@@ -51,7 +51,11 @@ export async function requireAdoptable(
   { pid, folder, base }: { readonly pid: number; readonly folder: string; readonly base: number },
   signal: AbortSignal,
 ): Promise<void> {
-  const found = await audit(files, withBorrowed({ pid, folder }, describeAudit(borrowedFolder, base)), signal);
+  const found = await audit(
+    files,
+    withBorrowed({ pid, folder }, describeAudit(borrowedFolder, base)),
+    signal,
+  );
   const hasHighId = Number(found.get('id')?.detail) >= fewestIds;
   const kinds = [...privilegedKinds, 'deep', ...(hasHighId ? ['id'] : [])];
   const [cause] = kinds.flatMap((kind) => found.get(kind)?.cause ?? []);
@@ -74,7 +78,10 @@ async function audit(files: PoolFiles, { program, args }: Command, signal: Abort
   );
   const tooLong = found.get('path');
   if (tooLong === undefined) return found;
-  throw new HostError('NotSupported', `${tooLong.cause}; shorten it, and delete any snapshots that contain it`);
+  throw new HostError(
+    'NotSupported',
+    `${tooLong.cause}; shorten it, and delete any snapshots that contain it`,
+  );
 }
 
 function describeFinding(kind: string, detail: string): string {

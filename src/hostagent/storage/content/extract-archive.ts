@@ -77,7 +77,9 @@ export function findLoss(error: unknown): HostError | undefined {
     : /not permitted$/.test(loss)
       ? '; only a privileged container can have such a file'
       : '';
-  const cause = loss.includes(flagsKey) ? 'immutable and append-only files need a privileged container' : loss;
+  const cause = loss.includes(flagsKey)
+    ? 'immutable and append-only files need a privileged container'
+    : loss;
   return new HostError('NotSupported', `cannot unpack the archive without loss: ${cause}${advice}`);
 }
 
@@ -98,7 +100,10 @@ export async function extractArchive(
   { tree, directory, options, archive }: Extraction,
   signal: AbortSignal,
 ): Promise<void> {
-  const folding = { stash: `.muster-${randomBytes(8).toString('hex')}`, allowsFlags: tree.isHostRoot === true };
+  const folding = {
+    stash: `.muster-${randomBytes(8).toString('hex')}`,
+    allowsFlags: tree.isHostRoot === true,
+  };
   // Folded directories interrupt their parents, whose times and modes must be set last.
   const tar = reportingLosses(['tar', ...tarOptions(directory), '--delay-directory-restore', ...options]);
   const words = ['bash', '-c', extractScript, 'extract', directory, folding.stash, diskProgram, ...tar];
@@ -117,5 +122,9 @@ export function extractTree(
   archive: OpenArchive,
   signal: AbortSignal,
 ): Promise<void> {
-  return extractArchive(sessions, { tree, directory: join(tree.folder, 'rootfs'), options: [], archive }, signal);
+  return extractArchive(
+    sessions,
+    { tree, directory: join(tree.folder, 'rootfs'), options: [], archive },
+    signal,
+  );
 }

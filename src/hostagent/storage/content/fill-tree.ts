@@ -59,11 +59,13 @@ async function fillFromImage(
     const name = nameImage(from.digest);
     const kept = entries.includes(name)
       ? findEntry(pool, entries, name)
-      : await keepImage(deps, pool, { from, ids: { ...own, count: fewestIds } }, tell, signal).catch((error: unknown) => {
-          // Every tenant gets copies of a kept image, so one that needs more rights is unpacked for each volume.
-          if (isHostError(error, 'NotSupported') && exceedsUsual(allowance)) return undefined;
-          throw error;
-        });
+      : await keepImage(deps, pool, { from, ids: { ...own, count: fewestIds } }, tell, signal).catch(
+          (error: unknown) => {
+            // Every tenant gets copies of a kept image, so one that needs more rights is unpacked for each volume.
+            if (isHostError(error, 'NotSupported') && exceedsUsual(allowance)) return undefined;
+            throw error;
+          },
+        );
     if (kept !== undefined) return deps.trees.copy(kept, draft, own, signal);
   }
   await unpack(deps, { image, folder: draft, ids: own, allowance }, tell, signal);

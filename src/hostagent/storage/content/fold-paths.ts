@@ -1,6 +1,16 @@
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { blockBytes, encodeEntry, encodePax, flagsKey, mostFlagBytes, pad, parsePax, readSize, type PaxRecord } from './tar-entries.ts';
+import {
+  blockBytes,
+  encodeEntry,
+  encodePax,
+  flagsKey,
+  mostFlagBytes,
+  pad,
+  parsePax,
+  readSize,
+  type PaxRecord,
+} from './tar-entries.ts';
 
 const longestFoldedPath = 3_000;
 const longestPath = 2 * 65_536;
@@ -30,7 +40,7 @@ export async function* foldPaths(archive: AsyncIterable<Buffer>, folding: Foldin
     yield* foldEntry(entry, folding);
     const type = typeOf(header);
     // An old GNU sparse file continues its map in further blocks.
-    for (let isContinued = type === 'S' && header[482] === 1; isContinued; ) {
+    for (let isContinued = type === 'S' && header[482] === 1; isContinued;) {
       const block = await reader.take(blockBytes);
       isContinued = block[504] === 1;
       yield block;
@@ -50,7 +60,7 @@ interface Entry {
 async function readEntry(reader: Reader): Promise<Entry> {
   const extensions: Buffer[] = [];
   let records: PaxRecord[] = [];
-  for (let bytes = 0; ; ) {
+  for (let bytes = 0; ;) {
     const header = await reader.take(blockBytes);
     const key = longNameKeys[typeOf(header)];
     if (key === undefined && typeOf(header) !== 'x') return { extensions, records, header };
@@ -66,10 +76,14 @@ async function readEntry(reader: Reader): Promise<Entry> {
   }
 }
 
-function foldEntry({ extensions, records, header }: Entry, { stash, allowsFlags }: Folding): readonly Buffer[] {
+function foldEntry(
+  { extensions, records, header }: Entry,
+  { stash, allowsFlags }: Folding,
+): readonly Buffer[] {
   const flags = find(records, flagsKey);
   if (flags !== undefined) {
-    if (!allowsFlags) throw refuse('it has immutable or append-only files, which need a privileged container');
+    if (!allowsFlags)
+      throw refuse('it has immutable or append-only files, which need a privileged container');
     return [encodeEntry(`${stash}/flags`, '0', Buffer.from(flags, 'base64'))];
   }
   const type = typeOf(header);
@@ -84,7 +98,9 @@ function foldEntry({ extensions, records, header }: Entry, { stash, allowsFlags 
     if (key === 'path' && find(records, 'GNU.sparse.name') !== undefined) return [key, 'sparse'];
     return isLong(record) ? [key, foldPath(path, type === '5', stash, places)] : record;
   });
-  const notes = [...places].map(([name, to]) => encodeEntry(`${name}.to`, '0', Buffer.from(`${to}/`, 'latin1')));
+  const notes = [...places].map(([name, to]) =>
+    encodeEntry(`${name}.to`, '0', Buffer.from(`${to}/`, 'latin1')),
+  );
   return [...notes, encodePax(folded), header];
 }
 
@@ -127,7 +143,7 @@ class Reader implements AsyncDisposable {
 
   /** Yields fewer bytes only at the end. */
   async *pass(bytes: number): AsyncGenerator<Buffer> {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       if (this.#rest.length === 0) {
         const next = await this.#chunks.next();
         if (next.done === true) return;

@@ -9,7 +9,11 @@ import { asRootOf, type OwnedTree } from './as-root-of.ts';
 import { encodeFlags, mostFlagBytes } from './tar-entries.ts';
 
 /** The files of a tree as a gzipped tarball, with the owners that they have inside. The same tree gives the same bytes. */
-export async function packTree(sessions: SessionRunner, tree: OwnedTree, signal: AbortSignal): Promise<Readable> {
+export async function packTree(
+  sessions: SessionRunner,
+  tree: OwnedTree,
+  signal: AbortSignal,
+): Promise<Readable> {
   // Before the first byte: an error in the middle of a download reaches the client without its message.
   const flags = await readFlags(sessions, tree, signal);
   async function* read(): AsyncGenerator<Buffer> {
@@ -53,7 +57,10 @@ async function readFlags(
     chunks.push(chunk);
     bytes += chunk.length;
     if (bytes > mostFlagBytes)
-      throw new HostError('NotSupported', 'cannot pack the disk: it has too many immutable or append-only files');
+      throw new HostError(
+        'NotSupported',
+        'cannot pack the disk: it has too many immutable or append-only files',
+      );
   }
   return bytes === 0 ? undefined : encodeFlags(Buffer.concat(chunks));
 }

@@ -26,7 +26,7 @@ export function encodePax(records: readonly PaxRecord[]): Buffer {
 /** Returns undefined if the header is malformed. */
 export function parsePax(text: string): PaxRecord[] | undefined {
   const records: PaxRecord[] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const length = Number(/^\d+(?= )/.exec(text.slice(at, at + 12))?.[0] ?? 0);
     const [, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(text.slice(at, at + length)) ?? [];
     if (key === undefined || value === undefined) return undefined;

@@ -58,8 +58,16 @@ export async function createEmpty(
 export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promise<Disk> {
   const folder = await mount(work, disk);
   // A clone with fewer ids than its origin would lose owners.
-  const count = Math.max(roundIdCount(shape.idCount), (await readMark(work.files, folder, work.signal)).count);
-  await giveTo(work.files, shape.isShared === true ? sharedIds : { ...work.idMap, count }, folder, work.signal);
+  const count = Math.max(
+    roundIdCount(shape.idCount),
+    (await readMark(work.files, folder, work.signal)).count,
+  );
+  await giveTo(
+    work.files,
+    shape.isShared === true ? sharedIds : { ...work.idMap, count },
+    folder,
+    work.signal,
+  );
   // Unlike umount, it tells when what was written has found no room in a thin pool.
   await work.files.run('sync', ['-f', '--', folder], work.signal, flushMs);
   return disk;
@@ -81,7 +89,13 @@ async function unpack(
   if (image === undefined) await files.run('mkdir', ['--mode=755', '--', `${folder}/rootfs`], signal);
   else {
     const allowance = allowanceOfShape(shape, shape.isShared === true && image.isTrusted === true);
-    await unpackImage(work, image, { folder, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance }, tell, signal);
+    await unpackImage(
+      work,
+      image,
+      { folder, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance },
+      tell,
+      signal,
+    );
   }
   return markOwner(work, disk, shape);
 }

@@ -38,7 +38,11 @@ export async function findPackingRights(work: PoolWork, snapshot: SnapshotRef): 
   return rightsFor(await auditTree(work.files, await readOwned(work, read.folder, work.signal), work.signal));
 }
 
-export async function* packDisk(work: PoolWork, snapshot: SnapshotRef, rights: Rights): AsyncGenerator<Buffer> {
+export async function* packDisk(
+  work: PoolWork,
+  snapshot: SnapshotRef,
+  rights: Rights,
+): AsyncGenerator<Buffer> {
   await using read = await borrow(work, nameSnapshot(snapshot));
   const tree = equipReader(await readOwned(work, read.folder, work.signal), rights);
   yield* await packTree(work.sessions, tree, work.signal);

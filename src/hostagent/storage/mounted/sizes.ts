@@ -21,7 +21,11 @@ export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Sh
   } = work;
   const { base, count } = await readMark(work.files, folderOf(work, disk.name), signal);
   const sizeBytes = room.kind === 'sizes' ? await room.read(pool, disk, signal) : undefined;
-  return { isShared: base === sharedIds.base, idCount: count > sharedIds.count ? count : undefined, sizeBytes };
+  return {
+    isShared: base === sharedIds.base,
+    idCount: count > sharedIds.count ? count : undefined,
+    sizeBytes,
+  };
 }
 
 /** One that cannot be without a size keeps what it has when none is asked for. */
