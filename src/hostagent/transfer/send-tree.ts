@@ -102,21 +102,26 @@ interface FilesAsked {
 
 export async function* answerFilesCall(
   deps: OwnerTools & { readonly sessions: SessionRunner },
-  { folder, call, input }: FilesAsked,
+  asked: FilesAsked,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
+  yield* await openAnswer(deps, asked, signal);
+}
+
+async function openAnswer(
+  deps: OwnerTools & { readonly sessions: SessionRunner },
+  { folder, call, input }: FilesAsked,
+  signal: AbortSignal,
+): Promise<AsyncIterable<Buffer> | readonly Buffer[]> {
   const { files, sessions } = deps;
   const run = (command: StreamedCommand) => readCommand(sessions, command, signal, input);
-  if (call.kind === 'blocks') return yield* run(describeSendingBlocks(folder));
-  if (call.kind === 'state') return yield* run(describePackingState(folder));
+  if (call.kind === 'blocks') return run(describeSendingBlocks(folder));
+  if (call.kind === 'state') return run(describePackingState(folder));
   const found = await readOwned(deps, folder, signal);
-  if (call.kind === 'survey') {
-    yield Buffer.from(JSON.stringify(await auditTree(files, found, signal)));
-    return;
-  }
+  if (call.kind === 'survey') return [Buffer.from(JSON.stringify(await auditTree(files, found, signal)))];
   const tree = equipReader(found, call.rights ?? 'usual');
-  if (call.kind === 'archive') return yield* archiveTree(sessions, tree, signal);
-  if (call.kind === 'index') return yield* run(describeIndexing(tree, call.isChanging));
+  if (call.kind === 'archive') return archiveTree(sessions, tree, signal);
+  if (call.kind === 'index') return run(describeIndexing(tree, call.isChanging));
   // A receiver of an earlier release makes no survey, and would lose what needs more rights.
   if (call.rights === undefined && tree.storedAs === 0) {
     const needs = await auditTree(files, tree, signal);
@@ -126,5 +131,5 @@ export async function* answerFilesCall(
         `${needs.cause}, which the target cannot receive; upgrade it first`,
       );
   }
-  yield* run(describeSending(tree, call));
+  return run(describeSending(tree, call));
 }

@@ -35,7 +35,8 @@ export async function* foldPaths(archive: AsyncIterable<Buffer>, folding: Foldin
     const { header, records } = entry;
     if (header.length < blockBytes || header.every((byte) => byte === 0)) {
       yield header;
-      return yield* reader.pass(Infinity);
+      yield* reader.pass(Infinity);
+      return;
     }
     yield* foldEntry(entry, folding);
     const type = typeOf(header);
