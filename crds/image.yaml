@@ -89,7 +89,7 @@ spec:
                 - rule: '!self.?autoUpdate.orValue(false) || (has(self.source.remote) && !has(self.digest))'
                   fieldPath: .autoUpdate
                   message: only an image of a remote can be updated, and none that a digest pins to one version
-                - rule: '!has(self.refresh) || (has(self.source.remote) && !has(self.digest))'
+                - rule: '!has(self.refresh) || ((has(self.source.remote) || has(self.source.snapshot)) && !has(self.digest))'
                   fieldPath: .refresh
                   message: only an image of a remote can be updated, and none that a digest pins to one version
               properties:
@@ -173,8 +173,8 @@ spec:
                   type: boolean
                 refresh:
                   description: >-
-                    Any text, such as the time: whenever it changes, the remote is asked for a newer version at once. LXD:
-                    lxc image refresh.
+                    Any text, such as the time: whenever it changes, the remote is asked for a newer version at once, or the
+                    snapshot in spec.source is published again. LXD: lxc image refresh, lxc publish --reuse.
                   type: string
                   maxLength: 64
                 cached:

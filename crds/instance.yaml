@@ -229,6 +229,13 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 63
+                moveToPool:
+                  description: >-
+                    Moves the root disk with its snapshots into this pool on the same member, if the root device names it too. A running
+                    instance is stopped for the copy. Neither pool may be shared. LXD: lxc move --storage.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
                 rebuild:
                   description: >-
                     Any text, such as the time. Whenever it changes, the instance is stopped, its root disk is made anew from the
@@ -805,8 +812,8 @@ spec:
                   properties:
                     priority:
                       description: >-
-                        When the member starts, those with a higher number start first, and stop last when its host shuts
-                        down; default 0. Those of one number go together. LXD: boot.autostart.priority.
+                        Where several instances start, move or stop together, those with a higher number start first and
+                        stop last; default 0. Those of one number go together. LXD: boot.autostart.priority.
                       type: integer
                       format: int32
                       minimum: -1000000

@@ -122,6 +122,12 @@ spec:
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
+                    namespace:
+                      description: >-
+                        Instead of cluster: the namespace of this cluster that has it.
+                      type: string
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                     name:
                       description: >-
                         Its name there.

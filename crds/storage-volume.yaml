@@ -21,6 +21,7 @@ spec:
       selectableFields:
         - jsonPath: .status.member
         - jsonPath: .status.scope
+        - jsonPath: .status.move.to
       additionalPrinterColumns:
         - name: Pool
           type: string
@@ -103,7 +104,8 @@ spec:
                 member:
                   description: >-
                     The Member on which it is made. Default: that of the snapshot that it begins with, or of the first instance that uses
-                    it. A change does not move it; it moves with an instance that is its only user. LXD: --target.
+                    it. A change moves it there with its snapshots, once no instance uses it. It also moves with an instance that is its only user.
+                    LXD: --target.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -225,16 +227,30 @@ spec:
                   type: integer
                   format: int64
                 move:
-                  description: Present while it is copied to another member, with the only instance that uses it.
+                  description: Present while it is copied to another member, alone or with the only instance that uses it.
                   type: object
-                  required: [instance, to]
+                  required: [to]
                   properties:
                     instance:
-                      description: The name of that Instance. No other one can begin to use the volume meanwhile.
+                      description: The name of that Instance, if any. No other one can begin to use the volume meanwhile.
                       type: string
                     to:
                       description: The member that it goes to.
                       type: string
+                    phase:
+                      description: >-
+                        Without an instance. Stopping: its member ends all work on it. Copying and Copied: the target fetches it.
+                      type: string
+                      enum: [Stopping, Copying, Copied, Failed]
+                    attempt:
+                      description: Without an instance. Tells this move from an earlier one.
+                      type: string
+                    message:
+                      description: Why it has failed.
+                      type: string
+                requestedMember:
+                  description: The value of spec.member that was last carried out. Only another value moves the volume.
+                  type: string
                 formerMembers:
                   description: In a shared pool, until its member has attached it, those that may still hold it.
                   type: array

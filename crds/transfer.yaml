@@ -54,7 +54,7 @@ spec:
         openAPIV3Schema:
           description: >-
             Copies or moves an instance with its volumes, or one volume, between this namespace and that of the same name in a
-            linked cluster. It is done once, and again whenever spec.request changes. Deleting it calls off what is not done.
+            linked cluster, or to a namespace of this cluster. It is done once, and again whenever spec.request changes. Deleting it calls off what is not done.
           type: object
           required: [spec]
           properties:
@@ -72,12 +72,16 @@ spec:
               type: object
               required: [of]
               x-kubernetes-validations:
-                - rule: has(self.from) != has(self.to)
-                  message: name the linked cluster in either from or to
+                - rule: '[has(self.from), has(self.to), has(self.targetNamespace)].exists_one(given, given)'
+                  message: name the linked cluster in either from or to, or a namespace of this cluster in targetNamespace
+                - rule: "!has(self.targetNamespace) || self.?mode.orValue('Copy') in ['Copy', 'Move'] && !self.?live.orValue(false)"
+                  fieldPath: .targetNamespace
+                  message: within a cluster the mode is Copy or Move, and a move is not live
                 - rule: >-
                     self.of == oldSelf.of &&
                     self.?from == oldSelf.?from &&
                     self.?to == oldSelf.?to &&
+                    self.?targetNamespace == oldSelf.?targetNamespace &&
                     self.?name == oldSelf.?name &&
                     self.?mode == oldSelf.?mode &&
                     self.?live == oldSelf.?live &&
@@ -123,6 +127,13 @@ spec:
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
+                targetNamespace:
+                  description: >-
+                    The namespace of this cluster that gets it. It takes the rights to create instances, volumes and profiles
+                    there. LXD: --target-project.
+                  type: string
+                  maxLength: 63
+                  pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 mode:
                   description: >-
                     Copy: a new one, stopped. Refresh: the same, or else the stopped one of that name gets the disks and settings of

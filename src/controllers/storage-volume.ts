@@ -1,11 +1,12 @@
 import { crc32 } from 'node:zlib';
 import { isInGroups } from '../api/access/restriction.ts';
+import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { storageVolumes as resource } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { isWrittenOff } from '../api/healing/outage.ts';
 import { isCreatedOn } from '../api/is-created-on.ts';
-import { isOnOrBoundFor } from '../api/placement/move.ts';
+import { cannotMoveReason, isOnOrBoundFor } from '../api/placement/move.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { unavailability } from '../reconcilers/member/availability.ts';
@@ -23,8 +24,9 @@ import { nameInstance } from './views/references.ts';
 import { findSharedPool } from './views/shared-storage.ts';
 import { isBeside, onAvailability, onChange, onReference, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
+import type { MovingDeps } from '../reconcilers/storagevolume/moving.ts';
 
-type StorageVolumeDeps = FollowingDeps & InUseDeps & SharingDeps & VolumeDeps;
+type StorageVolumeDeps = FollowingDeps & InUseDeps & MovingDeps & SharingDeps & VolumeDeps;
 
 export function createStorageVolumeController(world: World, tools: ControllerTools): Controller {
   const { informers, references, hasMember } = world;
@@ -33,6 +35,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
   const depsFor = ({ metadata, spec }: StorageVolume): StorageVolumeDeps => ({
     hasMember,
     getMember: (name) => informers.members.get(name),
+    pool: informers.storagePools.get(spec.pool),
     sharedPool: findSharedPool(informers, spec.pool),
     findNamesake: (member) =>
       listNamesakes({ metadata, spec }, informers).find((other) => isOnOrBoundFor(other, member))?.metadata
@@ -61,14 +64,15 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           informers,
           storageVolumes,
           clock,
-          ({ status }, { key }) => status?.member === undefined || status.member === key,
+          ({ spec, status }, { key }) =>
+            status?.member === undefined || [status.member, spec.member].includes(key),
         ),
         // A name has become free.
         onRelief(storageVolumes, storageVolumes, clock, {
           when: (change) =>
             change.before !== undefined &&
             (isOtherSpec(change) || change.before.status?.member !== change.after?.status?.member),
-          waits: ({ status }) => status?.member === undefined,
+          waits: (volume) => volume.status?.member === undefined || cannotMove(volume),
         }),
         relatedKeys(instances, ({ before, after }) => [before, after].flatMap(listCarriedKeys)),
         onChange(informers.members, storageVolumes, clock, {
@@ -79,7 +83,10 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           when: ({ before, after }) => before?.status?.keeper !== after?.status?.keeper,
           concerns: ({ spec }, { key }) => spec.pool === key,
         }),
-        onRelief(informers.storagePools, storageVolumes, clock, { when: isNewsToUsers, waits: isArriving }),
+        onRelief(informers.storagePools, storageVolumes, clock, {
+          when: isNewsToUsers,
+          waits: (volume) => isArriving(volume) || cannotMove(volume),
+        }),
         onRelief(informers.restrictions, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
         onRelief(informers.members, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
         onReference(world, resource, clock),
@@ -111,6 +118,10 @@ function findAnyMember(
 /** From another cluster, and without a member so far. */
 function isArriving({ spec, status }: StorageVolume): boolean {
   return spec.from?.kind === 'Transfer' && status?.member === undefined;
+}
+
+function cannotMove({ status }: StorageVolume): boolean {
+  return findCondition(status, 'Placed')?.reason === cannotMoveReason;
 }
 
 function listCarriedKeys(instance: Instance | undefined): readonly string[] {

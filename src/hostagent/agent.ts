@@ -31,6 +31,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     volumes: _volumes,
     clusterVolumes: _clusterVolumes,
     arriving: _arriving,
+    arrivingVolumes: _arrivingVolumes,
     leaving: _leaving,
     standbys: _standbys,
     cephClusters: _cephClusters,

@@ -55,6 +55,7 @@ export function createInformers(createInformer: InformerFactory, memberName: str
     pools: createInformer(storagePools),
     snapshots: createInformer(snapshots, { fieldSelector: `status.member=${memberName}` }),
     volumes: createInformer(storageVolumes, { fieldSelector: `status.member=${memberName}` }),
+    arrivingVolumes: createInformer(storageVolumes, { fieldSelector: `status.move.to=${memberName}` }),
     clusterVolumes: createInformer(storageVolumes, { fieldSelector: 'status.scope=Cluster' }),
     cephClusters: createInformer(cephClusters),
     cephDisks: createInformer(cephDisks),
@@ -74,6 +75,7 @@ export function createInformers(createInformer: InformerFactory, memberName: str
 export function followRelations(
   {
     arriving,
+    arrivingVolumes,
     leaving,
     clusters,
     clusterVolumes,
@@ -141,6 +143,7 @@ export function followRelations(
     // Who begins with a snapshot, or goes back to one, may have waited for it.
     volumeKeys: mergeKeys(
       ownKeys(volumes),
+      ownKeys(arrivingVolumes),
       relatedKeys(members, ({ before, after }) =>
         hasOtherDiscards(before, after) ? (after?.status?.strayVolumes ?? []).map(formatKey) : [],
       ),

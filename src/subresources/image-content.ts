@@ -26,7 +26,7 @@ export interface ImageContentDeps {
 }
 
 /**
- * GET serves what this member itself holds of an image; the other members fetch it from here. PUT brings the file of an image
+ * GET serves what this member itself holds of an image; the other members fetch it from here. With `anyMember` it asks one that has it. PUT brings the file of an image
  * whose source is one, to whichever member is to have it.
  */
 export function createImageContent(deps: ImageContentDeps): StreamedSubresource {
@@ -40,14 +40,22 @@ export function createImageContent(deps: ImageContentDeps): StreamedSubresource 
 }
 
 async function send(
-  { imageStore, memberName }: ImageContentDeps,
+  { imageStore, memberName, clock, find }: ImageContentDeps,
   { metadata, status }: Image,
-  { request, response, signal }: SubresourceRequest,
+  asked: SubresourceRequest,
 ): Promise<void> {
+  const { query, request, response, signal } = asked;
   const digest = status?.digest;
   const fromBytes = readRangeStart(request.headers, status?.sizeBytes);
   const content = digest === undefined ? undefined : await imageStore.open(digest, fromBytes);
   if (content === undefined) {
+    const surroundings = query.has('anyMember') ? find() : undefined;
+    const holder = status?.members?.find(
+      ({ name, state }) =>
+        state === 'Ready' && name !== memberName && surroundings?.isOffline(name) === false,
+    );
+    if (surroundings !== undefined && holder !== undefined)
+      return forwardRequest(asked, holder.name, { ...surroundings, memberName, clock, what: 'image' });
     throw apiError('NotFound', `member ${memberName} does not have the content of image ${metadata.name}`);
   }
   const { sizeBytes } = content;

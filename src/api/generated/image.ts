@@ -29,7 +29,7 @@ export interface ImageSpec {
    */
   autoUpdate?: boolean | undefined;
   /**
-   * Any text, such as the time: whenever it changes, the remote is asked for a newer version at once. LXD: lxc image refresh.
+   * Any text, such as the time: whenever it changes, the remote is asked for a newer version at once, or the snapshot in spec.source is published again. LXD: lxc image refresh, lxc publish --reuse.
    */
   refresh?: string | undefined;
   /**

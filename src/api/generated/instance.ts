@@ -52,6 +52,10 @@ export interface InstanceSpec {
    */
   renamedFrom?: string | undefined;
   /**
+   * Moves the root disk with its snapshots into this pool on the same member, if the root device names it too. A running instance is stopped for the copy. Neither pool may be shared. LXD: lxc move --storage.
+   */
+  moveToPool?: string | undefined;
+  /**
    * Any text, such as the time. Whenever it changes, the instance is stopped, its root disk is made anew from the image, and it is started again if it should run. What was on the root disk is lost; snapshots and volumes stay. Taking it away does nothing. LXD: lxc rebuild.
    */
   rebuild?: string | undefined;
@@ -564,7 +568,7 @@ export interface InstanceReadiness {
  */
 export interface InstanceBoot {
   /**
-   * When the member starts, those with a higher number start first, and stop last when its host shuts down; default 0. Those of one number go together. LXD: boot.autostart.priority.
+   * Where several instances start, move or stop together, those with a higher number start first and stop last; default 0. Those of one number go together. LXD: boot.autostart.priority.
    */
   priority?: number | undefined;
   /**

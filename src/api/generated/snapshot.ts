@@ -57,6 +57,10 @@ export interface SnapshotFrom {
    */
   cluster?: string | undefined;
   /**
+   * Instead of cluster: the namespace of this cluster that has it.
+   */
+  namespace?: string | undefined;
+  /**
    * Its name there.
    */
   name: string;

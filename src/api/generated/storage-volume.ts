@@ -20,7 +20,7 @@ export interface StorageVolumeSpec {
    */
   pool: string;
   /**
-   * The Member on which it is made. Default: that of the snapshot that it begins with, or of the first instance that uses it. A change does not move it; it moves with an instance that is its only user. LXD: --target.
+   * The Member on which it is made. Default: that of the snapshot that it begins with, or of the first instance that uses it. A change moves it there with its snapshots, once no instance uses it. It also moves with an instance that is its only user. LXD: --target.
    */
   member?: string | undefined;
   /**
@@ -112,6 +112,10 @@ export interface StorageVolumeStatus {
   epoch?: number | undefined;
   move?: StorageVolumeStatusMove | undefined;
   /**
+   * The value of spec.member that was last carried out. Only another value moves the volume.
+   */
+  requestedMember?: string | undefined;
+  /**
    * In a shared pool, until its member has attached it, those that may still hold it.
    */
   formerMembers?: string[] | undefined;
@@ -132,17 +136,29 @@ export interface StorageVolumeStatus {
   conditions?: Condition[] | undefined;
 }
 /**
- * Present while it is copied to another member, with the only instance that uses it.
+ * Present while it is copied to another member, alone or with the only instance that uses it.
  */
 export interface StorageVolumeStatusMove {
   /**
-   * The name of that Instance. No other one can begin to use the volume meanwhile.
+   * The name of that Instance, if any. No other one can begin to use the volume meanwhile.
    */
-  instance: string;
+  instance?: string | undefined;
   /**
    * The member that it goes to.
    */
   to: string;
+  /**
+   * Without an instance. Stopping: its member ends all work on it. Copying and Copied: the target fetches it.
+   */
+  phase?: ('Stopping' | 'Copying' | 'Copied' | 'Failed') | undefined;
+  /**
+   * Without an instance. Tells this move from an earlier one.
+   */
+  attempt?: string | undefined;
+  /**
+   * Why it has failed.
+   */
+  message?: string | undefined;
 }
 /**
  * The last time that it went on from the standby copy of its user.

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Copies or moves an instance with its volumes, or one volume, between this namespace and that of the same name in a linked cluster. It is done once, and again whenever spec.request changes. Deleting it calls off what is not done.
+ * Copies or moves an instance with its volumes, or one volume, between this namespace and that of the same name in a linked cluster, or to a namespace of this cluster. It is done once, and again whenever spec.request changes. Deleting it calls off what is not done.
  */
 export interface Transfer {
   apiVersion: string;
@@ -24,6 +24,10 @@ export interface TransferSpec {
    * The ClusterLink to the cluster that gets it, which has to be able to log in here too. It takes the right "use" on that link.
    */
   to?: string | undefined;
+  /**
+   * The namespace of this cluster that gets it. It takes the rights to create instances, volumes and profiles there. LXD: --target-project.
+   */
+  targetNamespace?: string | undefined;
   /**
    * Copy: a new one, stopped. Refresh: the same, or else the stopped one of that name gets the disks and settings of the original. Move: the original is shut down, goes on there, and is deleted. Replicate: what a Replicator does for each instance. Default Copy.
    */

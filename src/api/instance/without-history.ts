@@ -7,6 +7,7 @@ export function withoutHistory(spec: InstanceSpec): InstanceSpec {
     renamedFrom: _renamedFrom,
     restore: _restore,
     rebuild: _rebuild,
+    moveToPool: _moveToPool,
     hold: _hold,
     live: _live,
     ...kept
@@ -25,7 +26,10 @@ export function withoutTakenAddresses(spec: InstanceSpec, others: readonly Insta
   return withoutAddresses(spec, (nic) => listClaims(nic).some((claim) => taken.has(claim)));
 }
 
-function withoutAddresses(spec: InstanceSpec, isDropped: (nic: InstanceDeviceNic) => boolean): InstanceSpec {
+export function withoutAddresses(
+  spec: InstanceSpec,
+  isDropped: (nic: InstanceDeviceNic) => boolean,
+): InstanceSpec {
   const copy = structuredClone(spec);
   for (const nic of listNics(copy).filter(isDropped)) {
     delete nic.hwaddr;

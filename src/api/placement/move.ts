@@ -41,6 +41,11 @@ export function listComingVolumes(move: Move | undefined): readonly string[] {
   return [...(move?.volumes ?? []).map(({ name }) => name), ...(move?.sharedVolumes ?? [])];
 }
 
+/** Whether it is being copied to another member without an instance. Nothing may use or change it meanwhile. */
+export function movesAlone({ status }: StorageVolume): boolean {
+  return status?.move !== undefined && status.move.instance === undefined && status.move.phase !== 'Failed';
+}
+
 /** A volume that moves takes up its name and its room on both members. */
 export function isOnOrBoundFor({ status }: StorageVolume, member: string): boolean {
   return status?.member === member || status?.move?.to === member;

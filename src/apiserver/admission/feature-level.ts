@@ -55,6 +55,9 @@ const novelties: readonly Novelty[] = [
   [4, instances, 'spec', 'security', 'idmapSize'],
   [4, profiles, 'spec', 'security', 'idmapSize'],
   [4, fenceDevices, 'spec', 'group'],
+  [4, instances, 'spec', 'moveToPool'],
+  [4, snapshots, 'spec', 'from', 'namespace'],
+  [4, transfers, 'spec', 'targetNamespace'],
 ];
 
 /** Refuses what not all members understand yet. What is there already may stay, and be taken away. */

@@ -12,6 +12,8 @@ import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, Admitted, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
+import { checkMayTakeOut } from './restriction.ts';
 
 /** On a Snapshot that a linked cluster has made: the link. */
 const takenForAnnotation = 'muster.dev/taken-for';
@@ -66,6 +68,19 @@ function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | unde
   const { spec } = object as unknown as Snapshot; // validated before admission
   if (spec.from === undefined) return undefined;
   const cluster = linkOfUser(user.name);
+  if (spec.from.namespace !== undefined) {
+    if (cluster !== undefined || spec.from.cluster !== undefined)
+      throw forbiddenWrite(kind, place.name, 'spec.from.namespace cannot be used with a linked cluster');
+    // A restore of the cluster's backup recreates such snapshots.
+    if (user.name !== transferUser)
+      checkRight(deps.authorizer, user, {
+        verb: 'get',
+        group: musterGroup,
+        resource: snapshots.plural,
+        subresource: 'content',
+      });
+    return undefined;
+  }
   // The other cluster does not know what it is called here, and reaches no third one through this.
   if (cluster !== undefined)
     return { object: { ...object, spec: { ...spec, from: { ...spec.from, cluster } } } };
@@ -78,8 +93,12 @@ function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | unde
 }
 
 function admitTransfer(request: AdmissionRequest, deps: WriteDeps): void {
-  const { from, to, mode } = (request.object as unknown as Transfer).spec; // validated before admission
-  checkUse(request, deps, from ?? to ?? '');
+  const { from, to, targetNamespace, mode } = (request.object as unknown as Transfer).spec; // validated before admission
+  if (targetNamespace === undefined) checkUse(request, deps, from ?? to ?? '');
+  else {
+    checkRights({ ...request, place: { ...request.place, namespace: targetNamespace } }, deps, toReceive);
+    if (targetNamespace !== request.place.namespace) checkMayTakeOut(request, deps);
+  }
   checkRights(request, deps, from === undefined ? toSend : toReceive);
   if (from === undefined && mode === 'Move') checkRights(request, deps, toGiveAway);
 }

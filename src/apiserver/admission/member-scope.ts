@@ -40,7 +40,7 @@ const judges: ReadonlyMap<string, Judge> = new Map([
   ['networkzones/status', judgeParts],
   ['storagepools/status', judgeParts],
   ['storagevolumes/', judgeFinalizers],
-  ['storagevolumes/status', judgePlaced],
+  ['storagevolumes/status', judgeVolume],
 ]);
 
 function judgeMember(member: string, stored: JsonObject): string | undefined {
@@ -79,6 +79,17 @@ function judgeInstance(member: string, stored: JsonObject, object: JsonObject): 
     targetPhases.get(before.phase)?.includes(after.phase) === true &&
     isDeepStrictEqual(before.rest, after.rest);
   return isOwn ? undefined : 'the target of a move says how far its copy is and nothing else';
+}
+
+function judgeVolume(member: string, stored: JsonObject, object: JsonObject): string | undefined {
+  const problem = judgePlaced(member, stored);
+  if (problem === undefined || valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
+  const [before, after] = [splitProgress(stored), splitProgress(object)];
+  const isOwn =
+    before.phase === 'Copying' &&
+    (after.phase === 'Copied' || after.phase === 'Failed') &&
+    isDeepStrictEqual(before.rest, after.rest);
+  return isOwn ? undefined : 'the target of a move reports the result of its copy and nothing else';
 }
 
 /** The source ends the move of an instance that is being deleted. */

@@ -64,6 +64,14 @@ export function checkMayExport(deps: WriteDeps, { info, user, kind }: ResourceCo
   if (group !== musterGroup || resource !== snapshots.plural) return;
   // Members fetch disks from one another; a linked cluster that does so takes one out.
   if (subresource === 'transfer' && user.groups.includes(membersGroup)) return;
+  checkMayTakeOut({ kind, user, place: { namespace, name } }, deps);
+}
+
+/** Throws if the Restriction forbids taking disks out of the namespace. */
+export function checkMayTakeOut(
+  { kind, user, place: { namespace = '', name } }: Pick<AdmissionRequest, 'kind' | 'place' | 'user'>,
+  deps: WriteDeps,
+): void {
   const allowed = readJudge(deps, namespace)?.allowed;
   if (allowed === undefined || allowed.backups === true || maySetRestrictions(user, deps)) return;
   const violation: Violation = { rule: 'backups', asked: 'the content of a snapshot' };

@@ -13,6 +13,7 @@ import { compareUse, type CountedWrite, type Difference } from './judge-write.ts
 import { buildStatus, formatUse, type Quota, type QuotaLimit, type Quotas } from './quotas.ts';
 import { quotaPrefix, restrictionPrefix, snapshotPrefix } from './prefixes.ts';
 import { sayWhomToAsk } from './whom-to-ask.ts';
+import { abandonsRename, beginsRename } from './rename-allowance.ts';
 
 interface QuotaDeps {
   readonly store: WritableStore;
@@ -110,9 +111,13 @@ function judge({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement {
       limit,
       ...compareUse(limit.measure, write, quotas.usage),
     }));
+    if (abandonsRename(write) && findings.some(({ before, limit }) => before > limit.hard)) {
+      const problem = `exceeded quota: ${quota.name}: spec.renamedFrom cannot be changed now; delete this instance to cancel the rename`;
+      return { ...judgement, refusal: forbiddenWrite(write.kind, write.place.name, problem) };
+    }
     if (!findings.some(({ isCounted }) => isCounted)) continue;
     const { key, revision } = quota.entry;
-    const problem = findProblem(quota, write, findings);
+    const problem = findProblem(quota, write, findings, beginsRename(write, store));
     if (problem !== undefined) {
       const whole = `${problem}; ${sayWhomToAsk(store, key, quota.namespace)}`;
       const isUnlimited = findings.some((one) => one.isUnlimited);
@@ -135,9 +140,12 @@ function findProblem(
   quota: Quota,
   { place }: CountedWrite,
   findings: readonly Finding[],
+  isRename: boolean,
 ): string | undefined {
   const unlimited = findings.filter(({ isUnlimited }) => isUnlimited);
-  const exceeded = findings.filter(({ after, before, limit }) => after > before && after > limit.hard);
+  const exceeded = findings
+    .filter(({ after, before, limit }) => after > before && after > limit.hard)
+    .filter(({ before, limit }) => !isRename || before > limit.hard || limit.measure.kind === 'bytes');
   if (unlimited.length + exceeded.length === 0) return undefined;
   const names = unlimited.map(({ limit }) => limit.name).join(',');
   const say = (textOf: (finding: Finding) => string): string =>

@@ -56,15 +56,9 @@ export async function importAnyInstance(
 ): Promise<void> {
   const backup = await openBackup({ file, signal: connection.signal }, 'instance');
   if (backup === undefined) {
-    const { config, device, profile, network, dryRun } = flags;
-    if (
-      [...config, ...device, ...profile].length > 0 ||
-      network !== undefined ||
-      !flags.profiles ||
-      dryRun === true
-    )
+    if (!flags.profiles || flags.dryRun === true)
       throw new UsageError(
-        `${file} is an export of Muster, for which only --target, --storage and --no-size are served`,
+        `${file} is an export of Muster, for which --no-profiles and --dry-run are not supported`,
       );
     return importInstance(connection, file, given, flags);
   }

@@ -3,19 +3,31 @@ import { namesInstance } from '../../api/instance/host-access.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { listIfAllowed } from './require-existing.ts';
 
-/** Returns a line for each object that refers to an instance by name. Grants do not follow a rename: only their owner may change them. */
+/**
+ * Returns a line for each object that refers to an instance by name, before it gets the name `to` or, without one, is deleted.
+ * Grants never follow: only their owner may change them.
+ */
 export async function findNameReferences(
   connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
   from: string,
-  name: string,
+  to?: string,
+  toNamespace = connection.namespace,
 ): Promise<readonly string[]> {
   const { namespace } = connection;
-  const sayLost = (field: string, lists: readonly (readonly string[])[]): readonly string[] =>
-    lists.some(
-      (list) => namesInstance(list, { namespace, name: from }) && !namesInstance(list, { namespace, name }),
-    )
-      ? [`${field} names ${namespace}/${from} and does not follow the rename; add ${namespace}/${name} there`]
+  const isRename = to !== undefined && toNamespace === namespace;
+  const sayLost = (field: string, lists: readonly (readonly string[])[]): readonly string[] => {
+    const said = `${field} names ${namespace}/${from}`;
+    if (to === undefined)
+      return lists.flat().includes(`${namespace}/${from}`)
+        ? [`${said}, and will apply to a new instance of that name`]
+        : [];
+    const isLost = (list: readonly string[]): boolean =>
+      namesInstance(list, { namespace, name: from }) &&
+      !namesInstance(list, { namespace: toNamespace, name: to });
+    return lists.some(isLost)
+      ? [`${said} and does not follow the ${isRename ? 'rename' : 'move'}; add ${toNamespace}/${to} there`]
       : [];
+  };
   const [forwards = [], allNetworks = [], allClusters = []] = await Promise.all([
     listIfAllowed(connection, networkForwards, namespace),
     listIfAllowed(connection, networks, namespace),
@@ -24,7 +36,10 @@ export async function findNameReferences(
   return [
     ...forwards
       .filter(({ spec }) => spec.targets.some(({ instance }) => instance === from))
-      .map(({ metadata }) => `NetworkForward ${metadata.name} will target ${name}`),
+      .map(
+        ({ metadata }) =>
+          `NetworkForward ${metadata.name} ${isRename ? `will target ${to}` : `loses its target ${from}`}`,
+      ),
     ...allNetworks.flatMap(({ metadata, spec: { grants = [], unfilteredInstances = [] } }) => [
       ...sayLost(
         `spec.grants of Network ${metadata.name}`,

@@ -90,8 +90,8 @@ export function readTarget(target: string): InstancePlacement {
   return target.startsWith('@') ? { clusterGroup: target.slice(1) } : { member: target };
 }
 
-function readDevices(
-  { device, network, storage }: LaunchWishes,
+export function readDevices(
+  { device, network, storage }: Pick<LaunchWishes, 'device' | 'network' | 'storage'>,
   findDevice: (name: string) => InstanceDevice | undefined,
 ): readonly (readonly [string, InstanceDevice])[] {
   const asked = [

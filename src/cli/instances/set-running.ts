@@ -38,29 +38,17 @@ export async function freeze(connection: Connection, instance: Instance, { wait 
   if (wait !== false) await waitForInstance(connection, instance, { judge: judgeFrozen, done: 'is frozen' });
 }
 
-/** Each by itself: one that cannot be restarted keeps none of the others from it. */
-export async function restartEach(
-  connection: Connection,
-  found: readonly Instance[],
-  interrupted: AbortSignal,
-  flags: StateFlags = {},
-): Promise<void> {
-  const restarts = found.map((instance) => restart(connection, instance, interrupted, flags));
-  // The connections are closed when the first one fails, unless the others are waited for.
-  const failed = (await Promise.allSettled(restarts)).find(({ status }) => status === 'rejected');
-  if (failed?.status === 'rejected') throw failed.reason;
-}
-
 /**
  * The spec has it stopped only until its member has begun with that: the member carries it to the end, sees that the
  * instance is wanted, and starts it, whatever has become of this program.
  */
-async function restart(
+export async function restart(
   connection: Connection,
   instance: Instance,
   interrupted: AbortSignal,
   flags: StateFlags,
 ): Promise<void> {
+  interrupted.throwIfAborted();
   if (flags.force !== true) requireResolved(instance);
   const { clusterApi, signal } = connection;
   const interruptible = { clusterApi, signal: AbortSignal.any([signal, interrupted]) };

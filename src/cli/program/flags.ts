@@ -89,6 +89,10 @@ export function namespaceOption(): Option {
   return new Option('-n, --namespace <namespace>', 'where; by default the kubeconfig\'s, else "default"');
 }
 
+export function targetProjectOption(): Option {
+  return new Option('--target-project <namespace>', 'the namespace that it goes to');
+}
+
 export function noWaitOption(): Option {
   return new Option('--no-wait', 'return as soon as the cluster has accepted it');
 }

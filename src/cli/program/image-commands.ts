@@ -76,8 +76,19 @@ export function addImageCommands(program: Command): void {
     .option('-f, --force', forceHelp)
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteImages));
+  addExportCommand(image);
   addAliasCommands(image);
   addRemoteCommands(program);
+}
+
+function addExportCommand(image: Command): void {
+  image
+    .command('export <image> [file]')
+    .description('write an image into FILE for "muster image import"; separate metadata go into FILE.meta')
+    .addOption(namespaceOption())
+    .action(
+      doesInCluster(async () => (await import('../commands/image/image-export.ts')).exportImage, longestMs),
+    );
 }
 
 function addAliasCommands(image: Command): void {

@@ -111,7 +111,7 @@ function addStateCommands(program: Command): void {
     .option('-f, --force', 'boot a virtual machine from its disk if its saved memory no longer fits')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).startInstances, instanceCommandMs));
+    .action(doesInCluster(async () => (await load()).startInstances, longestMs));
   program
     .command('stop [instances...]')
     .description('shut instances down, and wait until they have stopped')
@@ -122,7 +122,7 @@ function addStateCommands(program: Command): void {
     .addOption(namespaceOption())
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).stopInstances, instanceCommandMs));
+    .action(doesInCluster(async () => (await load()).stopInstances, longestMs));
   program
     .command('freeze <instances...>')
     .alias('pause')
@@ -144,7 +144,7 @@ function addStateCommands(program: Command): void {
     .addOption(namespaceOption())
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).restartInstances, instanceCommandMs));
+    .action(doesInCluster(async () => (await load()).restartInstances, longestMs));
 }
 
 function addDeleteCommand(program: Command): void {

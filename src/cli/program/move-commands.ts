@@ -1,5 +1,12 @@
 import type { Command } from 'commander';
-import { doesInCluster, longestMs, namespaceOption, noWaitOption } from './flags.ts';
+import {
+  doesInCluster,
+  listOption,
+  longestMs,
+  namespaceOption,
+  noWaitOption,
+  targetProjectOption,
+} from './flags.ts';
 
 /** `lxc copy`, `move`, `rename` and `rebuild`. */
 export function addMoveCommands(program: Command): void {
@@ -13,7 +20,12 @@ export function addMoveCommands(program: Command): void {
     .option('--target <member>', 'where it goes, or @GROUP; by default to the same member')
     .option('-s, --storage <pool>', 'where its root disk is')
     .option('--refresh', 'between clusters: bring a stopped copy that is there up to date')
-    .option('--instance-only', 'between clusters: without its snapshots')
+    .option('--instance-only', 'between clusters or namespaces: without its snapshots')
+    .addOption(targetProjectOption())
+    .addOption(listOption('-c, --config <key=value>', 'a setting to change'))
+    .addOption(listOption('-d, --device <name,key=value>', 'a device to change'))
+    .addOption(listOption('-p, --profile <profile>', 'a profile, instead of those of the original'))
+    .option('--network <network>', 'the network of all its NICs')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).copyInstance, longestMs));
@@ -21,13 +33,14 @@ export function addMoveCommands(program: Command): void {
     .command('move <instance> [name]')
     .alias('mv')
     .description(
-      'move an instance with its snapshots and volumes to another member, or cluster (LINK:NAME); it is restarted once, unless it moves live',
+      'move an instance with its snapshots and volumes to another member, pool, namespace or cluster (LINK:NAME); it is restarted once, unless it moves live',
     )
     .option('--target <member>', 'where it goes, or @GROUP')
-    .option('-s, --storage <pool>', 'where its root disk is on that member')
-    .option('--instance-only', 'between clusters: without its snapshots')
+    .option('-s, --storage <pool>', 'the pool of its root disk, on that member or on the same one')
+    .option('--instance-only', 'between clusters or namespaces: without its snapshots')
     .option('--live', 'between clusters: a virtual machine keeps running')
     .option('--cancel', 'let it stay where it is')
+    .addOption(targetProjectOption())
     .addOption(noWaitOption())
     .addOption(namespaceOption())
     .action(

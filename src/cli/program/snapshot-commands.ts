@@ -23,6 +23,7 @@ export function addSnapshotCommands(program: Command): void {
       'make an image of an instance as it is now, also while it runs, or of a snapshot: INSTANCE/SNAPSHOT',
     )
     .option('--alias <name>', 'what the image is called; else as the instance')
+    .option('--reuse', 'replace the content of an image that has this name')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).publishInstance, longestMs));
   program

@@ -6,6 +6,7 @@ import {
   formatOption,
   longestMs,
   namespaceOption,
+  targetProjectOption,
   noSizeOption,
   outputOption,
 } from './flags.ts';
@@ -156,10 +157,16 @@ function addVolumeCopyCommands(volume: Command): void {
   volume
     .command('move <source> <target>')
     .alias('mv')
-    .description('move POOL/VOLUME, which no instance uses, to or from a linked cluster: LINK:POOL/VOLUME')
+    .description(
+      'move POOL/VOLUME, which no instance uses, with its snapshots to another member, name or namespace; LINK:POOL/VOLUME is in a linked cluster',
+    )
     .option('--destination-target <member>', 'where it goes')
+    .addOption(whoseOption())
+    .addOption(targetProjectOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../replication/transfer.ts')).moveVolume, longestMs));
+    .action(
+      doesInCluster(async () => (await import('../commands/storage/volume-move.ts')).moveVolume, longestMs),
+    );
   volume
     .command('export <pool> <volume> [file]')
     .description('write a volume with its snapshots into one file, also while it is used')

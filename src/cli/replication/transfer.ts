@@ -9,10 +9,14 @@ import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntil } from '../wait-until-ready.ts';
 import { requireLink } from './replicators.ts';
+import { choosePlace } from '../instances/choose-place.ts';
+import { findNameReferences } from '../instances/find-name-references.ts';
+import { requireNamespace } from '../instances/require-existing.ts';
 
 export interface TransferFlags extends WaitFlags {
   readonly target?: string | undefined;
   readonly storage?: string | undefined;
+  readonly targetProject?: string | undefined;
   readonly refresh?: boolean;
   readonly instanceOnly?: boolean;
   readonly volumeOnly?: boolean;
@@ -69,28 +73,50 @@ export function transferVolume(
   return carryOut(connection, { ...spec, member: flags.destinationTarget }, flags);
 }
 
-export function moveVolume(
+/** Copies or moves an instance to a namespace of this cluster. */
+export async function transferToNamespace(
   connection: ClusterConnection,
-  source: string,
-  target: string,
-  flags: TransferFlags,
+  mode: 'Copy' | 'Move',
+  [source, name]: readonly [string, string],
+  flags: TransferFlags & { readonly targetProject: string },
 ): Promise<void> {
-  if (namesLink(source, target)) return transferVolume(connection, 'Move', [source, target], flags);
-  throw new UsageError(
-    'within a cluster a volume moves with its instance; "muster volume copy" makes another',
-  );
+  const { targetProject: targetNamespace, storage: pool, target: member } = flags;
+  if (namesLink(source, name)) throw new UsageError('--target-project cannot be used with a linked cluster');
+  if (source.includes('/'))
+    throw new UsageError(
+      'a snapshot is not copied to another namespace by itself; copy it to an instance first',
+    );
+  if (flags.refresh === true || flags.live === true)
+    throw new UsageError('--refresh and --live are supported only between clusters');
+  const instance = await getInstance(connection, source);
+  await requireNamespace(connection, targetNamespace);
+  await choosePlace(connection, instance, flags);
+  if (mode === 'Move') {
+    warnOfGit(instance, 'gone');
+    for (const [device, { nic }] of Object.entries(instance.spec.devices ?? {})) {
+      const reserved = [nic?.hwaddr, nic?.ipv4Address, nic?.ipv6Address].filter((one) => one !== undefined);
+      if (reserved.length > 0)
+        console.error(`NIC ${device} loses ${reserved.join(', ')}; set that again after the move`);
+    }
+    for (const line of await findNameReferences(connection, source, name, targetNamespace))
+      console.error(line);
+  }
+  const of = { kind: 'Instance', name: source } as const;
+  await carryOut(connection, { of, targetNamespace, mode, name, pool, member }, flags);
 }
 
 /** One write: the cluster does the rest, also when this program ends before. */
-async function carryOut(
+export async function carryOut(
   connection: ClusterConnection,
   given: TransferSpec,
   flags: TransferFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   if (given.member?.startsWith('@') === true)
-    throw new UsageError('a cluster group cannot be named in another cluster; name a member, or none');
-  await requireLink(connection, given.to ?? given.from ?? '');
+    throw new UsageError(
+      'a cluster group cannot be named in another cluster or namespace; name a member, or none',
+    );
+  if (given.targetNamespace === undefined) await requireLink(connection, given.to ?? given.from ?? '');
   const spec: TransferSpec = {
     ...given,
     ...(flags.refresh === true ? { mode: 'Refresh' } : {}),
@@ -112,6 +138,7 @@ async function seeThrough(connection: ClusterConnection, created: Transfer): Pro
   );
   await clusterApi.delete(transfers, metadata, {}, signal);
   if (status?.phase === 'Failed') throw new Error(findCondition(status, 'Ready')?.message);
-  const where = spec.to === undefined ? 'here' : `in cluster ${spec.to}`;
+  const local = spec.targetNamespace === undefined ? 'here' : `in namespace ${spec.targetNamespace}`;
+  const where = spec.to === undefined ? local : `in cluster ${spec.to}`;
   console.error(`${spec.name ?? spec.of.name} is ${where}`);
 }

@@ -23,6 +23,7 @@ import { commit } from '../../runtime/commit.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { World } from '../views/world.ts';
 import type { PowerCuts } from './power-cuts.ts';
+import { bootsBefore, isDelaying, type BootOf } from '../../api/instance/boot-sequence.ts';
 
 /** All that is read here may be stale: each write to an instance names the version that it was decided on. */
 export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi' | 'events'> {
@@ -33,6 +34,9 @@ export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi'
   readonly devicesOf: (member: string) => readonly FenceDevice[];
   readonly judgeHealable: (instance: Instance) => Saying | undefined;
   readonly listBeingHealed: () => readonly Instance[];
+  /** Those that have been healed at some time. */
+  readonly listHealed: () => readonly Instance[];
+  readonly bootOf: BootOf;
   readonly findPlace: FindPlace;
   readonly assumed: Pick<World['assumed'], 'assume' | 'forget'>;
   readonly powerCuts: PowerCuts;
@@ -139,12 +143,17 @@ export class Healer {
     const notes = new Map<string, string>();
     const isDue = cases.some(({ takeover }) => takeover === 'Stopped');
     const underWay = isDue ? listBeingHealed() : [];
+    const waitsForOther = this.#orderByBoot(cases, underWay, isDue);
     let room = settings().maxInstances - underWay.length;
     for (const { instance, healable, takeover } of orderByTurns(cases, underWay)) {
       const key = keyOf(instance);
       if (takeover === 'Unproven')
         notes.set(takeover, `nothing proves that ${key} has stopped: ${adviseFencing(member)}`);
       if (takeover !== 'Stopped') continue;
+      if (waitsForOther(instance)) {
+        notes.set('Boot', `${key} waits for instances of a higher boot priority`);
+        continue;
+      }
       if (room <= 0) return [...notes.values(), 'further instances wait for healing.maxInstances'];
       const place = findRescue(instance, healable, findPlace);
       if (place.kind === 'none') notes.set(place.kind, `${key} has nowhere to go: ${place.message}`);
@@ -154,6 +163,24 @@ export class Healer {
       }
     }
     return [...notes.values()];
+  }
+
+  /** Returns whether an instance has to wait for one of a higher boot priority that is due, starting or within its delay. */
+  #orderByBoot(
+    cases: readonly Case[],
+    underWay: readonly Instance[],
+    isDue: boolean,
+  ): (instance: Instance) => boolean {
+    const { bootOf, clock, findPlace, listHealed } = this.#deps;
+    const delaying = isDue ? listHealed().filter((one) => isDelaying(one, bootOf, clock.now())) : [];
+    const due = cases.filter(({ takeover }) => takeover === 'Stopped');
+    return (instance) =>
+      [...underWay, ...delaying].some((other) => bootsBefore(other, instance, bootOf)) ||
+      due.some(
+        (other) =>
+          bootsBefore(other.instance, instance, bootOf) &&
+          findRescue(other.instance, other.healable, findPlace).kind !== 'none',
+      );
   }
 
   async #handOver(instance: Instance, rescue: Rescue, signal: AbortSignal): Promise<void> {

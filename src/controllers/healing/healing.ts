@@ -1,4 +1,4 @@
-import { healingSettings } from '../../api/defaults.ts';
+import { bootSettings, healingSettings } from '../../api/defaults.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
@@ -84,7 +84,7 @@ function viewWorld(
   world: World,
   { clock }: ControllerTools,
 ): Omit<HealerDeps, keyof ControllerTools | 'powerCuts'> {
-  const { informers, indexes, assumed, database, findPlace, ledger } = world;
+  const { informers, indexes, assumed, database, findPlace, ledger, references } = world;
   const { clusters, instances, members } = informers;
   const settings = () => healingSettings(clusters.get(clusterName));
   return {
@@ -99,6 +99,8 @@ function viewWorld(
     devicesOf: (member): readonly FenceDevice[] =>
       indexes.fenceDevicesByMember.of(member).toSorted((a, b) => compareText(keyOf(a), keyOf(b))),
     listBeingHealed: () => instances.list().filter((one) => isBeingHealed(one, clock.now())),
+    listHealed: () => instances.list().filter(({ status }) => status?.healed !== undefined),
+    bootOf: (instance) => bootSettings(references.expand(instance).boot),
     judgeHealable: (instance) => judgeHealable(instance, gatherFacts(world, instance, clock.now())),
   };
 }

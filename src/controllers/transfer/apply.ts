@@ -21,6 +21,7 @@ import {
   type Phase,
 } from './passage.ts';
 import { carryAlong, requireSameStandby } from './prepare.ts';
+import { fitAddresses } from './within-cluster.ts';
 
 /** All disks are whole there: each copy goes back to its snapshot, which its member does in one step and without this cluster. */
 export const apply: Phase = async (passage) => {
@@ -82,5 +83,9 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
     }; // of one kind
   const carried = carryInstance(original as Instance, { existing }, await target.readProfiles()); // of one kind
   const isTwin = spec.mode !== 'Move' && spec.mode !== 'Replicate';
-  return { ...existing, metadata, spec: { ...carried, ...wish, ...(isTwin ? { running: false } : {}) } };
+  return {
+    ...existing,
+    metadata,
+    spec: { ...fitAddresses(passage, carried), ...wish, ...(isTwin ? { running: false } : {}) },
+  };
 }

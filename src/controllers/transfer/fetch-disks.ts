@@ -100,8 +100,9 @@ async function ensureSnapshot(
 }
 
 /** Where the other cluster is the one that fetches, it fills in what it calls this one. */
-function pointAt({ spec }: Passage, { metadata: { name, uid = '' }, status }: Snapshot) {
-  return { cluster: spec.from, name, uid, takenAt: status?.takenAt };
+function pointAt({ spec, stored }: Passage, { metadata: { name, uid = '' }, status }: Snapshot) {
+  const namespace = spec.targetNamespace && stored.metadata.namespace;
+  return { cluster: spec.from, namespace, name, uid, takenAt: status?.takenAt };
 }
 
 /** The snapshots of the originals, after the disks: each begins as a copy of its disk, so that only the difference travels. */

@@ -28,6 +28,7 @@ import {
 } from './passage.ts';
 import { requireModes, requireSameVolumes } from './plan.ts';
 import { resourceOf } from './side.ts';
+import { fitAddresses, requireResolved } from './within-cluster.ts';
 
 /** On a Profile that a transfer has brought: replicators keep it like its original. */
 const carriedAnnotation = 'muster.dev/carried';
@@ -46,6 +47,7 @@ export const prepare: Phase = async (passage) => {
       isRunning = wantsRunning(original.spec);
     }
     const copy = await ensureCopy(passage, pair, original, member);
+    requireResolved(passage, copy);
     if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));
     if (!isMade(copy)) waits.push(waitFor(`${sayDisk(copy)} to be made`, target, copy));
     // A volume that is new to it is made where it is.
@@ -106,7 +108,10 @@ async function ensureCopy(
   const destination = { existing: undefined, member, pool: spec.pool };
   const begun = { from: { kind: 'Transfer', name: stored.metadata.name }, hold: run } as const;
   const copy = isInstance(original)
-    ? { metadata, spec: { ...(await carrySpec(passage, original, destination)), ...begun } }
+    ? {
+        metadata,
+        spec: { ...fitAddresses(passage, await carrySpec(passage, original, destination)), ...begun },
+      }
     : { metadata, spec: { ...carryVolume(original, destination), ...begun } };
   return target.create(resourceOf(original), copy);
 }

@@ -30,14 +30,21 @@ const fieldManager = 'muster-transfer';
 
 /** One namespace of one cluster, for one pass. Names from the other side lead to nothing outside it. */
 export class Side {
-  /** For people: "here", or "in cluster paris". */
+  /** For people: "here", "in namespace shop" or "in cluster paris". */
   readonly where: string;
   readonly #api: ClusterApi;
   readonly #namespace: string;
   readonly #signal: AbortSignal;
 
-  constructor(clusters: Clusters, link: string | undefined, namespace: string, signal: AbortSignal) {
-    this.where = link === undefined ? 'here' : `in cluster ${link}`;
+  constructor(
+    clusters: Clusters,
+    link: string | undefined,
+    namespace: string,
+    signal: AbortSignal,
+    isLocalTarget = false,
+  ) {
+    const local = isLocalTarget ? `in namespace ${namespace}` : 'here';
+    this.where = link === undefined ? local : `in cluster ${link}`;
     this.#api = link === undefined ? clusters.own : clusters.linked(link);
     this.#namespace = namespace;
     this.#signal = signal;

@@ -140,7 +140,13 @@ async function advance(
   const passage: Passage = {
     ...{ stored, spec, status, run: status.run ?? '', nowMs: clock.now() },
     source: new Side(clusters, spec.from, namespace, signal),
-    target: new Side(clusters, spec.to, namespace, signal),
+    target: new Side(
+      clusters,
+      spec.to,
+      spec.targetNamespace ?? namespace,
+      signal,
+      spec.targetNamespace !== undefined,
+    ),
     warn: (reason, message) => events.record(stored, 'Warning', reason, message),
   };
   try {

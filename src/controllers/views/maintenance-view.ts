@@ -1,4 +1,4 @@
-import { rebalancingSettings } from '../../api/defaults.ts';
+import { bootSettings, rebalancingSettings } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusterName } from '../../api/names.ts';
 import { demandOf, readBytes } from '../../api/placement/demand.ts';
@@ -25,6 +25,7 @@ export function viewMaintenance(
     instancesIn: indexes.instancesByNamespace.of,
     budgetsIn: indexes.budgetsByNamespace.of,
     devicesOf: (instance) => references.expand(instance).devices,
+    bootOf: (instance) => bootSettings(references.expand(instance).boot),
     modeOf: (instance) =>
       evacuationMode(instance, (name) => profiles.get(formatKey({ ...instance.metadata, name }))),
     rebalancing: () => rebalancingSettings(clusters.get(clusterName)?.spec?.rebalancing),

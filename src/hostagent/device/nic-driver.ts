@@ -6,6 +6,8 @@ import { planNetwork } from '../network/plan.ts';
 import type { KeepPolicies } from '../network/policy-keeper.ts';
 import type { Card, DeviceDriver, DeviceTrouble, ResolvedNic } from './driver.ts';
 import { attachmentOf } from './nic.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
+import type { Network } from '../../api/generated/network.ts';
 
 export interface NicDriver extends DeviceDriver<ResolvedNic> {
   /** Throws `InUse` when one of them is another card's. */
@@ -30,6 +32,8 @@ export function createNicDriver(
     const driver = drivers[network.spec.type];
     if (driver === undefined) return notReady(`network ${name} is of a type that is not served here`);
     const wanted = buildNetworkSpec(network, memberName);
+    const outside = findOutside(network, host.ipv4Address);
+    if (outside !== undefined) return outside;
     const wait = driver.findWait?.(wanted);
     if (wait !== undefined) return notReady(`network ${name} ${wait}`);
     if (!isDeepStrictEqual(seenUp.get(name), wanted)) {
@@ -50,6 +54,23 @@ export function createNicDriver(
       return [attachmentOf(nic.spec)];
     },
   };
+}
+
+/** No retry can help with a reserved address that the bridge's subnet does not contain. */
+function findOutside(
+  { metadata, spec, status }: Network,
+  address: string | undefined,
+): DeviceTrouble | undefined {
+  const subnet = status?.ipv4Address;
+  if (
+    spec.type !== 'bridge' ||
+    address === undefined ||
+    subnet === undefined ||
+    containsSubnet(subnet, address)
+  )
+    return undefined;
+  const message = `its reserved address ${address} is outside ${subnet}, the subnet of network ${metadata.name}; change or remove ipv4.address of the NIC`;
+  return { reason: 'AddressOutside', message };
 }
 
 function notReady(message: string): DeviceTrouble {

@@ -36,7 +36,11 @@ const retryUpdateMs = 15 * 60_000;
 export function isUpdateDue(image: Image, memberName: string, nowMs: number, intervalMs: number): boolean {
   const { metadata, spec, status = {} } = image;
   if (importerOf(image) !== memberName || metadata.deletionTimestamp !== undefined) return false;
-  if (isRefreshWanted(image)) return true;
+  // Only the member of a snapshot can read it, and the controller makes that one the importer.
+  const isImporterKnown =
+    spec.source.snapshot === undefined ||
+    findCondition(status, 'Ready')?.observedGeneration === metadata.generation;
+  if (isRefreshWanted(image)) return isImporterKnown;
   if (spec.autoUpdate !== true || intervalMs === 0) return false;
   const sinceMs = nowMs - Date.parse(status.checkedAt ?? metadata.creationTimestamp ?? '');
   return sinceMs >= (isWorthRetrying(status) ? retryUpdateMs : intervalMs);

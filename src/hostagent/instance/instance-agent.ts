@@ -33,6 +33,8 @@ import { tellStatus } from './status/tell-status.ts';
 import { withHostNodes } from './spec/with-host-nodes.ts';
 import { unplugWithdrawnCards } from './spec/withdrawn-cards.ts';
 import { worldOf } from './spec/world-of.ts';
+import { isHeld } from '../../api/placement/evacuation.ts';
+import { findBootEntry } from './start/boot-order.ts';
 
 // Define, start, and one more to see that it stands.
 const roundsMax = 3;
@@ -129,11 +131,17 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
   }
   if (await unplugWithdrawnCards(deps, stored, pass.observed, signal))
     pass.observed = await driver.observe(hostName, signal);
-  if (!keepsBootPlace(pass)) deps.bootOrder.note(uidOf(stored), false);
+  updateBootOrder(deps, pass);
   const recheckMs = await tellStatus(deps, pass, failure, signal);
   // The queue's own backoff decides when a failure is tried again.
   if (failure !== undefined) throw failure as Error;
   return { recheckMs };
+}
+
+function updateBootOrder({ bootOrder, informers }: InstanceAgentDeps, pass: Pass): void {
+  const entry = isHeld(pass.stored) ? findBootEntry(pass.stored, informers.profiles) : undefined;
+  if (entry !== undefined) bootOrder.expect(entry);
+  else if (!keepsBootPlace(pass)) bootOrder.note(uidOf(pass.stored), false);
 }
 
 /** An instance that will start soon keeps its place in the boot order: after a boot, pools and networks take a moment. */

@@ -23,6 +23,8 @@ export interface InstanceRecord {
 
 export interface DiskRecord {
   readonly pool: string;
+  /** During a move between pools: the other pool, whose copy is incomplete or outdated. */
+  readonly sparePool?: string | undefined;
   readonly imageDigest?: string | undefined;
   /** False from before the first step until it is whole. Once true, a disk that is not there is missing, not new. */
   readonly isMade: boolean;

@@ -128,7 +128,8 @@ export async function removeFromHost(
     if (steps.length === 0) break;
   }
   const record = await records.get(id);
-  const pool = record === 'unreadable' ? undefined : record?.disk?.pool;
+  const disk = record === 'unreadable' ? undefined : record?.disk;
+  const pool = disk?.sparePool === undefined ? disk?.pool : undefined;
   const removal = await disks.remove(id, pool, signal, scope);
   if (removal === 'UnderWay') return diskRecheckMs;
   if (removal === 'Done') await records.remove(id);

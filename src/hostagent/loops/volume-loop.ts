@@ -11,17 +11,16 @@ import { createVolumeAgent } from '../volume/volume-agent.ts';
 import { VolumeCopies } from '../volume/volume-copies.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import { queueOf } from './loop.ts';
+import { queueOf, type LoopDeps } from './loop.ts';
 
 export function createVolumeLoop(
-  deps: HostAgentDeps,
+  deps: LoopDeps,
   informers: AgentInformers,
   disks: InstanceDisks,
   getInstanceRecords: () => InstanceRecords,
 ) {
   const { host, memberName } = deps;
-  const { images, instances: placed, members, snapshots, volumes } = informers;
+  const { arrivingVolumes, images, instances: placed, members, snapshots, volumes } = informers;
   const records = createRecordStore<VolumeRecord>(join(host.places.records, 'volumes'));
   const shared = { ...deps, disks, records, wake: (key: string): void => queue.add(key) };
   const strays = new StrayVolumes(members.get(memberName)?.status?.strayVolumes ?? []);
@@ -37,6 +36,7 @@ export function createVolumeLoop(
   });
   const reconcile = createVolumeAgent({
     ...shared,
+    arrivingVolumes,
     copies,
     images,
     placed,

@@ -4,18 +4,20 @@ import { keyBeside } from '../../api/resource.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
-import type { OpenLinkedSource } from '../transfer/remote-source.ts';
+import type { OpenLinkedSource, RemoteSource } from '../transfer/remote-source.ts';
 import type { ForeignOrigin, VolumeSource } from '../transfer/volume-transfer.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { SnapshotOriginDeps } from './find-snapshot-origin.ts';
 
-export interface ForeignDeps extends HeldVolumeDeps {
+export interface ForeignDeps extends HeldVolumeDeps, SnapshotOriginDeps {
   readonly openLinkedSource: OpenLinkedSource;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
 }
 
-/** What a snapshot is to hold of a linked cluster, always from the namespace of the same name; undefined where it is not such a one. */
+/** What a snapshot is to hold of another namespace, or of the same namespace in a linked cluster; undefined where it is not such a one. */
 export async function findForeignOrigin(
   deps: ForeignDeps,
   snapshot: Snapshot,
@@ -26,10 +28,24 @@ export async function findForeignOrigin(
   const { cluster = '', name, uid } = from;
   const { namespace = 'default' } = snapshot.metadata;
   const source: VolumeSource = async function* (call, signal, input) {
-    using remote = deps.openLinkedSource(cluster, snapshots, { namespace, name, uid });
+    using remote =
+      from.namespace === undefined
+        ? deps.openLinkedSource(cluster, snapshots, { namespace, name, uid })
+        : await openLocal(deps, { namespace: from.namespace, name, uid }, signal);
     yield* remote.source(call, signal, input);
   };
   return { kind: 'foreign', source, ...(await findShape(deps, snapshot, volume)) };
+}
+
+async function openLocal(
+  { clusterApi, openRemoteSource }: ForeignDeps,
+  { namespace, name, uid }: { readonly namespace: string; readonly name: string; readonly uid: string },
+  signal: AbortSignal,
+): Promise<RemoteSource> {
+  const original = await clusterApi.get(snapshots, { namespace, name }, signal);
+  if (original?.metadata.uid !== uid || original.status?.member === undefined)
+    throw new HostError('NotFound', `fetching snapshot ${namespace}/${name}: it no longer exists`);
+  return openRemoteSource(original.status.member, snapshots, original);
 }
 
 async function findShape(

@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isHeldStill } from '../../api/placement/move.ts';
+import { isHeldStill, movesAlone } from '../../api/placement/move.ts';
 import { keyBeside } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 
@@ -14,6 +14,7 @@ export interface HeldVolumeDeps {
 export function isVolumeHeld({ volumes, placed }: HeldVolumeDeps, key: string): boolean {
   const volume = volumes.get(key);
   if (volume?.status?.move === undefined) return volume === undefined;
+  if (volume.status.move.instance === undefined) return movesAlone(volume);
   const carrier = placed.get(keyBeside(volume, volume.status.move.instance));
   return carrier === undefined || isHeldStill(carrier);
 }

@@ -24,10 +24,17 @@ import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { diskBytesOf, sizeVolume, volumeSizeOf } from './size-volume.ts';
 import { isHostError } from '../exec/host-error.ts';
+import { movesAlone } from '../../api/placement/move.ts';
+import { fetchVolume, releaseVolume, type MoveVolumeDeps } from './move-volume.ts';
 
-export interface VolumeAgentDeps extends AgentTools, RestoreVolumeDeps, SnapshotOriginDeps {
+export interface VolumeAgentDeps
+  extends
+    AgentTools,
+    Pick<MoveVolumeDeps, 'arrivals' | 'arrivingVolumes'>,
+    RestoreVolumeDeps,
+    SnapshotOriginDeps {
   readonly images: Pick<Informer<Image>, 'get'>;
-  readonly copies: Pick<VolumeCopies, 'tidy'>;
+  readonly copies: Pick<VolumeCopies, 'receiveOne' | 'tidy'>;
   readonly disks: Pick<
     InstanceDisks,
     | 'changeSnapshot'
@@ -62,7 +69,8 @@ export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
   return async (key, signal) => {
     const stored = deps.volumes.get(key);
     const tidy = () => deps.copies.tidy(key, stored && volumeIdOf(stored), signal);
-    if (stored === undefined) return tidy();
+    const fetching = await fetchVolume(deps, key, signal);
+    if (stored === undefined) return fetching ?? tidy();
     const own = await lookAfter(deps, stored, signal).catch(async (error: unknown) => {
       // A stray may be what fills its pool.
       await tidy();
@@ -116,6 +124,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     return { recheckMs: takeUpRecheckMs };
   }
   const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
+  if (path !== undefined && movesAlone(stored)) return releaseVolume(deps, stored, path, signal);
   const restore = findVolumeRestore(stored, record);
   if (path !== undefined && restore !== undefined && record !== undefined) {
     const wake = (): void => {

@@ -33,8 +33,9 @@ interface VolumeCopiesDeps extends AgentTools {
   readonly wake: (key: string) => void;
 }
 
-interface Fetch {
-  readonly carrier: Instance;
+interface VolumeFetch {
+  /** Absent for a volume that moves alone. */
+  readonly carrier?: Instance;
   readonly isLast: boolean;
   readonly tell: Tell;
 }
@@ -55,17 +56,22 @@ export class VolumeCopies {
   }
 
   /** One pass over each volume that the instance carries. */
-  async receive(fetch: Fetch, signal: AbortSignal): Promise<void> {
+  async receive(fetch: Required<VolumeFetch>, signal: AbortSignal): Promise<void> {
     for (const { name } of fetch.carrier.status?.move?.volumes ?? []) {
       const volume = await this.#awaitAnnounced(fetch.carrier, name, signal);
-      const id = volumeIdOf(volume);
-      while (this.#busy.has(id)) await this.#deps.clock.sleep(lookEveryMs, signal);
-      this.#busy.add(id);
-      await this.#fetch(volume, fetch, signal).finally(() => {
-        this.#busy.delete(id);
-        this.#deps.wake(keyOf(volume));
-      });
+      await this.receiveOne(volume, fetch, signal);
     }
+  }
+
+  /** One pass over one volume. */
+  async receiveOne(volume: StorageVolume, fetch: VolumeFetch, signal: AbortSignal): Promise<void> {
+    const id = volumeIdOf(volume);
+    while (this.#busy.has(id)) await this.#deps.clock.sleep(lookEveryMs, signal);
+    this.#busy.add(id);
+    await this.#fetch(volume, fetch, signal).finally(() => {
+      this.#busy.delete(id);
+      this.#deps.wake(keyOf(volume));
+    });
   }
 
   /** Removes the copies of this name that nobody needs any more. `ownId` is the volume that is this member's, and no copy. */
@@ -100,7 +106,11 @@ export class VolumeCopies {
     throw new HostError('Unavailable', `fetching volume ${name}: its status does not say that it moves here`);
   }
 
-  async #fetch(volume: StorageVolume, { carrier, isLast, tell }: Fetch, signal: AbortSignal): Promise<void> {
+  async #fetch(
+    volume: StorageVolume,
+    { carrier, isLast, tell }: VolumeFetch,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { disks, memberName, openRemoteSource, records } = this.#deps;
     const { pool, size } = volume.spec;
     const { member = '', epoch = 0, restored } = volume.status ?? {};
@@ -110,7 +120,7 @@ export class VolumeCopies {
     // First: what an earlier move has left here is given up only when the source has shown that it has the volume.
     const offer = await readOffer(source, signal);
     await this.#makeRoom(volume, signal);
-    const record = { pool, epoch: epoch + 1, arrivesWith: carrier.metadata.name, restored };
+    const record = { pool, epoch: epoch + 1, arrivesWith: carrier?.metadata.name ?? '', restored };
     await records.put(id, { ...record, isMade: false });
     const reception = { volume: id, source, offer, tag: tagReceiver(memberName), isChanging: !isLast };
     await disks.receive(pool, { ...reception, sizeBytes: volumeSizeOf(volume.spec) }, signal, (progress) =>
@@ -147,7 +157,9 @@ export class VolumeCopies {
     const { arrivesWith: name, pool } = record;
     // In this order: a move ends only after its volumes have followed.
     const carrier =
-      name === undefined ? undefined : await clusterApi.get(instances, { ...named, name }, signal);
+      (name ?? '') === ''
+        ? undefined
+        : await clusterApi.get(instances, { ...named, name: name ?? '' }, signal);
     const found = await clusterApi.get(storageVolumes, named, signal);
     const volume = found !== undefined && volumeIdOf(found) === id ? found : undefined;
     if (await this.#deps.disks.isShared(pool))

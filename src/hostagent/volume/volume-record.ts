@@ -7,7 +7,7 @@ export interface VolumeRecord {
   readonly isMade: boolean;
   /** The `status.epoch` at which these files are the volume. */
   readonly epoch?: number | undefined;
-  /** The instance whose move brings it here, until the volume is this member's. */
+  /** The instance whose move brings it here, until the volume is this member's. Empty if it moves alone. */
   readonly arrivesWith?: string | undefined;
   /** A copy that a move has left, and whose removal has begun. */
   readonly isDiscarded?: true;

@@ -20,7 +20,8 @@ export const importer: Step<Draft<Image>, ImporterDeps> = {
       return settled;
     }
     const isHad = status.members?.some(({ state }) => state === 'Ready') === true;
-    if (spec.source.snapshot !== undefined && !isHad) return followSnapshot(draft, memberOfSnapshot);
+    if (spec.source.snapshot !== undefined && (!isHad || isRefreshWanted(draft)))
+      return followSnapshot(draft, memberOfSnapshot);
     const online = listOnlineMembers();
     const isDone = isHad && spec.autoUpdate !== true && !isRefreshWanted(draft);
     if (status.importer !== undefined && (isDone || online.includes(status.importer))) return settled;

@@ -15,6 +15,10 @@ export const ready: Step<Draft<Image>, ReadyDeps> = {
   run(draft, { hasMember }) {
     const { status } = draft;
     status.type = imageType(draft);
+    if (status.digest !== undefined && (draft.spec.digest ?? status.digest) !== status.digest) {
+      const message = `it was imported with digest ${status.digest}, and spec.digest does not replace its content; create another Image`;
+      return { kind: 'blocked', reason: 'DigestMismatch', message, isStalled: true };
+    }
     const count = (status.members ?? []).filter(({ state }) => state === 'Ready').length;
     if (count > 0)
       return { kind: 'settled', message: `${count} ${count === 1 ? 'member has' : 'members have'} it` };

@@ -10,8 +10,9 @@ export const unpin: Step<Instance, Pick<FinalizerDeps, 'hasMember'>> = {
     if (status?.member === undefined || status.member === placement.member) return settled;
     // The member existed when this spec was resolved. A name that never existed is a mistake, which `Resolved` reports.
     const verdict = findCondition(status, 'Resolved');
-    if (verdict?.observedGeneration === metadata.generation && verdict?.status === 'True')
-      delete placement.member;
+    const wasResolved = verdict?.observedGeneration === metadata.generation && verdict?.status === 'True';
+    // An earlier release kept the pin of a member that it had evacuated and removed.
+    if (wasResolved || status.lastMove?.from === placement.member) delete placement.member;
     return settled;
   },
 };

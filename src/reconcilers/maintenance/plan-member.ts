@@ -9,6 +9,8 @@ import { isStopMode } from './find-tie.ts';
 import { findActiveMove, followMove, mustKeepOff, planLeave } from './leave.ts';
 import { Round, type Entry, type MaintenanceDeps, type Turn } from './plan.ts';
 import { planReturn } from './return.ts';
+import { sortByBootPriority } from '../../api/instance/boot-sequence.ts';
+import { findPredecessor } from './boot-turn.ts';
 
 // They share the member's disk and network: with more, each would only be down for longer.
 const movesAtOnce = 8;
@@ -21,28 +23,33 @@ export function planMember(
   movesMax = movesAtOnce,
 ): readonly Entry[] {
   const { name } = member.metadata;
-  const concerned = [...new Set([...deps.instancesOn(name), ...deps.instancesFrom(name)])]
+  const byName = [...new Set([...deps.instancesOn(name), ...deps.instancesFrom(name)])]
     .filter(({ metadata }) => !isDeleting(metadata))
     .toSorted((a, b) => compareText(keyOf(a), keyOf(b)));
+  const concerned = sortByBootPriority(byName, deps.bootOf);
   const moving = concerned.filter((instance) => findActiveMove(instance) !== undefined);
-  return concerned.flatMap((instance) => {
+  const decided: Entry[] = [];
+  const isToStop = (instance: Instance): boolean =>
+    planInstance(instance, member, deps, { planned: round.planned, isFull: true })?.change !== undefined;
+  const admit = (entry: Entry): Entry => {
+    const { instance, to } = entry;
+    const defer = (message: string): Entry => ({ ...entry, stage: 'waiting', change: undefined, message });
+    if (to !== undefined) round.planned.set(keyOf(instance), to);
+    const first = findPredecessor(entry, { concerned, decided, isToStop }, deps);
+    if (first !== undefined) return defer(`waits for ${first.metadata.name}, by their boot priorities`);
+    const spent = member.spec.evacuation?.ignoreBudgets === true ? undefined : round.charge(instance);
+    if (spent !== undefined) return defer(`waits for disruption budget ${spent}`);
+    if (to !== undefined) moving.push(instance);
+    return entry;
+  };
+  for (const instance of concerned) {
     const entry = planInstance(instance, member, deps, {
       planned: round.planned,
       isFull: isFullFor(instance, moving, movesMax),
     });
-    if (entry?.stage !== 'due') return entry ?? [];
-    if (entry.to !== undefined) round.planned.set(keyOf(instance), entry.to);
-    const spent = member.spec.evacuation?.ignoreBudgets === true ? undefined : round.charge(instance);
-    if (spent !== undefined)
-      return {
-        ...entry,
-        stage: 'waiting',
-        change: undefined,
-        message: `waits for disruption budget ${spent}`,
-      };
-    if (entry.to !== undefined) moving.push(instance);
-    return entry;
-  });
+    if (entry !== undefined) decided.push(entry.stage === 'due' ? admit(entry) : entry);
+  }
+  return decided;
 }
 
 /** A shutdown may take an hour. So there are as many turns again, one for each namespace that has none. */

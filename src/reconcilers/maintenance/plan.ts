@@ -7,6 +7,7 @@ import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Devices } from '../instance/devices.ts';
 import type { FindPlace } from '../placement/place.ts';
+import type { BootOf } from '../../api/instance/boot-sequence.ts';
 
 export interface MaintenanceDeps {
   readonly getMember: (name: string) => Member | undefined;
@@ -18,7 +19,9 @@ export interface MaintenanceDeps {
   readonly budgetsIn: (namespace: string) => readonly DisruptionBudget[];
   readonly devicesOf: (instance: Instance) => Devices;
   readonly modeOf: (instance: Instance) => EvacuationMode;
+  readonly bootOf: BootOf;
   readonly findPlace: FindPlace;
+  readonly nowMs: () => number;
 }
 
 /** What is to happen to one instance. The same entries are carried out, shown as progress, and answered to a review. */

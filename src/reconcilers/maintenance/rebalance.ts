@@ -23,7 +23,6 @@ export interface RebalanceDeps extends MaintenanceDeps {
   readonly copiedBytesOf: (instance: Instance) => number;
   readonly movesLive: (instance: Instance) => boolean;
   readonly allocatableOf: (member: Member) => Amounts;
-  readonly nowMs: () => number;
 }
 
 interface Load {

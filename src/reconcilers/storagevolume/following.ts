@@ -18,10 +18,10 @@ export const following: Step<Draft<StorageVolume>, FollowingDeps> = {
   run(draft, { listInstances, getInstance, nowMs }) {
     const { status } = draft;
     // It may have been detached since the hand-over.
-    const known = status.move && getInstance(status.move.instance);
+    const known = status.move?.instance === undefined ? undefined : getInstance(status.move.instance);
     const carrier = [known, ...listInstances()].find((one) => carries(one?.status?.move, draft));
     const move = carrier?.status?.move;
-    delete status.move;
+    if (carrier !== undefined || status.move?.instance !== undefined) delete status.move;
     if (carrier === undefined || move === undefined) return settled;
     if (isHandedOver(move)) handVolumeTo(draft, move.to, nowMs());
     else status.move = { instance: carrier.metadata.name, to: move.to };

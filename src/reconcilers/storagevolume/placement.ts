@@ -1,10 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { volumeFinalizer } from '../../api/names.ts';
-import { cannotMoveReason } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
 import { blocked, type Outcome, settled, type Step } from '../step.ts';
+import { moveVolume, placedOn, type MovingDeps } from './moving.ts';
 
 export interface VolumeDeps {
   readonly hasMember: (name: string) => boolean;
@@ -28,12 +28,12 @@ export const held: Step<StorageVolume, VolumeDeps> = {
 };
 
 /** Nobody has to know beforehand where an instance goes: its volume is made there. */
-export const placement: Step<Draft<StorageVolume>, VolumeDeps> = {
+export const placement: Step<Draft<StorageVolume>, MovingDeps & VolumeDeps> = {
   condition: 'Placed',
   run(draft, deps) {
     const { hasMember, findNamesake } = deps;
     const { status } = draft;
-    if (status.member !== undefined) return reportPlace(draft, status.member);
+    if (status.member !== undefined) return moveVolume(draft, status.member, deps);
     if (status.scope === 'Cluster' && (draft.spec.contentType ?? 'filesystem') !== 'filesystem') {
       const message = `pool ${draft.spec.pool} is on CephFS and holds only files; take a pool with the driver ceph`;
       return { kind: 'blocked', reason: 'WrongContentType', message, isStalled: true };
@@ -50,7 +50,8 @@ export const placement: Step<Draft<StorageVolume>, VolumeDeps> = {
       return { kind: 'blocked', reason: 'NameTaken', message, isStalled: true };
     }
     status.member = member;
-    return placed(member);
+    status.requestedMember = draft.spec.member ?? '';
+    return placedOn(member);
   },
 };
 
@@ -72,19 +73,4 @@ function chooseMember(
     keeper ??
     blocked('Unused', 'it is made on the member of the first instance that uses it')
   );
-}
-
-/** `spec.member` moves nothing. A volume with an epoch has followed an instance, which is as intended. */
-function reportPlace({ spec, status }: Draft<StorageVolume>, member: string): Outcome {
-  if (spec.member === undefined || spec.member === member) return placed(member);
-  if (status.epoch !== undefined) {
-    const message = `on member ${member}; spec.member (${spec.member}) applies only when the volume is created`;
-    return { kind: 'settled', reason: 'Placed', message };
-  }
-  const message = `stays on member ${member}: spec.member does not move a volume; set it to ${member}, or copy the volume to ${spec.member} with "muster volume copy"`;
-  return { kind: 'settled', status: 'False', reason: cannotMoveReason, message };
-}
-
-function placed(member: string): Outcome {
-  return { kind: 'settled', reason: 'Placed', message: `on member ${member}` };
 }

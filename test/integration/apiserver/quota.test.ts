@@ -59,6 +59,45 @@ describe('quotas and limit ranges', () => {
     });
   }
 
+  it('let one rename at a time through a full quota, and nothing else', async () => {
+    const tenant = await openTenant('renaming', {
+      'count/instances.muster.dev': '1',
+      cpu: '1',
+      memory: '1Gi',
+    });
+    const { api, path } = tenant;
+    const resources = { cpus: 1, memory: '1Gi' };
+    const rename = (name: string, more = {}) =>
+      createInstance(tenant, name, { resources, renamedFrom: 'old', ...more });
+    await createInstance(tenant, 'old', { resources });
+    assert.equal((await rename('diskless')).code, 403);
+    await admin.send('PATCH', `${path('instances')}/old/status`, { status: { imageDigest: 'none' } }, merge);
+    assert.equal((await rename('larger', { resources: { ...resources, cpus: 2 } })).code, 403);
+    assert.equal((await rename('new')).code, 201);
+    assert.equal((await rename('second')).code, 403);
+    const kept = await api.send('PATCH', `${path('instances')}/new`, { spec: { renamedFrom: null } }, merge);
+    assert.match(kept.text, /exceeded quota: team: spec.renamedFrom cannot be changed/);
+  });
+
+  it('cannot be evaded by a transfer into, or a snapshot from, a namespace without rights', async () => {
+    const { api, path } = await openTenant('leaving');
+    const of = { kind: 'Instance', name: 'web' };
+    const create = (kind: string, name: string, spec: object) =>
+      api.send('POST', path(`${kind.toLowerCase()}s`), {
+        apiVersion: 'muster.dev/v1alpha1',
+        kind,
+        metadata: { name },
+        spec,
+      });
+    assert.equal(
+      (await create('Transfer', 'own', { of, name: 'new', targetNamespace: 'leaving' })).code,
+      201,
+    );
+    assert.equal((await create('Transfer', 'out', { of, targetNamespace: 'default' })).code, 403);
+    const from = { namespace: 'default', name: 'secret', uid: 'any' };
+    assert.equal((await create('Snapshot', 'in', { of, from })).code, 403);
+  });
+
   it('work with kubectl create, get, describe and explain', async () => {
     await openTenant('shown');
     const run = async (...args: readonly string[]): Promise<string> => {

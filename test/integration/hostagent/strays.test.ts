@@ -49,6 +49,8 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       find: (_pool, volume) => Promise.resolve(list().find((one) => one === volume)),
       giveUp: () => Promise.resolve(),
       isAtWork: () => false,
+      copyToPool: () => assert.fail('nothing moves here'),
+      removeFromPool: () => assert.fail('nothing moves here'),
       findReplacement: () => undefined,
       findImage: () => Promise.resolve(undefined),
       create: () => assert.fail('nothing is made here'),

@@ -1,4 +1,4 @@
-import { healingSettings } from '../../../src/api/defaults.ts';
+import { bootSettings, healingSettings } from '../../../src/api/defaults.ts';
 import { clusters, instances, members } from '../../../src/api/generated/resources.ts';
 import { Healer } from '../../../src/controllers/healing/healer.ts';
 import { judgeHealable } from '../../../src/reconcilers/healing/healable.ts';
@@ -20,6 +20,8 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
     powerCuts: { ensure: () => ({}) },
     devicesOf: () => [],
     listBeingHealed: () => [],
+    listHealed: () => [],
+    bootOf: () => bootSettings({}),
     listMembers: () => process.cached(members),
     instancesOn: (member) => process.cached(instances).filter(({ status }) => status?.member === member),
     judgeHealable: (instance) =>

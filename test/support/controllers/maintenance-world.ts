@@ -1,4 +1,4 @@
-import { rebalancingSettings } from '../../../src/api/defaults.ts';
+import { bootSettings, rebalancingSettings } from '../../../src/api/defaults.ts';
 import type { DisruptionBudget } from '../../../src/api/generated/disruption-budget.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
@@ -34,6 +34,7 @@ export function buildMaintenanceDeps(
     instancesIn: () => instances,
     budgetsIn: () => [],
     devicesOf: ({ spec }) => new Map(Object.entries(spec.devices ?? {})),
+    bootOf: ({ spec }) => bootSettings(spec.boot ?? {}),
     modeOf: (instance) => evacuationMode(instance, () => undefined),
     findPlace: (_instance, { member, among }) => ({
       kind: 'found',

@@ -6,12 +6,15 @@ import type { StorageVolumeSpec } from '../../../src/api/generated/storage-volum
 import { importerOf } from '../../../src/api/image/image-source.ts';
 import { isIso, isoHeadBytes, isoMetadataBytes, wrapIso } from '../../../src/api/image/iso-image.ts';
 import { exportedAnnotation } from '../../../src/api/storage/snapshot-content.ts';
-import { describeError } from '../../api/request.ts';
+import { describeError, request } from '../../api/request.ts';
 import { create, mergePatch, waitUntilReady } from '../../api/write.ts';
 import { refer, type Reference } from '../../model/kinds.ts';
 import { nameSnapshotOf } from '../storage/take-snapshot.ts';
 import { openExport } from './export-file.ts';
 import { sendImage, type Content, type ShowProgress } from './send-image.ts';
+import type { Instance, InstanceSpec } from '../../../src/api/generated/instance.ts';
+import { withoutTakenAddresses } from '../../../src/api/instance/without-history.ts';
+import { resourcePath } from '../../../src/api/resource.ts';
 
 export interface Order {
   readonly file: File;
@@ -81,12 +84,21 @@ export async function importIso(order: Order, pool: string): Promise<Reference> 
   return refer(storageVolumes, name, namespace);
 }
 
+/** Of all instances that the user may see. */
+async function listOtherSpecs(namespace: string): Promise<readonly InstanceSpec[]> {
+  const list = (place: { readonly namespace?: string }) =>
+    request<{ items: Instance[] }>(resourcePath(instances, place));
+  const { items } = await list({}).catch(() => list({ namespace }));
+  return items.map(({ spec }) => spec);
+}
+
 /** An instance or a volume, with its snapshots. Each disk is checked by its digest. */
 export async function importExport(order: Order): Promise<Reference> {
   const { instance, volume, disk, snapshots: taken, read } = await openExport(order.file);
   const metadata = { name: order.name || ((instance ?? volume)?.name ?? ''), namespace: order.namespace };
   const content = { ...disk, blob: read(diskEntry) };
-  const makeInstance = async ({ spec }: NonNullable<typeof instance>) => {
+  const makeInstance = async (exported: NonNullable<typeof instance>) => {
+    const spec = withoutTakenAddresses(exported.spec, await listOtherSpecs(order.namespace));
     await create(instances, { metadata, spec: specForImport(spec, 'any') }, { isDryRun: true });
     return withImage(order, { ...content, type: spec.type }, async (image) =>
       waitUntilReady(

@@ -17,10 +17,19 @@ import { getSnapshot } from '../../instances/snapshot-access.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { withoutHistory, withoutIdentity } from '../../../api/instance/without-history.ts';
 import type { WaitFlags } from '../../program/flags.ts';
-import { namesLink, transferInstance, type TransferFlags } from '../../replication/transfer.ts';
+import {
+  namesLink,
+  transferInstance,
+  transferToNamespace,
+  type TransferFlags,
+} from '../../replication/transfer.ts';
 import { warnOfGit } from '../../instances/warn-of-git.ts';
 import { UsageError } from '../../usage-error.ts';
 import { removeSnapshot, takeOne } from './instance-snapshots.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { describeError } from '../../../base/describe-error.ts';
+import { allOrNothing } from '../../import/all-or-nothing.ts';
+import { applyOverrides, hasOverrides, type OverrideFlags } from '../../instances/override-spec.ts';
 
 const { apiVersion, kind } = instances;
 
@@ -29,27 +38,45 @@ export async function copyInstance(
   connection: ClusterConnection,
   source: string,
   name: string,
-  flags: PlaceFlags & TransferFlags,
+  flags: OverrideFlags & PlaceFlags & TransferFlags,
 ): Promise<void> {
   if ([source, name].some((one) => /^[./]|:\//.test(one)))
     throw new UsageError(
       'this copies instances; files go by "muster file push FILE INSTANCE/PATH" and "muster file pull"',
     );
+  const { targetProject = connection.namespace } = flags;
+  const isElsewhere = targetProject !== connection.namespace;
+  if ((isElsewhere || namesLink(source, name)) && hasOverrides(flags))
+    throw new UsageError(
+      '--config, --device, --profile and --network are supported only within a namespace; the copy is stopped, so change it afterwards',
+    );
+  if (isElsewhere)
+    return transferToNamespace(connection, 'Copy', [source, name], { ...flags, targetProject });
   if (namesLink(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
   if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
+  await allOrNothing(connection, (own) => copyBeside(own, source, name, flags));
+}
+
+async function copyBeside(
+  connection: ClusterConnection,
+  source: string,
+  name: string,
+  flags: OverrideFlags & PlaceFlags & WaitFlags,
+): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const word = parseSnapshotWord(source);
   const instance = await getInstance(connection, word?.instance ?? source);
   if ((await clusterApi.get(instances, { namespace, name }, signal)) !== undefined)
     throw new UsageError(`instance "${name}" exists already`);
-  const place = await choosePlace(connection, instance, flags);
+  const changed = await applyOverrides(connection, withoutIdentity(instance.spec), flags);
+  const place = await choosePlace(connection, { ...instance, spec: changed }, flags);
   await tellOfVolumes(connection, instance, `is not copied: ${name} uses the same one`);
   const snapshot =
     word === undefined
       ? await takeOne(connection, instance, `copy-${randomBytes(3).toString('hex')}`, '1d')
       : await getSnapshot(connection, instance, word.snapshot);
   const from = { kind: 'Snapshot', name: snapshot.metadata.name } as const;
-  const spec = { ...withoutIdentity(instance.spec), ...place, running: false, from };
+  const spec = { ...changed, ...place, running: false, from };
   const created = await clusterApi.create(
     instances,
     { apiVersion, kind, metadata: { namespace, name }, spec },
@@ -92,13 +119,32 @@ export async function renameInstance(
     signal,
   );
   if (wait === false) return;
-  const renamed = await waitForInstance(connection, created, { judge: judgeProgress, done: 'has its name' });
+  const renamed = await waitForInstance(connection, created, {
+    judge: judgeProgress,
+    done: 'has its name',
+  }).catch((error: unknown) => cancelRename(connection, from, created, error));
   if (renamed === undefined) throw new Error(`${name} was deleted meanwhile`);
   const left = await waitForInstance(connection, former, { judge: judgeProgress, done: 'is deleted' });
   // While it names the former one it is not healed, and a saved manifest of it would take over the next of that name.
   if (left === undefined)
     await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
   console.error(`${from} is now called ${name}`);
+}
+
+/** Deletes the new instance, unless the disk is on its way to it: then the cluster completes the rename when it can. */
+async function cancelRename(
+  connection: ClusterConnection,
+  from: string,
+  created: Instance,
+  error: unknown,
+): Promise<never> {
+  const { clusterApi, namespace, signal } = connection;
+  const { uid = '' } = created.metadata;
+  const former = await clusterApi.get(instances, { namespace, name: from }, signal);
+  if (former === undefined || former.status?.renamedTo?.uid === uid) throw error;
+  await clusterApi.delete(instances, created.metadata, { uid }, signal);
+  await waitForInstance(connection, created, { judge: judgeProgress, done: 'is deleted' });
+  throw new Error(`${describeError(error).replace(/; it goes on\b.*$/s, '')}; ${from} keeps its name`);
 }
 
 /** `[IMAGE] INSTANCE`. What runs is rebuilt only by force, as it is deleted. */

@@ -31,13 +31,14 @@ import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { waitAtMost } from '../../wait-at-most.ts';
 import type { SizeFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
+import { applyOverrides, type OverrideFlags } from '../../instances/override-spec.ts';
 
 /** Makes an instance with its snapshots from what `muster export` has written; each disk is checked by its digest. */
 export async function importInstance(
   connection: ClusterConnection,
   file: string,
   given: string | undefined,
-  flags: PlaceFlags & SizeFlags,
+  flags: OverrideFlags & PlaceFlags & SizeFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   await using archive = await openExport(file);
@@ -48,7 +49,8 @@ export async function importInstance(
   await requireFreeName(connection, name);
   const { apiVersion, kind } = instances;
   const head = { apiVersion, kind, metadata: { name, namespace } };
-  const where = await choosePlace(connection, { ...head, spec: instance.spec }, flags);
+  const changed = await applyOverrides(connection, await withFreeAddresses(connection, instance.spec), flags);
+  const where = await choosePlace(connection, { ...head, spec: changed }, flags);
   const created = await withImage(
     connection,
     {
@@ -59,7 +61,7 @@ export async function importInstance(
       member: where.placement?.member,
     },
     async (image) => {
-      const spec = await withFreeAddresses(connection, { ...specForImport(instance.spec, image), ...where });
+      const spec = { ...specForImport(changed, image), ...where };
       const wanted = { ...head, spec: flags.size === false ? withoutRootSize(spec) : spec };
       const made = await clusterApi.create(instances, wanted, signal);
       return waitForInstance(connection, made, { judge: judgeProgress, done: 'is made' }).catch(

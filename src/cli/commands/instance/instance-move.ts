@@ -10,11 +10,18 @@ import { judgeProgress } from '../../../api/instance/instance-progress.ts';
 import { listIfAllowed } from '../../instances/require-existing.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { openProgressLine } from '../../progress-line.ts';
-import { namesLink, transferInstance, type TransferFlags } from '../../replication/transfer.ts';
+import {
+  namesLink,
+  transferInstance,
+  transferToNamespace,
+  type TransferFlags,
+} from '../../replication/transfer.ts';
 import { UsageError } from '../../usage-error.ts';
 import { renameInstance } from './instance-copy.ts';
+import { moveToPool } from './move-to-pool.ts';
 
-interface MoveFlags extends PlaceFlags, Pick<TransferFlags, 'instanceOnly' | 'live' | 'wait'> {
+interface MoveFlags
+  extends PlaceFlags, Pick<TransferFlags, 'instanceOnly' | 'live' | 'targetProject' | 'wait'> {
   readonly cancel?: boolean;
 }
 
@@ -27,14 +34,31 @@ export async function moveInstance(
   newName: string | undefined,
   flags: MoveFlags,
 ): Promise<void> {
-  const { clusterApi, namespace, signal } = connection;
-  const { target, cancel, wait } = flags;
+  const { target, storage, cancel, targetProject = connection.namespace } = flags;
+  if (targetProject !== connection.namespace) {
+    if (cancel === true) throw new UsageError('to cancel a move to another namespace, delete its Transfer');
+    return transferToNamespace(connection, 'Move', [name, newName ?? name], { ...flags, targetProject });
+  }
   if (namesLink(name, newName) && cancel !== true)
     return transferInstance(connection, 'Move', [name, newName ?? ''], flags);
   checkFlags(newName, flags);
   if (newName !== undefined) return renameUnlessMember(connection, name, newName, flags);
   const instance = await getInstance(connection, name);
-  if (target === undefined) return cancelMove(connection, instance);
+  if (storage !== undefined && (target === undefined || isSettledAt(instance, target)))
+    return moveToPool(connection, instance, storage, flags);
+  return target === undefined
+    ? cancelMove(connection, instance)
+    : moveToMember(connection, instance, target, flags);
+}
+
+async function moveToMember(
+  connection: ClusterConnection,
+  instance: Instance,
+  target: string,
+  flags: MoveFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const { name } = instance.metadata;
   if (isSettledAt(instance, target))
     throw new UsageError(
       target.startsWith('@')
@@ -43,9 +67,9 @@ export async function moveInstance(
     );
   const { placement, ...rest } = await choosePlace(connection, instance, flags);
   // A member in the spec would count before the group.
-  const spec = { ...rest, placement: { member: null, ...placement } };
+  const spec = { ...rest, moveToPool: null, placement: { member: null, ...placement } };
   await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
-  if (wait === false) return;
+  if (flags.wait === false) return;
   const member = await waitForHandOver(connection, name, target);
   await waitForInstance(connection, instance, { judge: judgeProgress, done: 'has moved' });
   console.error(`${name} is on member ${member}`);
@@ -75,12 +99,9 @@ function checkFlags(newName: string | undefined, flags: MoveFlags): void {
     throw new UsageError(
       'within a cluster the snapshots go along, and migration.stateful says whether it moves live',
     );
-  if (
-    [newName, target, cancel].filter((given) => given !== undefined).length !== 1 ||
-    (storage !== undefined && target === undefined)
-  ) {
+  if ([newName, target ?? storage, cancel].filter((given) => given !== undefined).length !== 1) {
     throw new UsageError(
-      'say one of: --target MEMBER or @GROUP (with --storage POOL if you like), --cancel, or a new name',
+      'say one of: --target MEMBER or @GROUP (with --storage POOL if you like), --storage POOL, --target-project NAMESPACE, --cancel, or a new name',
     );
   }
 }

@@ -22,6 +22,7 @@ import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { takeSnapshotOf } from '../../instances/take-snapshot.ts';
 import { findUsageHint } from '../../program/lxc-words.ts';
 import { UsageError } from '../../usage-error.ts';
+import { replaceImage } from '../../images/replace-image.ts';
 
 interface SnapshotFlags {
   readonly expiry?: string;
@@ -91,18 +92,24 @@ export async function restoreSnapshot(
 
 interface PublishFlags {
   readonly alias?: string;
+  readonly reuse?: boolean;
 }
 
 /** Makes an image of an instance as it is now, also while it runs, or of a snapshot. */
 export async function publishInstance(
   connection: ClusterConnection,
   source: string,
-  { alias }: PublishFlags,
+  { alias, reuse }: PublishFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const word = parseSnapshotWord(source);
   const instance = await getInstance(connection, word?.instance ?? source);
   const name = alias ?? source.replaceAll('/', '-');
+  const existing = await clusterApi.get(images, { name, namespace }, signal);
+  if (existing !== undefined && reuse !== true)
+    throw new Error(
+      `image "${name}" already exists; pass --reuse to replace it, or --alias for another name`,
+    );
   const snapshot =
     word === undefined
       ? await takeOne(connection, instance, `publish-${randomBytes(3).toString('hex')}`, '1d')
@@ -111,8 +118,12 @@ export async function publishInstance(
   const spec = { source: { snapshot: snapshot.metadata.name }, type: instance.spec.type };
   try {
     const metadata = { name, namespace };
-    const image = await clusterApi.create(images, { apiVersion, kind, metadata, spec }, signal);
-    await waitForImage(connection, image);
+    await (existing === undefined
+      ? waitForImage(
+          connection,
+          await clusterApi.create(images, { apiVersion, kind, metadata, spec }, signal),
+        )
+      : replaceImage(connection, existing, spec));
   } finally {
     if (word === undefined) await removeSnapshot(connection, snapshot);
   }

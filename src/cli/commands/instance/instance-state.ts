@@ -5,11 +5,13 @@ import { parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { judgeProgress } from '../../../api/instance/instance-progress.ts';
-import { freeze, restartEach, setRunning, type StateFlags } from '../../instances/set-running.ts';
+import { freeze, restart, setRunning, type StateFlags } from '../../instances/set-running.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { deleteSnapshot } from './instance-snapshots.ts';
 import { warnOfGit } from '../../instances/warn-of-git.ts';
 import { UsageError } from '../../usage-error.ts';
+import { findNameReferences } from '../../instances/find-name-references.ts';
+import { inBootOrder } from '../../instances/in-boot-order.ts';
 
 interface ChoiceFlags extends StateFlags {
   readonly all?: boolean;
@@ -26,7 +28,9 @@ export async function startInstances(
     flags,
     ({ spec }) => !wantsRunning(spec) || spec.frozen === true,
   );
-  await Promise.all(found.map((instance) => setRunning(connection, instance, true, flags)));
+  await inBootOrder(connection, found, { ...flags, direction: 'start' }, (one) =>
+    setRunning(connection, one, true, flags),
+  );
 }
 
 export async function freezeInstances(
@@ -55,7 +59,9 @@ export async function stopInstances(
   flags: ChoiceFlags,
 ): Promise<void> {
   const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) || isUp(one));
-  await Promise.all(found.map((instance) => setRunning(connection, instance, false, flags)));
+  await inBootOrder(connection, found, { ...flags, direction: 'stop' }, (one) =>
+    setRunning(connection, one, false, flags),
+  );
 }
 
 export async function restartInstances(
@@ -65,7 +71,12 @@ export async function restartInstances(
 ): Promise<void> {
   const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) && isUp(one));
   refuseStopped(found);
-  await untilInterrupted((interrupted) => restartEach(connection, found, interrupted, flags));
+  await untilInterrupted((interrupted) => {
+    const interruptible = { ...connection, signal: AbortSignal.any([connection.signal, interrupted]) };
+    return inBootOrder(interruptible, found, { ...flags, direction: 'start' }, (one) =>
+      restart(connection, one, interrupted, flags),
+    );
+  });
 }
 
 const gone = { judge: judgeProgress, done: 'is deleted' };
@@ -89,6 +100,7 @@ export async function deleteInstances(
   for (const instance of found) {
     const { name, namespace = '', uid } = instance.metadata;
     warnOfGit(instance, 'gone');
+    for (const line of await findNameReferences(connection, name)) console.error(line);
     await clusterApi.delete(instances, { namespace, name }, uid === undefined ? {} : { uid }, signal);
   }
   if (wait === false) return;

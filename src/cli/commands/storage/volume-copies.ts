@@ -27,6 +27,7 @@ import {
 } from '../instance/instance-import.ts';
 import { removeSnapshot } from '../instance/instance-snapshots.ts';
 import { indexIso, openIso } from '../../export/iso-export.ts';
+import { allOrNothing } from '../../import/all-or-nothing.ts';
 
 /** `POOL/VOLUME` or `POOL/VOLUME/SNAPSHOT`, and where it goes: `POOL/VOLUME`. */
 export async function copyVolume(
@@ -39,6 +40,15 @@ export async function copyVolume(
     throw new UsageError('--no-size is served only within a cluster');
   if (namesLink(source, target)) return transferVolume(connection, 'Copy', [source, target], flags);
   if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
+  await allOrNothing(connection, (own) => copyBeside(own, source, target, flags));
+}
+
+async function copyBeside(
+  connection: ClusterConnection,
+  source: string,
+  target: string,
+  flags: SizeFlags & TargetFlags & { readonly destinationTarget?: string },
+): Promise<void> {
   const { fromPool, fromVolume, snapshot, pool, name } = parseWords(source, target);
   const volume = await getVolume(connection, fromPool, fromVolume, flags);
   const member = flags.destinationTarget ?? volume.status?.member;

@@ -47,6 +47,10 @@ export interface InstanceDisks {
   ): string;
   /** One pass of a transfer, which takes its time: for a job of the caller's. */
   receive(pool: string, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
+  /** Copies it with its snapshots into another pool of this host, in a job; returns the progress. A failed copy is removed. */
+  copyToPool(volume: string, copy: PoolCopy, request: Omit<SnapshotRequest, 'around'>): string;
+  /** Removes it from one of the two pools that have it, in a job; returns the progress. */
+  removeFromPool(volume: string, pool: string, request: Omit<SnapshotRequest, 'around'>): string;
   /** Whether any job works on it. */
   isBusy(volume: string): boolean;
   limit(pool: string, volume: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
@@ -92,6 +96,11 @@ interface RemoteOrigin {
   readonly open: () => Omit<RemoteSource, 'machine'>;
 }
 
+interface PoolCopy extends Pick<Reception, 'isLimited' | 'sizeBytes'> {
+  readonly from: string;
+  readonly to: string;
+}
+
 export interface SnapshotRequest extends Omit<JobRequest, 'on'> {
   /** Belongs to it: who looks when it has ended finds this done as well. */
   readonly after?: () => Promise<void>;
@@ -116,7 +125,7 @@ export interface InstanceDisksDeps {
   readonly records: RecordStore<PoolRecord>;
   readonly store: Pick<ImageStore, 'find'>;
   readonly jobs: Jobs;
-  readonly ids?: Pick<IdBook, 'release'> | undefined;
+  readonly ids?: Pick<IdBook, 'release' | 'share'> | undefined;
   /** Whether nobody accounts for a volume of a shared pool. The others there are not listed: most are other members'. */
   readonly isOrphan?: (pool: string, volume: string) => boolean;
   /** Called when something that was begun for this volume has ended. */
@@ -223,6 +232,16 @@ export function createInstanceDisks({
     await driver.apply(pool, step, signal);
   }
 
+  async function removeCopy(pool: string, volume: string, signal: AbortSignal): Promise<void> {
+    // A driver releases the ids with the volume, but the copy in the other pool has the same ones.
+    const pin = `${volume}.moving`;
+    await ids?.share(volume, pin);
+    const observed = await look(await requirePlace(pool), signal);
+    for (const step of planVolumeRemoval(volume, observed)) await apply(pool, step, signal);
+    await ids?.share(pin, volume);
+    await ids?.release(pin);
+  }
+
   async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
     const { reached } = await lookAround(await records.list(), signal);
     return reached.flatMap(({ driver, pool, observed }) =>
@@ -258,6 +277,32 @@ export function createInstanceDisks({
       const place = await requirePlace(pool);
       await place.driver.receive(place.pool, reception, signal, tell);
     },
+
+    copyToPool(volume, { from, to, ...size }, { after, ...request }) {
+      if (!jobs.isBusy(volume)) replacements.set(volume, request.doing);
+      return jobs.ensure({ on: volume, ...request }, async (tell, signal) => {
+        const [origin, place] = [await requirePlace(from), await requirePlace(to)];
+        const source: VolumeSource = (call, until, input) =>
+          origin.driver.send(origin.pool, { volume, call, input }, until);
+        const tag = tagReceiver(volume);
+        const reception = { volume, source, tag, offer: await readOffer(source, signal), ...size };
+        try {
+          await place.driver.receive(place.pool, { ...reception, isChanging: false }, signal, tell);
+        } catch (error) {
+          await removeCopy(to, volume, signal);
+          throw error;
+        } finally {
+          await endTransfer(source, tag);
+        }
+        await after?.();
+      });
+    },
+
+    removeFromPool: (volume, pool, { after, ...request }) =>
+      jobs.ensure({ on: volume, ...request }, async (_tell, signal) => {
+        await removeCopy(pool, volume, signal);
+        await after?.();
+      }),
 
     isBusy: (volume) => jobs.isBusy(volume),
 

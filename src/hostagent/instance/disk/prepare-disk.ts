@@ -26,6 +26,7 @@ import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
 import type { Blocked, InstanceParts, Resolution } from '../spec/resolve-instance.ts';
 import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
 import { roomOf, rootSizeOf } from './root-size.ts';
+import { moveToPool } from './move-to-pool.ts';
 
 // That the status has a digest tells everybody that the disk was made.
 const noImageDigest = 'none';
@@ -65,6 +66,9 @@ export async function prepareDisk(
   const remember = (disk: DiskRecord): Promise<void> =>
     records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
 
+  const moving =
+    known && (await moveToPool(deps, { stored, hostName, volume, known, parts, remember }, signal));
+  if (moving !== undefined) return { kind: 'preparing', progress: moving };
   const isUpdated = await isUpdateHere(deps, stored, known, parts);
   const stopping = isUpdated ? await shutDownForUpdate(deps, stored, hostName, parts, signal) : undefined;
   if (stopping !== undefined) return { kind: 'preparing', progress: stopping };

@@ -6,6 +6,7 @@ import { findCpuBaseline } from '../../../api/placement/live-move.ts';
 import { formatKey } from '../../../api/resource.ts';
 import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
 import type { InstanceWorld } from './resolve-instance.ts';
+import { movesAlone } from '../../../api/placement/move.ts';
 
 /** What an instance can refer to, as the caches of this member have it. */
 export function worldOf(
@@ -25,6 +26,7 @@ export function worldOf(
       const found =
         informers.volumes.get(inNamespace(volume)) ?? informers.clusterVolumes.get(inNamespace(volume));
       // One that leaves with another instance is as good as gone: what this one wrote would stay behind.
+      if (found !== undefined && movesAlone(found)) return undefined;
       return (found?.status?.move?.instance ?? name) === name ? found : undefined;
     },
     isStandby: readReplicaState(informers.namespaces.get(namespace)).mode === 'standby',

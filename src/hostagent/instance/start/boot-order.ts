@@ -12,12 +12,15 @@ interface BootInformers {
   readonly profiles: Informer<Profile>;
 }
 
-/** In which order the instances start that were to run when the agent began its work, as after a boot of the host. */
+/** In which order the instances start that were to run when the agent began its work, as after a boot of the host,
+ * and those that an evacuation has kept stopped. */
 export interface BootOrder {
   /** How long this one still has to wait for others; 0 when it may start. */
   waitMs(uid: string): number;
   /** It runs, or cannot now: nobody waits for it any longer. */
   note(uid: string, hasStarted: boolean): void;
+  /** It is kept stopped with others, and will be released with them at some later time. */
+  expect(entry: BootEntry): void;
 }
 
 export interface BootEntry {
@@ -34,14 +37,22 @@ const patienceMs = 60_000;
 
 /** Each namespace has an order of its own: priorities and delays are a tenant's to choose, and must not keep another's down. */
 export function createBootOrder(clock: Pick<Clock, 'monotonicMs'>, entries: readonly BootEntry[]): BootOrder {
-  const orders = new Map<string, BootOrder>();
-  for (const own of Map.groupBy(entries, ({ namespace }) => namespace).values()) {
-    const order = orderNamespace(clock, own);
-    for (const { uid } of own) orders.set(uid, order);
-  }
+  const byNamespace = Map.groupBy(entries, ({ namespace }) => namespace);
+  const orders = new Map([...byNamespace].map(([namespace, own]) => [namespace, orderNamespace(clock, own)]));
+  const namespaces = new Map(entries.map(({ uid, namespace }) => [uid, namespace]));
+  const orderOf = (uid: string) => orders.get(namespaces.get(uid) ?? '');
   return {
-    waitMs: (uid) => orders.get(uid)?.waitMs(uid) ?? 0,
-    note: (uid, hasStarted) => orders.get(uid)?.note(uid, hasStarted),
+    waitMs: (uid) => orderOf(uid)?.waitMs(uid) ?? 0,
+    note(uid, hasStarted) {
+      orderOf(uid)?.note(uid, hasStarted);
+      namespaces.delete(uid);
+    },
+    expect(entry) {
+      const order = orders.get(entry.namespace) ?? orderNamespace(clock, []);
+      orders.set(entry.namespace, order);
+      namespaces.set(entry.uid, entry.namespace);
+      order.expect(entry);
+    },
   };
 }
 
@@ -49,12 +60,19 @@ function orderNamespace(clock: Pick<Clock, 'monotonicMs'>, entries: readonly Boo
   const waiting = new Map(entries.map((entry) => [entry.uid, entry]));
   /** Until when those below a priority have to wait. */
   const pauses: { readonly priority: number; readonly untilMs: number }[] = [];
-  const last = { progressMs: clock.monotonicMs() };
+  const last = { progressMs: clock.monotonicMs(), isPaused: false };
   return {
+    expect(entry) {
+      waiting.set(entry.uid, entry);
+      last.isPaused = true;
+    },
     waitMs(uid) {
       const own = waiting.get(uid);
       const nowMs = clock.monotonicMs();
       if (own === undefined) return 0;
+      // The patience counts from the first release.
+      if (last.isPaused)
+        Object.assign(last, { progressMs: Math.max(last.progressMs, nowMs), isPaused: false });
       const isBefore = ({ priority }: { readonly priority: number }): boolean => priority > own.priority;
       const pauseMs = Math.max(0, ...pauses.filter(isBefore).map(({ untilMs }) => untilMs - nowMs));
       const isPatient = nowMs - last.progressMs < patienceMs;
@@ -73,14 +91,17 @@ function orderNamespace(clock: Pick<Clock, 'monotonicMs'>, entries: readonly Boo
 }
 
 export function listBootEntries({ instances, profiles }: BootInformers): readonly BootEntry[] {
-  return instances
-    .list()
-    .filter(({ spec }) => wantsRunning(spec))
-    .flatMap((instance) => {
-      const { namespace = 'default' } = instance.metadata;
-      const expansion = expandInstance(instance, (name) => profiles.get(formatKey({ namespace, name })));
-      if (expansion.kind !== 'expanded') return [];
-      const { priority, delaySeconds } = bootSettings(expansion.instance.boot);
-      return [{ uid: uidOf(instance), namespace, priority, delayMs: delaySeconds * 1_000 }];
-    });
+  return instances.list().flatMap((instance) => findBootEntry(instance, profiles) ?? []);
+}
+
+/** Returns undefined for an instance that is not to run, or lacks a profile. */
+export function findBootEntry(
+  instance: Instance,
+  profiles: Pick<Informer<Profile>, 'get'>,
+): BootEntry | undefined {
+  const { namespace = 'default' } = instance.metadata;
+  const expansion = expandInstance(instance, (name) => profiles.get(formatKey({ namespace, name })));
+  if (!wantsRunning(instance.spec) || expansion.kind !== 'expanded') return undefined;
+  const { priority, delaySeconds } = bootSettings(expansion.instance.boot);
+  return { uid: uidOf(instance), namespace, priority, delayMs: delaySeconds * 1_000 };
 }

@@ -121,7 +121,7 @@ function recheckAfter(facts: InstanceFacts, { plan, progress, resolution }: Pass
 /** What no look of this host will change. */
 const reasonsForPeople: ReadonlySet<string> = new Set([
   ...['NameTaken', 'ProtectedFromDeletion', 'ProtectedFromStart', 'RootDiskGone', 'SnapshotNotFound'],
-  'ImageRequirementNotMet',
+  ...['AddressOutside', 'ImageRequirementNotMet', 'InvalidProxy', 'NotServed', 'WrongContentType'],
 ]);
 
 function sayPrepared(pass: Pass, failure: string | undefined): Saying {
@@ -160,6 +160,6 @@ function sayWaiting({ runsWith, spec, state }: InstanceObservation): Saying | un
 /** A disk stays in the pool where it was made, whichever is named by now. */
 function sayPool(actual: string | undefined, named: string): Saying {
   if (actual === undefined || actual === named) return { status: 'True', reason: 'Prepared', message: '' };
-  const message = `its root disk is in pool ${actual}, and comes to pool ${named} only by a move to another member`;
+  const message = `its root disk is in pool ${actual}, and comes to pool ${named} only by a move: "muster move NAME --storage ${named}"`;
   return { status: 'True', reason: 'MoveNeeded', message };
 }

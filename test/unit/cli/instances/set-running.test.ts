@@ -1,11 +1,21 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { instances } from '../../../../src/api/generated/resources.ts';
-import { restartEach, setRunning } from '../../../../src/cli/instances/set-running.ts';
+import { restart, setRunning } from '../../../../src/cli/instances/set-running.ts';
 import { buildCondition, buildInstance, neverAborted } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
+import { inBootOrder } from '../../../../src/cli/instances/in-boot-order.ts';
 
 type Conditions = NonNullable<NonNullable<Instance['status']>['conditions']>;
+
+const restartEach = (
+  connection: Parameters<typeof restart>[0],
+  found: readonly Instance[],
+  interrupted: AbortSignal,
+) =>
+  inBootOrder({ ...connection, namespace: 'default' }, found, { direction: 'start' }, (one) =>
+    restart(connection, one, interrupted, {}),
+  );
 
 const build = (name: string, conditions: Conditions): Instance =>
   buildInstance(name, { status: { member: 'n1', observedGeneration: 9, conditions } });

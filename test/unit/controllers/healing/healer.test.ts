@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { healingSettings } from '../../../../src/api/defaults.ts';
+import { bootSettings, healingSettings } from '../../../../src/api/defaults.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { instances, members } from '../../../../src/api/generated/resources.ts';
 import { Healer, type HealerDeps } from '../../../../src/controllers/healing/healer.ts';
@@ -31,6 +31,8 @@ function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['stat
     devicesOf: () => [],
     instancesOn: (member) => cached.filter((one) => one.status?.member === member),
     listBeingHealed: () => cached.filter((one) => isBeingHealed(one, clock.now())),
+    listHealed: () => cached.filter((one) => one.status?.healed !== undefined),
+    bootOf: () => bootSettings({}),
     judgeHealable: () => ({ status: 'True', reason: 'Recreatable', message: '' }),
     findPlace: () => ({ kind: 'found', member: 'b', message: '' }),
     ...differences,
@@ -67,6 +69,28 @@ describe('controllers/healing/healer', () => {
   it('heals the one with the highest priority in a namespace first', async () => {
     const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 1 }) }, {}, '2');
     assert.match(await lead(45), /^aba/);
+  });
+
+  it('heals by boot priority within a namespace, and does not wait for ever for one that does not start', async () => {
+    const lead = openCluster({
+      bootOf: ({ metadata }) => bootSettings({ priority: Number(metadata.name === '2') }),
+    });
+    assert.match(await lead(60), /^abb .*default\/1 waits for instances of a higher boot priority/);
+    assert.match(await lead(60), /^bbb/);
+  });
+
+  it('waits for the boot delay of an instance that was healed', async () => {
+    const startedAt = new Date(new FakeClock().now()).toISOString();
+    const database = buildInstance('database', {
+      spec: { boot: { priority: 1, delaySeconds: 90 } },
+      status: { startedAt },
+    });
+    const lead = openCluster({
+      listHealed: () => [database],
+      bootOf: ({ spec }) => bootSettings(spec.boot ?? {}),
+    });
+    assert.match(await lead(85), /^aab/);
+    assert.match(await lead(45), /^bbb/);
   });
 
   it('does not wait for ever behind a member whose leases never end', async () => {

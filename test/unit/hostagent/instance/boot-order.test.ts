@@ -36,6 +36,18 @@ describe('hostagent/instance/boot-order', () => {
     assert(mayStart().includes('web'));
   });
 
+  it('orders those that an evacuation has kept stopped, however long ago', async () => {
+    const clock = new FakeClock();
+    const order = createBootOrder(clock, []);
+    order.expect({ uid: 'database', namespace: 'shop', priority: 10, delayMs: 5_000 });
+    order.expect({ uid: 'web', namespace: 'shop', priority: 0, delayMs: 0 });
+    await clock.advance(3_600_000);
+    assert(order.waitMs('web') > 0);
+    assert.equal(order.waitMs('database'), 0);
+    order.note('database', true);
+    assert.equal(order.waitMs('web'), 5_000);
+  });
+
   it('holds back nobody of another namespace', () => {
     const { order } = open();
     order.note('database', true);

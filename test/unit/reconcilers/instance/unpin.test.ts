@@ -12,6 +12,16 @@ describe('reconcilers/instance/unpin', () => {
     ['keeps the name while the instance is not placed', 'gone', undefined, 'True', 2, 'gone'],
     ['leaves an instance alone that names no member', undefined, 'a', 'True', 2, undefined],
   ] as const;
+  it('drops a pin that an earlier release kept after the evacuation of its member', async () => {
+    const lastMove = { from: 'gone', to: 'a', reason: 'Evacuation', result: 'Moved', endedAt: '' } as const;
+    const draft = buildInstance('web', {
+      spec: { placement: { member: 'gone' } },
+      status: { member: 'a', lastMove, conditions: [buildCondition('Resolved', { status: 'False' })] },
+    });
+    await runStep(unpin, draft, { hasMember: (one) => one === 'a' });
+    assert.deepEqual(draft.spec.placement, {});
+  });
+
   for (const [name, pin, member, status, observedGeneration, want] of cases) {
     it(name, async () => {
       const draft = buildInstance('web', {

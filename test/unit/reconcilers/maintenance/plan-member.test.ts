@@ -226,3 +226,38 @@ describe('reconcilers/maintenance/return: what is taken back', () => {
     });
   }
 });
+
+describe('reconcilers/maintenance/boot-turn', () => {
+  type Status = NonNullable<Instance['status']>;
+  const stopping = { spec: { evacuated: true, evacuation: { mode: 'stop' } } } as const;
+  const started = (time: string): Status => ({ startedAt: `2026-01-01T${time}Z` });
+  // The member, the status of db (priority 5, delay 30 s) and of app; then who is due at 12:00:00.
+  const cases: readonly (readonly [string, Differences<Member>, Status, Status, string])[] = [
+    ['moves the higher priority first', evacuated, {}, {}, 'db'],
+    ['waits while that one moves', evacuated, { evacuation: noted, move: copying }, {}, ''],
+    ['waits for its delay', evacuated, { ...away, ...started('11:59:40') }, {}, ''],
+    ['goes on after its delay', evacuated, { ...away, ...started('11:59:30') }, {}, 'app'],
+    ['stops the lower priority first', stopping, {}, {}, 'app'],
+    ['waits while that one stops', stopping, {}, { evacuation: held }, ''],
+    ['stops the higher one last', stopping, {}, parked, 'db'],
+    ['kills all at once', killing, {}, {}, 'db,app'],
+    [
+      'brings the higher priority back first',
+      {},
+      { ...away, evacuation: noted },
+      { ...away, evacuation: noted },
+      'db',
+    ],
+    ['waits for its delay on the way back', {}, started('11:59:40'), { ...away, evacuation: noted }, ''],
+  ];
+  for (const [name, member, db, app, want] of cases) {
+    it(name, () => {
+      const entries = plan(member, [
+        buildRunning('app', { status: app }),
+        buildRunning('db', { spec: { boot: { priority: 5, delaySeconds: 30 } }, status: db }),
+      ]);
+      const due = entries.filter(({ stage }) => stage === 'due');
+      assert.equal(due.map(({ instance }) => instance.metadata.name).join(), want);
+    });
+  }
+});

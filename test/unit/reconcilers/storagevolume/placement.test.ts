@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { StorageVolume } from '../../../../src/api/generated/storage-volume.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { held, placement } from '../../../../src/reconcilers/storagevolume/placement.ts';
-import { buildInstance, runStep } from '../../../support/build-objects.ts';
+import { buildInstance, buildMember, runStep } from '../../../support/build-objects.ts';
 
 const build = (
   spec: Partial<StorageVolume['spec']> = {},
@@ -17,6 +17,13 @@ const depsWith = (...members: readonly (string | undefined)[]) => ({
   findNamesake: (member: string) => (member === 'c' ? 'data-2' : undefined),
   memberOfSnapshot: (name: string) => (name === 'old.a' ? 'b' : undefined),
   findAnyMember: () => 'b',
+  getMember: (name: string) => (name === 'z' ? undefined : buildMember(name)),
+  pool: {
+    ...{ apiVersion: '', kind: '', metadata: { name: 'local' }, spec: { driver: 'dir' as const } },
+    status: { members: ['a', 'b', 'c'].map((name) => ({ name, state: 'Created' as const })) },
+  },
+  sharedPool: undefined,
+  nowMs: () => 0,
   listInstances: () => members.map((member, index) => buildInstance(`web-${index}`, { status: { member } })),
 });
 
@@ -59,10 +66,43 @@ describe('reconcilers/storagevolume/placement', () => {
       want: 'blocked: SnapshotNotReady: snapshot "old.b" is on no member yet',
     },
     {
-      name: 'stays where it is',
-      volume: build({ member: 'b' }, { member: 'a' }),
+      name: 'stays while it is used',
+      volume: build({ member: 'b' }, { member: 'a', path: '/data' }),
+      users: ['a'],
+      want: 'settled False: CannotMove: stays on member a, and cannot move to b: instance web-0 uses it; move that instance, or detach the volume; set spec.member to a to cancel',
+    },
+    {
+      name: 'moves when it is unused',
+      volume: build({ member: 'b' }, { member: 'a', path: '/data', epoch: 1, requestedMember: 'a' }),
       users: [],
-      want: 'settled False: CannotMove: stays on member a: spec.member does not move a volume; set it to a, or copy the volume to b with "muster volume copy"',
+      want: 'settled: Moving: moving from member a to b',
+    },
+    {
+      name: 'is handed over when it is copied',
+      volume: build({ member: 'b' }, { member: 'a', path: '/data', move: { to: 'b', phase: 'Copied' } }),
+      users: [],
+      want: 'settled: Placed: on member b',
+    },
+    {
+      name: 'is not handed over when the move was cancelled',
+      volume: build({ member: 'a' }, { member: 'a', path: '/data', move: { to: 'b', phase: 'Copied' } }),
+      users: [],
+      want: 'settled: Placed: on member a',
+    },
+    {
+      name: 'reports a failed copy',
+      volume: build(
+        { member: 'b' },
+        { member: 'a', path: '/data', move: { to: 'b', phase: 'Failed', message: 'no space' } },
+      ),
+      users: [],
+      want: 'settled False: CannotMove: stays on member a, and cannot move to b: no space; set spec.member to a to cancel',
+    },
+    {
+      name: 'does not go back after it has followed an instance',
+      volume: build({ member: 'b' }, { member: 'a', path: '/data', epoch: 1, requestedMember: 'b' }),
+      users: [],
+      want: 'settled: Placed: on member a',
     },
     {
       name: 'is in order where its spec says',
@@ -74,7 +114,7 @@ describe('reconcilers/storagevolume/placement', () => {
       name: 'is in order where it has followed an instance to',
       volume: build({ member: 'b' }, { member: 'a', epoch: 1 }),
       users: [],
-      want: 'settled: Placed: on member a; spec.member (b) applies only when the volume is created',
+      want: 'settled: Placed: on member a',
     },
     {
       name: 'goes to any member when it comes from another cluster and nobody names it',

@@ -1,0 +1,33 @@
+import { type bootSettings, wantsRunning } from '../defaults.ts';
+import type { Instance } from '../generated/instance.ts';
+
+export type BootOf = (instance: Instance) => ReturnType<typeof bootSettings>;
+
+/** Evacuation and healing wait no longer for one instance: the delay is a tenant's to choose. */
+const longestDelayMs = 5 * 60_000;
+
+/** Highest boot priority first. Each namespace keeps the positions that it has, so no tenant gets ahead of another. */
+export function sortByBootPriority(instances: readonly Instance[], bootOf: BootOf): readonly Instance[] {
+  const byPriority = instances.toSorted((a, b) => bootOf(b).priority - bootOf(a).priority);
+  const lines = Map.groupBy(byPriority.toReversed(), ({ metadata }) => metadata.namespace);
+  return instances.flatMap(({ metadata }) => lines.get(metadata.namespace)?.pop() ?? []);
+}
+
+/** Whether `first` has to be started before `second`, and stopped after it. */
+export function bootsBefore(first: Instance, second: Instance, bootOf: BootOf): boolean {
+  return (
+    first.metadata.namespace === second.metadata.namespace &&
+    wantsRunning(first.spec) &&
+    wantsRunning(second.spec) &&
+    bootOf(first).priority > bootOf(second).priority
+  );
+}
+
+/** Whether its `boot.delaySeconds` since its start are not over yet. */
+export function isDelaying(instance: Instance, bootOf: BootOf, nowMs: number): boolean {
+  const { startedAt } = instance.status ?? {};
+  if (startedAt === undefined) return false;
+  return (
+    Math.abs(nowMs - Date.parse(startedAt)) < Math.min(bootOf(instance).delaySeconds * 1_000, longestDelayMs)
+  );
+}

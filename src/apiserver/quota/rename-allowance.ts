@@ -1,0 +1,34 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { StoreReader } from '../../consensus/store/store.ts';
+import { decodeStoredJson } from '../schema/decode-json.ts';
+import type { CountedWrite } from './judge-write.ts';
+import { instancePrefix } from './prefixes.ts';
+
+/**
+ * Whether the write creates an instance that replaces an equal one. It may exceed a quota that is not exceeded yet, and counts like
+ * any other: so a full namespace gets one rename at a time, and nothing else until the old instance is gone.
+ */
+export function beginsRename({ kind, object, place, stored }: CountedWrite, store: StoreReader): boolean {
+  if (kind.prefix !== instancePrefix || stored !== undefined) return false;
+  const { spec } = object as unknown as Instance; // validated before
+  const entry = store.get(`${instancePrefix}${place.namespace}/${spec.renamedFrom ?? ''}`);
+  if (entry === undefined) return false;
+  const former = decodeStoredJson(entry.value) as Instance; // validated when written
+  if (former.status?.imageDigest === undefined || former.metadata.deletionTimestamp !== undefined)
+    return false;
+  const fields = ['devices', 'profiles', 'resources', 'type'] as const;
+  return fields.every((field) => isDeepStrictEqual(spec[field], former.spec[field]));
+}
+
+/** Whether the write turns an instance that waits for another one's disk into an instance of its own. */
+export function abandonsRename({ kind, object, stored }: CountedWrite): boolean {
+  if (kind.prefix !== instancePrefix || stored === undefined) return false;
+  const [before, after] = [stored.object, object] as unknown as [Instance, Instance]; // validated before
+  const { renamedFrom } = before.spec;
+  return (
+    renamedFrom !== undefined &&
+    renamedFrom !== after.spec.renamedFrom &&
+    before.status?.imageDigest === undefined
+  );
+}

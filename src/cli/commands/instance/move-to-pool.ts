@@ -1,0 +1,65 @@
+import { findCondition } from '../../../api/conditions.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { instances, storagePools } from '../../../api/generated/resources.ts';
+import { judgeProgress, type Progress } from '../../../api/instance/instance-progress.ts';
+import { isCreatedOn } from '../../../api/is-created-on.ts';
+import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
+import { mergeDiff } from '../../../runtime/commit.ts';
+import type { ClusterConnection } from '../../cluster-connection.ts';
+import { choosePlace } from '../../instances/choose-place.ts';
+import { listIfAllowed } from '../../instances/require-existing.ts';
+import { waitForInstance } from '../../instances/wait-for-instance.ts';
+import type { WaitFlags } from '../../program/flags.ts';
+import { UsageError } from '../../usage-error.ts';
+
+/** Moves the root disk into another pool of the same member. One write: the member does the rest. */
+export async function moveToPool(
+  connection: ClusterConnection,
+  instance: Instance,
+  pool: string,
+  { wait }: WaitFlags,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const { name } = instance.metadata;
+  const { devices } = await choosePlace(connection, instance, { storage: pool });
+  await requireLocalPools(connection, instance, pool);
+  const patch = (spec: unknown) => clusterApi.mergePatch(instances, instance.metadata, { spec }, {}, signal);
+  const changed = await patch({ devices, moveToPool: pool });
+  if (wait === false) return;
+  const moved = await waitForInstance(connection, changed, { judge: judgeMove, done: 'has moved' });
+  if (moved === undefined) throw new Error(`${name} was deleted meanwhile`);
+  const failure = findFailure(moved);
+  if (failure !== undefined) {
+    // Otherwise it would stay stopped while its member retries.
+    await patch(mergeDiff(changed.spec, instance.spec) ?? {});
+    throw new Error(
+      `moving ${name} to pool ${pool} failed: ${failure}; its spec names its former pool again`,
+    );
+  }
+  await patch({ moveToPool: null });
+  console.error(`${name} is in pool ${pool}`);
+}
+
+async function requireLocalPools(
+  connection: ClusterConnection,
+  { metadata, status }: Instance,
+  name: string,
+): Promise<void> {
+  const pool = (await listIfAllowed(connection, storagePools, ''))?.find((one) => one.metadata.name === name);
+  if (status?.sharedPool !== undefined || (pool !== undefined && isSharedDriver(pool.spec.driver)))
+    throw new UsageError(
+      `${metadata.name} enters or leaves a shared pool only with a move to another member; add --target MEMBER`,
+    );
+  if (pool !== undefined && status?.member !== undefined && !isCreatedOn(pool, status.member))
+    throw new UsageError(`member ${status.member} does not have pool ${name}; add --target MEMBER`);
+}
+
+function judgeMove(instance: Instance): Progress {
+  return findFailure(instance) === undefined ? judgeProgress(instance) : { kind: 'done' };
+}
+
+function findFailure({ metadata, status }: Instance): string | undefined {
+  const ready = findCondition(status, 'Ready');
+  const hasFailed = ready?.reason === 'Failed' && ready.observedGeneration === metadata.generation;
+  return hasFailed ? ready.message : undefined;
+}

@@ -1,0 +1,70 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import { isStopForced } from '../../../api/instance/force-stop.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { DiskRecord } from '../instance-records.ts';
+import { planEnd } from '../plan.ts';
+import type { InstanceParts } from '../spec/resolve-instance.ts';
+import type { InstanceDisks } from './instance-disks.ts';
+import type { RestoreDeps } from './restore-disk.ts';
+import { rootSizeOf } from './root-size.ts';
+
+interface PoolMoveDeps extends Pick<RestoreDeps, 'driver' | 'events' | 'wake'> {
+  readonly disks: Pick<InstanceDisks, 'copyToPool' | 'isShared' | 'removeFromPool'>;
+  readonly clock: Clock;
+}
+
+interface PoolMove {
+  readonly stored: Instance;
+  readonly hostName: string;
+  readonly volume: string;
+  readonly known: DiskRecord;
+  readonly parts: InstanceParts;
+  readonly remember: (disk: DiskRecord) => Promise<void>;
+}
+
+/**
+ * Carries out `spec.moveToPool`, and returns the progress; undefined if there is nothing to do. One write of the record decides
+ * which pool has the disk, so a crash at any point leaves a whole disk and a spare copy that is removed later.
+ */
+export async function moveToPool(
+  deps: PoolMoveDeps,
+  { stored, hostName, volume, known, parts, remember }: PoolMove,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { clock, disks, driver, events } = deps;
+  const { pool: from, sparePool } = known;
+  const to = parts.pool.metadata.name;
+  const wake = (): void => deps.wake(hostName);
+  const isDue = await isMoveDue(deps, stored, known, to);
+  if (sparePool !== undefined && (!isDue || sparePool !== to)) {
+    const after = () => remember({ ...known, sparePool: undefined });
+    return disks.removeFromPool(volume, sparePool, {
+      doing: `removing its copy in pool ${sparePool}`,
+      wake,
+      after,
+    });
+  }
+  if (!isDue) return undefined;
+  const doing = `moving its root disk to pool ${to}`;
+  const graceMs = isStopForced(stored) ? 0 : parts.stopGraceMs;
+  const { steps, wait } = planEnd(await driver.observe(hostName, signal), graceMs, clock.now());
+  for (const step of steps) await driver.apply(step, signal);
+  if (wait !== undefined) return `${doing}: stopping it`;
+  await remember({ ...known, sparePool: to });
+  const after = async (): Promise<void> => {
+    await remember({ ...known, pool: to, sparePool: from, sizeBytes: undefined });
+    events.record(stored, 'Normal', 'Moved', `moved its root disk from pool ${from} to ${to}`);
+  };
+  const copy = { from, to, sizeBytes: rootSizeOf(parts), isLimited: parts.rootBytes !== undefined };
+  return disks.copyToPool(volume, copy, { doing, wake, after });
+}
+
+async function isMoveDue(
+  { disks }: PoolMoveDeps,
+  { spec, status }: Instance,
+  { isMade, pool }: DiskRecord,
+  to: string,
+): Promise<boolean> {
+  if (!isMade || spec.moveToPool !== to || pool === to || status?.move !== undefined) return false;
+  return !(await disks.isShared(pool)) && !(await disks.isShared(to));
+}
