@@ -103,6 +103,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       ...{ ...deps, disks, records: ofInstances.records, snapshots: informers.snapshots },
       ...{ instances: host.instances, images: informers.images, store: host.imageStore },
       placed: informers.instances,
+      profiles: informers.profiles,
       volumes: informers.volumes,
       volumeRecords: ofVolumes.records,
       allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),

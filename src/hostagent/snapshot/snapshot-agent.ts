@@ -1,7 +1,10 @@
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import { snapshots as resource } from '../../api/generated/resources.ts';
 import type { Image } from '../../api/generated/image.ts';
+import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { demandOf } from '../../api/placement/demand.ts';
 import { isHeldStill } from '../../api/placement/move.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
 import { formatKey, keyBeside } from '../../api/resource.ts';
@@ -19,6 +22,9 @@ import type { InstanceRecords } from '../instance/instance-records.ts';
 import { ownerOfVolume } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
+import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
+import type { DiskRoom } from '../storage/room-for-disk.ts';
+import { contentSizeOf } from '../volume/size-volume.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { copyAtRest } from './copy-at-rest.ts';
@@ -30,6 +36,7 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDe
   /** Those that are on this member. */
   readonly snapshots: Informer<Snapshot>;
   readonly images: Pick<Informer<Image>, 'get'>;
+  readonly profiles: Pick<Informer<Profile>, 'get'>;
   readonly store: Pick<ImageStore, 'find'>;
   readonly disks: Pick<
     InstanceDisks,
@@ -145,23 +152,35 @@ function describeTaking({ metadata }: Snapshot): string {
 
 /** What it is to hold in place of the disk; undefined where it is that. */
 async function findImage(
-  { allowsPrivileged, images, store }: SnapshotAgentDeps,
-  { metadata: { namespace = 'default' }, spec }: Snapshot,
+  deps: SnapshotAgentDeps,
+  snapshot: Snapshot,
 ): Promise<Extract<VolumeOrigin, { kind: 'image' }> | 'missing' | undefined> {
+  const { images, store } = deps;
+  const { spec } = snapshot;
   if (spec.image === undefined) return undefined;
-  const digest = images.get(formatKey({ namespace, name: spec.image }))?.status?.digest;
+  const digest = images.get(keyBeside(snapshot, spec.image))?.status?.digest;
   const found = digest === undefined ? undefined : await store.find(digest);
-  return found === undefined
-    ? 'missing'
-    : {
-        kind: 'image',
-        digest: found.digest,
-        image: {
-          ...found.file,
-          isData: spec.of.kind === 'StorageVolume',
-          isTrusted: allowsPrivileged(namespace),
-        },
-      };
+  if (found === undefined) return 'missing';
+  const isTrusted = deps.allowsPrivileged(snapshot.metadata.namespace ?? 'default');
+  const image = { ...found.file, isData: spec.of.kind === 'StorageVolume', isTrusted };
+  return withUnpackLimit({ kind: 'image', digest: found.digest, image } as const, findSize(deps, snapshot));
+}
+
+/** Of the disk that it is a snapshot of. */
+function findSize(
+  { placed, profiles, volumes }: SnapshotAgentDeps,
+  snapshot: Snapshot,
+): DiskRoom | undefined {
+  const { kind, name } = snapshot.spec.of;
+  const volume = kind === 'StorageVolume' ? volumes.get(keyBeside(snapshot, name)) : undefined;
+  if (volume !== undefined) return contentSizeOf(volume.spec);
+  const instance = placed.get(keyBeside(snapshot, name));
+  if (instance === undefined) return undefined;
+  const expanded = expandPresent(instance, (profile) => profiles.get(keyBeside(snapshot, profile)));
+  const { diskBytes, memoryBytes } = demandOf(expanded);
+  return diskBytes === 0
+    ? undefined
+    : { diskBytes, spareBytes: expanded.isMachine === true ? memoryBytes : 0 };
 }
 
 /** What is done to a disk that moves away would not arrive. It is done where the instance ends up. */

@@ -144,6 +144,8 @@ export interface VolumeImage {
   readonly isOfOneHost?: boolean;
   /** Its owner may run privileged containers, so in a shared volume root of the host unpacks what nobody else can. */
   readonly isTrusted?: boolean;
+  /** The most that it may unpack to. */
+  readonly mostBytes?: number;
 }
 
 export type ImageCompression = 'bzip2' | 'gzip' | 'none' | 'xz' | 'zstd';

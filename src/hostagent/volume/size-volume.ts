@@ -2,7 +2,7 @@ import { parseBytes } from '../../api/formats/quantity.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { roomForDisk } from '../storage/room-for-disk.ts';
+import { roomForDisk, type DiskRoom } from '../storage/room-for-disk.ts';
 
 /** Of a block volume, in whole MiB. */
 export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']): number | undefined {
@@ -14,6 +14,15 @@ export function volumeSizeOf(spec: StorageVolume['spec']): number | undefined {
   const diskBytes = diskBytesOf(spec);
   if (diskBytes !== undefined) return roomForDisk({ diskBytes });
   return spec.size === undefined ? undefined : parseBytes(spec.size);
+}
+
+// An ISO volume has no size. The largest installers are half of this.
+const mostIsoBytes = 16 * 1024 ** 3;
+
+/** What an image may put into the volume. */
+export function contentSizeOf({ contentType, size }: StorageVolume['spec']): DiskRoom | undefined {
+  if (contentType === 'iso') return { diskBytes: mostIsoBytes };
+  return size === undefined ? undefined : { diskBytes: parseBytes(size) };
 }
 
 /** The size of files is a limit, and that of a disk its length. */

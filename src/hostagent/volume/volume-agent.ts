@@ -22,7 +22,8 @@ import { takeUpVolume } from './take-up-volume.ts';
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
-import { diskBytesOf, sizeVolume, volumeSizeOf } from './size-volume.ts';
+import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
+import { contentSizeOf, diskBytesOf, sizeVolume, volumeSizeOf } from './size-volume.ts';
 import { isHostError } from '../exec/host-error.ts';
 import { movesAlone } from '../../api/placement/move.ts';
 import { fetchVolume, releaseVolume, type MoveVolumeDeps } from './move-volume.ts';
@@ -157,7 +158,9 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     return { recheckMs: restoreRecheckMs };
   }
   await records.put(id, { pool, isMade: false });
-  const message = disks.create(pool, id, from, { isShared: true, sizeBytes: volumeSizeOf(stored.spec) });
+  const origin =
+    stored.status?.recovery === undefined ? withUnpackLimit(from, contentSizeOf(stored.spec)) : from;
+  const message = disks.create(pool, id, origin, { isShared: true, sizeBytes: volumeSizeOf(stored.spec) });
   await tell(deps, stored, { status: 'False', reason: 'Making', message }, signal);
   return { recheckMs: workRecheckMs };
 }

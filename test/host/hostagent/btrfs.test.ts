@@ -289,6 +289,30 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(pool, ...volumes.map(({ name }) => ({ action: 'deleteVolume', name }) as const), remove);
   });
 
+  it('stops unpacking an image at the size of its disk, and leaves no limit on one that fits', async () => {
+    const pool = build('bomb');
+    const path = join(pools, 'bomb.tar.gz');
+    await apply(pool, create);
+    const pack =
+      'cd "$(mktemp -d)"; mkdir rootfs; head -c 40M /dev/zero >rootfs/a; tar -czf "$0" rootfs; rm -r "$PWD"';
+    run('sh', '-ec', pack, path);
+    const unpackWithin = (mib: number): StorageStep => {
+      const image = { path, compression: 'gzip', mostBytes: mib * 1024 ** 2 } as const;
+      const from = { kind: 'image', digest: `sha256:${'b'.repeat(64)}`, image } as const;
+      return { action: 'createVolume', volume: { name: 'default_bomb_1', from } };
+    };
+    await assert.rejects(
+      apply(pool, unpackWithin(8)),
+      /needs more than the 8.0MiB that the size of the disk allows/,
+    );
+    const { images, volumes } = await observe(pool);
+    assert.deepEqual([images, volumes], [[], []]);
+    await apply(pool, unpackWithin(50));
+    const [{ rootfs } = assert.fail()] = (await observe(pool)).volumes;
+    run('dd', 'if=/dev/zero', `of=${join(rootfs, 'b')}`, 'bs=1M', 'count=20', 'conv=fsync', 'status=none');
+    await apply(pool, { action: 'deleteVolume', name: 'default_bomb_1' }, remove);
+  });
+
   it('keeps and brings back subvolumes that were made inside, and deletes them with the rest', async () => {
     const pool = build('nested');
     const web = { volume: 'default_web_1', snapshot: 'a' };

@@ -25,17 +25,20 @@ export function describeMachineDisk(title: string, open: () => TransferEnd): voi
         `qemu-io -f raw -d unmap ${orders.map((one) => `-c '${one}'`).join(' ')} root.img`,
       );
 
-    it('is made from a qcow2', async () => {
+    it('is made from a qcow2, unless that is larger than its size', async () => {
       const folder = mkdtempSync(join(tmpdir(), 'muster-image-'));
       using _ = { [Symbol.dispose]: () => rmSync(folder, { recursive: true }) };
       const image = { path: join(folder, 'image.qcow2'), compression: 'disk' } as const;
       execFileSync('qemu-img', ['create', '-f', 'qcow2', image.path, '8M']);
       execFileSync('qemu-io', ['-c', 'write -P 1 1M 64k', image.path]);
       const sizeBytes = roomForDisk({ diskBytes: 8 * mib });
-      await apply({
-        action: 'createVolume',
-        volume: { name, from: { kind: 'image', digest, image }, sizeBytes },
-      });
+      const createWithin = (mostBytes: number) =>
+        apply({
+          action: 'createVolume',
+          volume: { name, from: { kind: 'image', digest, image: { ...image, mostBytes } }, sizeBytes },
+        });
+      await assert.rejects(createWithin(4 * mib), /the size of the disk allows, namely 8.0MiB/);
+      await createWithin(sizeBytes);
       assert.match(await use('read -P 1 1M 64k', 'length'), /^8 MiB$/m);
     });
 

@@ -25,7 +25,8 @@ import { findUpdate, shutDownForUpdate } from './follow-image.ts';
 import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
 import type { Blocked, InstanceParts, Resolution } from '../spec/resolve-instance.ts';
 import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
-import { roomOf, rootSizeOf } from './root-size.ts';
+import { withUnpackLimit } from '../../storage/content/unpack-limit.ts';
+import { explicitSizeOf, roomOf, rootSizeOf } from './root-size.ts';
 import { moveToPool } from './move-to-pool.ts';
 
 // That the status has a digest tells everybody that the disk was made.
@@ -122,7 +123,8 @@ export async function prepareDisk(
   if (origin.kind === 'blocked') return origin;
   const newFrom = classifyOrigin(deps, stored, origin.from);
   await remember({ pool: poolName, imageDigest: origin.digest, isMade: false, newFrom });
-  const progress = disks.create(poolName, volume, trustIf(isPrivileged, origin.from), {
+  const from = withUnpackLimit(trustIf(isPrivileged, origin.from), explicitSizeOf(parts));
+  const progress = disks.create(poolName, volume, from, {
     ...(parts.idCount === undefined ? {} : { idCount: parts.idCount }),
     sizeBytes: rootSizeOf(parts),
     // Its files belong to root itself.

@@ -1,8 +1,10 @@
 import type { Instance } from '../../../api/generated/instance.ts';
+import { withUnpackLimit } from '../../storage/content/unpack-limit.ts';
 import type { DiskRecord } from '../instance-records.ts';
 import type { Blocked, InstanceParts } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
 import { killFor, type RestoreDeps } from './restore-disk.ts';
+import { explicitSizeOf } from './root-size.ts';
 
 interface RebuildDeps extends RestoreDeps {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'findImage'>;
@@ -49,11 +51,12 @@ export async function rebuildDisk(
     return { kind: 'preparing', progress: `${doing}: stopping it` };
   const { digest } = image;
   const file = { ...image.file, isTrusted: parts.isPrivileged };
+  const from = withUnpackLimit({ kind: 'image', digest, image: file } as const, explicitSizeOf(parts));
   // The new disk has no limit yet, and may be in its place also if the job fails.
   await remember({ ...known, sizeBytes: undefined });
   const progress = disks.changeSnapshot(
     known.pool,
-    { action: 'rebuildVolume', volume, from: { kind: 'image', digest, image: file } },
+    { action: 'rebuildVolume', volume, from },
     {
       doing,
       wake: () => wake(hostName),

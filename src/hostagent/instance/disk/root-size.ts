@@ -14,3 +14,9 @@ export function rootSizeOf(parts: InstanceParts): number | undefined {
   const room = roomOf(parts);
   return room === undefined ? parts.rootBytes : roomForDisk(room);
 }
+
+/** Undefined unless the spec or a profile sets a size. */
+export function explicitSizeOf(parts: InstanceParts): DiskRoom | undefined {
+  if (parts.rootBytes !== undefined) return { diskBytes: parts.rootBytes };
+  return parts.limits.diskBytes === undefined ? undefined : roomOf(parts);
+}

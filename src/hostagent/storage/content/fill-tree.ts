@@ -11,6 +11,7 @@ import { giveTo, workerOf } from './tree-owners.ts';
 import { allowanceOf, exceedsUsual, usualAllowance, type Allowance } from './tree-rights.ts';
 import type { TreeDriver } from './trees.ts';
 import { unpackImage } from './unpack-image.ts';
+import { unpackWithinLimit } from './unpack-limit.ts';
 
 interface Filling {
   readonly from: VolumeOrigin;
@@ -87,7 +88,11 @@ async function unpack(
 ): Promise<void> {
   await deps.trees.make(folder, signal);
   const target = { folder, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids), allowance };
-  await unpackImage(deps, image, target, tell, signal);
+  await unpackWithinLimit(
+    image,
+    (sizeBytes) => deps.trees.limit(folder, sizeBytes, signal),
+    () => unpackImage(deps, image, target, tell, signal),
+  );
   // A system can be unpacked again, and each launch would wait for all that others have written.
   if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, folder, signal);
 }

@@ -1,9 +1,12 @@
 import { basename } from 'node:path';
+import { sayBytes } from '../../../api/formats/quantity.ts';
 import { detectDisk, diskHeaderBytes, type DiskFormat } from '../../../api/image/disk-format.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { inJail, type Jail } from '../../exec/jail.ts';
 import type { Tell } from '../../jobs.ts';
+import type { VolumeImage } from '../driver.ts';
+import { exceedsSize } from './unpack-limit.ts';
 
 /** The disk of a virtual machine is this sparse, raw file in the `rootfs/` of an ordinary volume. */
 export const machineDiskFile = 'root.img';
@@ -21,7 +24,7 @@ const tooLarge = 'it is larger than 1 TiB';
 export async function unpackDisk(
   commands: CommandRunner,
   jail: Jail,
-  file: string,
+  { path: file, mostBytes }: Pick<VolumeImage, 'mostBytes' | 'path'>,
   tell: Tell,
   signal: AbortSignal,
 ): Promise<void> {
@@ -33,8 +36,8 @@ export async function unpackDisk(
   const qemuImg = (verb: string, ...words: readonly string[]): Promise<string> =>
     run('prlimit', `--data=${mostMemoryBytes}`, 'qemu-img', verb, '-f', format, ...words);
   // Of these the first bytes do not say enough.
-  if (format !== 'qcow2' && format !== 'raw')
-    checkDescription(await qemuImg('info', '--output=json', source));
+  if (mostBytes !== undefined || (format !== 'qcow2' && format !== 'raw'))
+    checkDescription(await qemuImg('info', '--output=json', source), mostBytes);
   tell('converting the disk of its image');
   await qemuImg('convert', '-O', 'raw', source, machineDiskFile);
 }
@@ -58,12 +61,14 @@ export function checkDisk(header: Buffer): DiskFormat {
 }
 
 /** Of what `qemu-img info` says, which opens no backing file. */
-function checkDescription(json: string): void {
+function checkDescription(json: string, mostBytes = Infinity): void {
   const said = JSON.parse(json) as DiskDescription; // whatever else it is fails below
   const kind = said['format-specific']?.data?.['create-type'];
   const isWhole = kind === undefined || ['monolithicSparse', 'streamOptimized'].includes(kind);
   if (said['backing-filename'] !== undefined || !isWhole) throw refusal(notAlone);
-  if (!(said['virtual-size'] <= mostDiskBytes)) throw refusal(tooLarge);
+  const bytes = said['virtual-size'];
+  if (!(bytes <= mostDiskBytes)) throw refusal(tooLarge);
+  if (bytes > mostBytes) throw exceedsSize(mostBytes, `namely ${sayBytes(bytes)}`);
 }
 
 interface DiskDescription {

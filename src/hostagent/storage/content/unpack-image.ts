@@ -69,7 +69,7 @@ export async function unpackImage(
   const convert = async (file: string): Promise<void> => {
     await files.run('mkdir', ['--mode=700', '--', rootfs], signal);
     await files.run('chown', [`${storedAs}:${storedAs}`, '--', folder, rootfs], signal);
-    await unpackDisk(commands, { folder: rootfs, ids, storedAs }, file, tell, signal);
+    await unpackDisk(commands, { folder: rootfs, ids, storedAs }, { ...image, path: file }, tell, signal);
   };
   if (image.compression === 'disk') return convert(image.path);
   if (image.isBare === true) await files.run('mkdir', ['--', rootfs], signal);

@@ -5,6 +5,7 @@ import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
 import { giveTo, readIds, readMark, sharedIds, workerOf } from '../content/tree-owners.ts';
 import { exceedsUsual, type Allowance } from '../content/tree-rights.ts';
 import { unpackImage } from '../content/unpack-image.ts';
+import { unpackWithinLimit } from '../content/unpack-limit.ts';
 import type { VolumeImage, VolumeOrigin } from '../driver.ts';
 import { nameSuccessor } from './disk-names.ts';
 import { clone, inTurn, withDraft } from './drafts.ts';
@@ -89,13 +90,12 @@ async function unpack(
   if (image === undefined) await files.run('mkdir', ['--mode=755', '--', `${folder}/rootfs`], signal);
   else {
     const allowance = allowanceOfShape(shape, shape.isShared === true && image.isTrusted === true);
-    await unpackImage(
-      work,
-      image,
-      { folder, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance },
-      tell,
-      signal,
-    );
+    const { room } = work.fileSystems;
+    const target = { folder, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance };
+    const fill = (): Promise<void> => unpackImage(work, image, target, tell, signal);
+    // A file system of a fixed size is a limit by itself.
+    if (room.kind === 'sizes') await fill();
+    else await unpackWithinLimit(image, (bytes) => room.limit(work.pool, disk, bytes, signal), fill);
   }
   return markOwner(work, disk, shape);
 }

@@ -1,0 +1,51 @@
+import { sayBytes } from '../../../api/formats/quantity.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import type { VolumeImage } from '../driver.ts';
+import { roomForDisk, type DiskRoom } from '../room-for-disk.ts';
+
+/**
+ * The origin of a disk that has a size, with a bound on what its image may unpack to. The margin lets the export of a
+ * full disk come back. A backup is not bounded: the cluster wrote it.
+ */
+export function withUnpackLimit<T extends { readonly kind: string; readonly image?: VolumeImage }>(
+  origin: T,
+  size: DiskRoom | undefined,
+): T {
+  const { image } = origin;
+  if (image === undefined || size === undefined || image.isOfOneHost === true) return origin;
+  return { ...origin, image: { ...image, mostBytes: roomForDisk(size) } };
+}
+
+/** Runs `unpack` under the file system's own quota, where it has one. The disk of a VM is checked before it is converted. */
+export async function unpackWithinLimit(
+  { compression, mostBytes }: VolumeImage,
+  limit: (sizeBytes: number | undefined) => Promise<void>,
+  unpack: () => Promise<void>,
+): Promise<void> {
+  if (mostBytes === undefined || compression === 'disk' || !(await tryLimit(limit(mostBytes))))
+    return unpack();
+  await unpack().catch((cause: unknown) => {
+    throw isHostError(cause, 'NoSpace') ? exceedsSize(mostBytes, 'or the pool is full', cause) : cause;
+  });
+  // Clones would inherit it.
+  await limit(undefined);
+}
+
+export function exceedsSize(mostBytes: number, detail: string, cause?: unknown): HostError {
+  return new HostError(
+    'NoSpace',
+    `unpacking an image: it needs more than the ${sayBytes(mostBytes)} that the size of the disk allows, ${detail}; give the disk a larger size`,
+    { cause },
+  );
+}
+
+/** A pool without quotas says so when the finished disk gets its size. */
+async function tryLimit(limiting: Promise<void>): Promise<boolean> {
+  try {
+    await limiting;
+    return true;
+  } catch (error) {
+    if (isHostError(error, 'NotSupported')) return false;
+    throw error;
+  }
+}
