@@ -21,6 +21,12 @@ export const fencedAnnotation = 'muster.dev/fenced';
 export const renameAnnotation = 'muster.dev/rename-to';
 /** On a Member that was cordoned: for which instances it was before. */
 export const cordonAnnotation = 'muster.dev/scheduling-before-cordon';
+/** In a ResourceQuota: the total size of the namespace's image files. */
+export const imageBytesResource = 'muster.dev/image-bytes';
+
+/** On a Member: new instances are placed although it has not reported its strays since the last recovery. */
+export const assumeNoStraysAnnotation = 'muster.dev/assume-no-strays';
+
 /** On a Member: ids of strays on its host that somebody wants removed with their disks, joined by commas. */
 export const discardAnnotation = 'muster.dev/discard-strays';
 /** `true` on an object that is created: it was lost, and comes back under the uid and with the status that it had. */

@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import type { Condition } from '../../consensus/store/store.ts';
+import type { Condition, WriteOperation } from '../../consensus/store/store.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import type { User } from '../authn/user.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
@@ -39,6 +39,8 @@ export interface Admitted {
   readonly object?: JsonObject;
   /** Must still hold when the write is committed; the write is tried again when one does not. */
   readonly conditions?: readonly Condition[];
+  /** Committed together with the object. */
+  readonly companions?: readonly WriteOperation[];
 }
 
 /**

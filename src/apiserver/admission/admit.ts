@@ -1,9 +1,9 @@
 import { clusters } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
-import type { Condition } from '../../consensus/store/store.ts';
+import type { Condition, WriteOperation } from '../../consensus/store/store.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
+import type { AdmissionRequest, AdmissionRule, Admitted, WriteDeps } from './admission-rule.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
 import { admitExcusedSnapshot } from './excused-snapshot.ts';
 import { admitDefinition } from './definition.ts';
@@ -83,15 +83,17 @@ const rules: readonly AdmissionRule[] = [
 export function admitWrite(
   request: AdmissionRequest & { readonly object: JsonObject },
   deps: WriteDeps,
-): { readonly object: JsonObject; readonly conditions: readonly Condition[] } {
+): Required<Admitted> {
   let object = request.object;
   const conditions: Condition[] = [];
+  const companions: WriteOperation[] = [];
   for (const rule of rules) {
     const admitted = rule({ ...request, object }, deps);
     object = admitted?.object ?? object;
     conditions.push(...(admitted?.conditions ?? []));
+    companions.push(...(admitted?.companions ?? []));
   }
-  return { object, conditions };
+  return { object, conditions, companions };
 }
 
 export function admitDelete(request: AdmissionRequest, deps: WriteDeps): void {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { namespaces } from '../../api/builtin.ts';
+import { namespaces, resourceQuotas } from '../../api/builtin.ts';
 import {
   backupSchedules,
   cephClusters,
@@ -19,7 +19,7 @@ import {
 import { heirAnnotation } from '../../api/link/failover.ts';
 import { replicaModeLabel } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { clusterName } from '../../api/names.ts';
+import { clusterName, imageBytesResource } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
@@ -54,6 +54,9 @@ const novelties: readonly Novelty[] = [
   [4, clusters, 'spec', 'proxy'],
   [4, instances, 'spec', 'security', 'idmapSize'],
   [4, profiles, 'spec', 'security', 'idmapSize'],
+  [4, resourceQuotas, 'spec', 'hard', 'requests.storage'],
+  [4, resourceQuotas, 'spec', 'hard', imageBytesResource],
+  [4, resourceQuotas, 'spec', 'hard', 'muster.dev/addresses'],
   [4, fenceDevices, 'spec', 'group'],
   [4, instances, 'spec', 'moveToPool'],
   [4, snapshots, 'spec', 'from', 'namespace'],

@@ -7,7 +7,7 @@ import { sayWhomToAsk } from '../quota/whom-to-ask.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
-import { nanosPerUnit, parseQuantity } from '../schema/parse-quantity.ts';
+import { nanosPerUnit, parseQuantity } from '../../api/formats/parse-quantity.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 
 type ResourceName = 'cpu' | 'memory';

@@ -34,6 +34,9 @@ interface Raise {
   readonly pool: string;
 }
 
+// Every raise rewrites this key on the condition that no other has since, so the later of two is checked again.
+const lastRaiseKey = '/admission/last-raise';
+
 const measures: readonly Measure[] = ['cpus', 'memoryBytes', 'diskBytes'];
 const settingOf = { cpus: 'cpuPercent', memoryBytes: 'memoryPercent', diskBytes: 'diskPercent' } as const;
 
@@ -59,7 +62,10 @@ export const admitRoom: AdmissionRule = ({ kind, place, object, stored, subresou
         `member ${raise.member} lacks ${lack} for that; ask for less, or move an instance away first`,
       );
   }
-  return undefined;
+  return {
+    conditions: [{ key: lastRaiseKey, revision: store.get(lastRaiseKey)?.revision ?? 0 }],
+    companions: [{ kind: 'put', key: lastRaiseKey, value: Buffer.from('{}') }],
+  };
 };
 
 /** All that a claim is made of. Most writes start or stop something, and need no look at the store. */

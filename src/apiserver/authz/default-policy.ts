@@ -163,6 +163,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
         resources: ['clusterlinks/proxy'],
       },
       { verbs: readVerbs, apiGroups: [''], resources: ['namespaces'] },
+      { verbs: ['list'], apiGroups: [''], resources: ['resourcequotas'] },
       {
         verbs: ['get'],
         apiGroups: [''],

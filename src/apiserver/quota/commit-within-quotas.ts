@@ -11,7 +11,7 @@ import { encodeJson } from '../schema/encode-json.ts';
 import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import { compareUse, type CountedWrite, type Difference } from './judge-write.ts';
 import { buildStatus, formatUse, type Quota, type QuotaLimit, type Quotas } from './quotas.ts';
-import { quotaPrefix, restrictionPrefix, snapshotPrefix } from './prefixes.ts';
+import { imagePrefix, quotaPrefix, restrictionPrefix, snapshotPrefix } from './prefixes.ts';
 import { sayWhomToAsk } from './whom-to-ask.ts';
 import { abandonsRename, beginsRename } from './rename-allowance.ts';
 
@@ -62,7 +62,11 @@ async function commitCounted(
     // What was deleted on another member a moment ago may not have arrived here.
     if (refusal !== undefined && attempt > 1) throw refusal;
     if (refusal === undefined) {
-      const whole = { ...write, companions, conditions: [...write.conditions, ...conditions] };
+      const whole = {
+        ...write,
+        companions: [...(write.companions ?? []), ...companions],
+        conditions: [...write.conditions, ...conditions],
+      };
       const result = await commitWrite(deps, whole, signal);
       const isOutcounted = result.kind === 'conflict' && conditions.some(({ key }) => key === result.key);
       if (!isOutcounted) return result;
@@ -80,8 +84,10 @@ function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite
   // A tenant that fills its quota must not keep limits from being set.
   if (kind.prefix === quotaPrefix || kind.prefix === restrictionPrefix) return undefined;
   const isSystem = user.groups.includes(membersGroup) || user.groups.includes(controllersGroup);
-  if (isSystem && (stored !== undefined || isForTheCluster(kind, object))) return undefined;
-  return { kind, operation, object, place: { namespace, name }, ...(stored === undefined ? {} : { stored }) };
+  const counted = { kind, operation, object, place: { namespace, name }, ...(stored && { stored }) };
+  if (!isSystem) return counted;
+  if (stored === undefined) return isForTheCluster(kind, object) ? undefined : counted;
+  return kind.prefix === imagePrefix ? { ...counted, isImageReport: true } : undefined;
 }
 
 /** A full quota must hold up no Event, backup or rename. The snapshot of a backup goes soon, and a renamed one replaces another. */
@@ -146,18 +152,29 @@ function findProblem(
   const exceeded = findings
     .filter(({ after, before, limit }) => after > before && after > limit.hard)
     .filter(({ before, limit }) => !isRename || before > limit.hard || limit.measure.kind === 'bytes');
-  if (unlimited.length + exceeded.length === 0) return undefined;
-  const names = unlimited.map(({ limit }) => limit.name).join(',');
+  if (unlimited.length > 0) return describeUnlimited(quota, place.name, unlimited);
+  if (findings.some(({ isShrunk }) => isShrunk === true))
+    return `failed quota: ${quota.name}: a disk cannot shrink under requests.storage, because it may hold more than its new size; copy its data to a smaller one`;
+  if (exceeded.length === 0) return undefined;
   const say = (textOf: (finding: Finding) => string): string =>
     exceeded.map((finding) => `${finding.limit.name}=${textOf(finding)}`).join(',');
-  return unlimited.length > 0
-    ? `failed quota: ${quota.name}: must specify ${names} for: ${place.name}: say spec.resources, in it or in a ` +
-        'profile, or let a LimitRange say it'
-    : `exceeded quota: ${quota.name}, ` +
-        `requested: ${say(({ limit, after, before }) => formatUse(limit.measure, after - before))}, ` +
-        `used: ${say(({ limit, before }) => formatUse(limit.measure, before))}, ` +
-        `limited: ${say(({ limit }) => limit.text)}, ` +
-        `over by: ${say(({ limit, after }) => formatUse(limit.measure, after - limit.hard))}`;
+  return (
+    `exceeded quota: ${quota.name}, ` +
+    `requested: ${say(({ limit, after, before }) => formatUse(limit.measure, after - before))}, ` +
+    `used: ${say(({ limit, before }) => formatUse(limit.measure, before))}, ` +
+    `limited: ${say(({ limit }) => limit.text)}, ` +
+    `over by: ${say(({ limit, after }) => formatUse(limit.measure, after - limit.hard))}`
+  );
+}
+
+function describeUnlimited(quota: Quota, name: string, findings: readonly Finding[]): string {
+  const hints = findings.map(({ limit }) =>
+    limit.measure.kind === 'storage'
+      ? 'set the size of the volume or root disk'
+      : 'say spec.resources, in it or in a profile, or let a LimitRange say it',
+  );
+  const names = findings.map(({ limit }) => limit.name).join(',');
+  return `failed quota: ${quota.name}: must specify ${names} for: ${name}: ${[...new Set(hints)].join('; ')}`;
 }
 
 function crowded({ kind, place }: CountedWrite): Error {

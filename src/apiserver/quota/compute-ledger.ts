@@ -1,29 +1,37 @@
-import { parseBytes } from '../../api/formats/quantity.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { expandInstance } from '../../api/instance/expand-instance.ts';
+import { expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
+import { demandOf } from '../../api/placement/demand.ts';
+
+const instanceResources = ['addresses', 'cpu', 'memory', 'storage'] as const;
+export type InstanceResource = (typeof instanceResources)[number];
+type Amounts = Readonly<Record<InstanceResource, number>>;
 
 /** What instances are allowed; `unlimited` counts those that may have all that their member has. */
-export interface ComputeUse {
-  readonly cpu: number;
-  readonly memory: number;
-  readonly unlimited: { readonly cpu: number; readonly memory: number };
+export interface ComputeUse extends Amounts {
+  readonly unlimited: Amounts;
 }
 
 /** As much of the objects as says what instances are allowed. */
-export type InstanceClaim = Pick<Instance['spec'], 'profiles' | 'resources'> &
-  Pick<InstanceStatus, 'runsWith'>;
-export type ProfileClaim = Pick<Profile['spec'], 'resources'>;
+export type InstanceClaim = Pick<Instance['spec'], 'devices' | 'profiles' | 'resources'> &
+  Pick<InstanceStatus, 'runsWith'> & { readonly isPlaced?: boolean };
+export type ProfileClaim = Pick<Profile['spec'], 'devices' | 'resources'>;
 
 type Change =
   | { readonly kind: 'instances'; readonly name: string; readonly claim: InstanceClaim | undefined }
   | { readonly kind: 'profiles'; readonly name: string; readonly claim: ProfileClaim | undefined };
 
-const nothing: ComputeUse = { cpu: 0, memory: 0, unlimited: { cpu: 0, memory: 0 } };
+interface Entry {
+  readonly claim: InstanceClaim;
+  readonly use: ComputeUse;
+}
+
+const zero = mapAmounts(() => 0);
+const nothing: ComputeUse = { ...zero, unlimited: zero };
 
 /** What the instances of one namespace are allowed together, kept up to date change by change. */
 export class ComputeLedger {
-  readonly #instances = new Map<string, { readonly claim: InstanceClaim; readonly use: ComputeUse }>();
+  readonly #instances = new Map<string, Entry>();
   readonly #profiles = new Map<string, ProfileClaim>();
   #total = nothing;
 
@@ -32,62 +40,86 @@ export class ComputeLedger {
   }
 
   note(change: Change): void {
-    this.#total = this.totalWith(change);
-    const { name, claim } = change;
-    if (change.kind === 'instances') {
-      if (change.claim === undefined) this.#instances.delete(name);
-      else this.#instances.set(name, { claim: change.claim, use: measure(change.claim, this.#profiles) });
-      return;
+    for (const [name, after] of this.#listChanged(change)) {
+      this.#total = add(this.#total, after?.use ?? nothing, this.#instances.get(name)?.use ?? nothing);
+      if (after === undefined) this.#instances.delete(name);
+      else this.#instances.set(name, after);
     }
-    if (claim === undefined) this.#profiles.delete(name);
-    else this.#profiles.set(name, claim);
-    for (const [instance, known] of this.#instances) {
-      this.#instances.set(instance, { ...known, use: measure(known.claim, this.#profiles) });
-    }
+    if (change.kind === 'profiles') put(this.#profiles, change.name, change.claim);
   }
 
   /** What it would be after the change. */
   totalWith(change: Change): ComputeUse {
-    if (change.kind === 'instances') {
-      const before = this.#instances.get(change.name)?.use ?? nothing;
-      const after = change.claim === undefined ? nothing : measure(change.claim, this.#profiles);
-      return add(this.#total, after, before);
-    }
-    const profiles = new Map(this.#profiles);
-    if (change.claim === undefined) profiles.delete(change.name);
-    else profiles.set(change.name, change.claim);
-    return this.#instances
-      .values()
-      .reduce((total, { claim, use }) => add(total, measure(claim, profiles), use), this.#total);
+    return this.#listChanged(change).reduce(
+      (total, [name, after]) => add(total, after?.use ?? nothing, this.#instances.get(name)?.use ?? nothing),
+      this.#total,
+    );
   }
+
+  /** Whether the change lowers the size of a root disk that may hold data. */
+  shrinksDisk(change: Change): boolean {
+    return this.#listChanged(change).some(([name, after]) => {
+      const before = this.#instances.get(name);
+      const size = after?.use.storage ?? 0;
+      return before?.claim.isPlaced === true && size > 0 && size < before.use.storage;
+    });
+  }
+
+  #listChanged(change: Change): readonly (readonly [name: string, after: Entry | undefined])[] {
+    if (change.kind === 'instances') {
+      const { name, claim } = change;
+      return [[name, claim && { claim, use: measure(claim, this.#profiles) }]];
+    }
+    const profiles = put(new Map(this.#profiles), change.name, change.claim);
+    return [...this.#instances].map(([name, { claim }]) => [name, { claim, use: measure(claim, profiles) }]);
+  }
+}
+
+function put<T>(map: Map<string, T>, name: string, value: T | undefined): Map<string, T> {
+  if (value === undefined) map.delete(name);
+  else map.set(name, value);
+  return map;
 }
 
 /** A profile that is not there yet says nothing; once it is made, that is a change to be judged. */
 function measure(claim: InstanceClaim, profiles: ReadonlyMap<string, ProfileClaim>): ComputeUse {
-  const { cpus, memory } = resourcesOf(claim, (name) => profiles.get(name));
+  const expanded = expandClaim(claim, (name) => profiles.get(name));
+  const { cpus, memoryBytes, diskBytes } = demandOf(expanded);
   return {
-    cpu: Math.max(cpus ?? 0, claim.runsWith?.cpus ?? 0),
-    memory: Math.max(memory === undefined ? 0 : parseBytes(memory), claim.runsWith?.memoryBytes ?? 0),
-    unlimited: { cpu: Number(cpus === undefined), memory: Number(memory === undefined) },
+    addresses: [...expanded.devices.values()].filter(({ type }) => type === 'nic').length,
+    cpu: Math.max(cpus, claim.runsWith?.cpus ?? 0),
+    memory: Math.max(memoryBytes, claim.runsWith?.memoryBytes ?? 0),
+    storage: diskBytes,
+    unlimited: {
+      addresses: 0,
+      cpu: Number(expanded.resources.cpus === undefined),
+      memory: Number(expanded.resources.memory === undefined),
+      storage: Number(diskBytes === 0),
+    },
   };
 }
 
 export function resourcesOf(
   claim: InstanceClaim,
   getProfile: (name: string) => ProfileClaim | undefined,
-): NonNullable<InstanceClaim['resources']> {
-  const instance = { spec: claim } as Instance; // -- nothing else is looked at
-  const expansion = expandInstance(instance, (name) => ({ spec: getProfile(name) ?? {} }) as Profile);
-  return expansion.kind === 'expanded' ? expansion.instance.resources : {};
+): ExpandedInstance['resources'] {
+  return expandClaim(claim, getProfile).resources;
+}
+
+function expandClaim(
+  spec: InstanceClaim,
+  getProfile: (name: string) => ProfileClaim | undefined,
+): ExpandedInstance {
+  return expandPresent({ spec }, (name) => ({ spec: getProfile(name) ?? {} }) as Profile); // only the spec is read
 }
 
 function add(total: ComputeUse, more: ComputeUse, less: ComputeUse): ComputeUse {
   return {
-    cpu: total.cpu + more.cpu - less.cpu,
-    memory: total.memory + more.memory - less.memory,
-    unlimited: {
-      cpu: total.unlimited.cpu + more.unlimited.cpu - less.unlimited.cpu,
-      memory: total.unlimited.memory + more.unlimited.memory - less.unlimited.memory,
-    },
+    ...mapAmounts((key) => total[key] + more[key] - less[key]),
+    unlimited: mapAmounts((key) => total.unlimited[key] + more.unlimited[key] - less.unlimited[key]),
   };
+}
+
+function mapAmounts(amountOf: (resource: InstanceResource) => number): Amounts {
+  return Object.fromEntries(instanceResources.map((key) => [key, amountOf(key)])) as Amounts; // has every key
 }

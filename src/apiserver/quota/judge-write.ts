@@ -2,11 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import type { WriteOperation, StoredEntry } from '../../consensus/store/store.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
-import type { JsonObject } from '../../base/json-object.ts';
-import type { ComputeUse } from './compute-ledger.ts';
+import { valueAt, type JsonObject } from '../../base/json-object.ts';
+import type { InstanceResource } from './compute-ledger.ts';
 import type { QuotaMeasure } from './quota-resource.ts';
-import { instancePrefix, profilePrefix } from './prefixes.ts';
-import { claimOf, type UsageIndex } from './usage-index.ts';
+import { imagePrefix, instancePrefix, profilePrefix, volumePrefix } from './prefixes.ts';
+import { readUse } from './quotas.ts';
+import { claimOf, sizeOf, type UsageIndex } from './usage-index.ts';
 
 export interface CountedWrite {
   readonly kind: ResourceKind;
@@ -15,6 +16,8 @@ export interface CountedWrite {
   readonly object: JsonObject;
   /** What is there; absent on create. */
   readonly stored?: { readonly entry: StoredEntry; readonly object: JsonObject };
+  /** A member reports the size of an image. No other limit may refuse that. */
+  readonly isImageReport?: boolean;
 }
 
 /** What one measure says before and after a write. */
@@ -23,6 +26,8 @@ export interface Difference {
   readonly after: number;
   /** The write makes something that may have all of it, so that no sum can be told. */
   readonly isUnlimited: boolean;
+  /** The write lowers the size of a disk. That frees nothing: the disk may hold more than its new size. */
+  readonly isShrunk?: boolean;
   /**
    * The write has to be put in order with the others that count. Also where it adds nothing: who takes a limit from an
    * instance and who raises that of its profile may both think so.
@@ -34,6 +39,8 @@ export interface Difference {
 export function compareUse(measure: QuotaMeasure, write: CountedWrite, usage: UsageIndex): Difference {
   const { kind, place, operation, stored } = write;
   const { namespace } = place;
+  if (write.isImageReport === true && measure.kind !== 'images')
+    return describe(readUse(measure, namespace, usage), 0);
   switch (measure.kind) {
     case 'count': {
       const before = usage.countOf(measure.prefix, namespace);
@@ -41,9 +48,15 @@ export function compareUse(measure: QuotaMeasure, write: CountedWrite, usage: Us
     }
     case 'bytes':
       return describe(usage.bytesOf(namespace), operation.value.length - (stored?.entry.value.length ?? 0));
+    case 'images':
+      return describe(readUse(measure, namespace, usage), kind.prefix === imagePrefix ? growthOf(write) : 0);
+    case 'storage':
+      if (kind.prefix === volumePrefix) return compareVolume(readUse(measure, namespace, usage), write);
+      return compareCompute(measure, write, usage);
+    case 'addresses':
     case 'cpu':
     case 'memory':
-      return compareCompute(measure.kind, write, usage);
+      return compareCompute(measure, write, usage);
   }
 }
 
@@ -51,22 +64,39 @@ function describe(before: number, more: number): Difference {
   return { before, after: before + more, isUnlimited: false, isCounted: more > 0 };
 }
 
+function growthOf({ object, stored }: CountedWrite): number {
+  return sizeOf(object) - (stored === undefined ? 0 : sizeOf(stored.object));
+}
+
+function compareVolume(before: number, write: CountedWrite): Difference {
+  const { object, stored } = write;
+  const growth = growthOf(write);
+  // An ISO volume cannot have a size.
+  const lacksSize = sizeOf(object) === 0 && valueAt(object, ['spec', 'contentType']) !== 'iso';
+  const isUnlimited = lacksSize && (stored === undefined || growth < 0);
+  const isShrunk = growth < 0 && valueAt(stored?.object ?? {}, ['status', 'member']) !== undefined;
+  return { before, after: before + growth, isUnlimited, isShrunk, isCounted: growth !== 0 || isUnlimited };
+}
+
 function compareCompute(
-  resource: 'cpu' | 'memory',
+  measure: QuotaMeasure & { readonly kind: InstanceResource },
   { kind, place: { name, namespace }, object, stored }: CountedWrite,
   usage: UsageIndex,
 ): Difference {
-  const ledger = usage.computeOf(namespace);
-  const { total } = ledger;
+  const resource = measure.kind;
+  const before = readUse(measure, namespace, usage);
   const claim = claimOf(object);
   const isUnchanged = stored !== undefined && isDeepStrictEqual(claimOf(stored.object), claim);
   const claims = claimants.get(kind.prefix);
-  if (claims === undefined || isUnchanged) return describe(total[resource], 0);
-  const after: ComputeUse = ledger.totalWith({ kind: claims, name, claim });
+  if (claims === undefined || isUnchanged) return describe(before, 0);
+  const ledger = usage.computeOf(namespace);
+  const change = { kind: claims, name, claim };
+  const [total, after] = [ledger.total, ledger.totalWith(change)];
   return {
-    before: total[resource],
-    after: after[resource],
+    before,
+    after: before + after[resource] - total[resource],
     isUnlimited: after.unlimited[resource] > total.unlimited[resource],
+    isShrunk: resource === 'storage' && ledger.shrinksDisk(change),
     isCounted: true,
   };
 }

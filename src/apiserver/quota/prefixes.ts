@@ -2,6 +2,8 @@ import { musterGroup } from '../../api/meta.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 
 /** Where the kinds lie that limits are about, and those that say them. */
+export const imagePrefix = storagePrefix(musterGroup, 'images');
+export const volumePrefix = storagePrefix(musterGroup, 'storagevolumes');
 export const instancePrefix = storagePrefix(musterGroup, 'instances');
 export const instanceSetPrefix = storagePrefix(musterGroup, 'instancesets');
 export const profilePrefix = storagePrefix(musterGroup, 'profiles');

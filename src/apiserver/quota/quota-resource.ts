@@ -1,3 +1,4 @@
+import { imageBytesResource } from '../../api/names.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 
 /** What one entry of a quota's `hard` limits. */
@@ -7,6 +8,12 @@ export type QuotaMeasure =
   /** What the specs of all instances allow them, running or not. */
   | { readonly kind: 'cpu' }
   | { readonly kind: 'memory' }
+  /** Their NICs, each of which holds an address of its network. */
+  | { readonly kind: 'addresses' }
+  /** The sizes of their root disks and of the volumes. */
+  | { readonly kind: 'storage' }
+  /** The sizes of the image files. */
+  | { readonly kind: 'images' }
   /** Stored bytes of all objects of the namespace. */
   | { readonly kind: 'bytes' };
 
@@ -18,6 +25,9 @@ const byName: ReadonlyMap<string, QuotaMeasure> = new Map<string, QuotaMeasure>(
     (plural) => [plural, { kind: 'count', prefix: storagePrefix('', plural) }] as const,
   ),
   ['muster.dev/object-bytes', { kind: 'bytes' }],
+  ['requests.storage', { kind: 'storage' }],
+  [imageBytesResource, { kind: 'images' }],
+  ['muster.dev/addresses', { kind: 'addresses' }],
 ]);
 
 const countPattern = /^count\/([a-z0-9-]+)(?:\.([a-z0-9.-]+))?$/u;

@@ -3,9 +3,9 @@ import type { Store, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
-import { nanosPerUnit, parseQuantity } from '../schema/parse-quantity.ts';
+import { nanosPerUnit, parseQuantity } from '../../api/formats/parse-quantity.ts';
 import { findMeasure, type QuotaMeasure } from './quota-resource.ts';
-import { quotaPrefix } from './prefixes.ts';
+import { imagePrefix, quotaPrefix, volumePrefix } from './prefixes.ts';
 import { createUsageIndex, type UsageIndex } from './usage-index.ts';
 
 export interface Quota {
@@ -95,7 +95,7 @@ export function readLimits({ spec }: JsonObject): readonly QuotaLimit[] {
 }
 
 export function formatUse({ kind }: QuotaMeasure, value: number): string {
-  return kind === 'memory' ? formatBytes(value) : String(value);
+  return kind === 'memory' || kind === 'storage' || kind === 'images' ? formatBytes(value) : String(value);
 }
 
 export function readUse(measure: QuotaMeasure, namespace: string, usage: UsageIndex): number {
@@ -104,9 +104,14 @@ export function readUse(measure: QuotaMeasure, namespace: string, usage: UsageIn
       return usage.countOf(measure.prefix, namespace);
     case 'bytes':
       return usage.bytesOf(namespace);
+    case 'addresses':
     case 'cpu':
     case 'memory':
       return usage.computeOf(namespace).total[measure.kind];
+    case 'storage':
+      return usage.computeOf(namespace).total.storage + usage.sizeOf(volumePrefix, namespace);
+    case 'images':
+      return usage.sizeOf(imagePrefix, namespace);
   }
 }
 

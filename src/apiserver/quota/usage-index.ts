@@ -1,4 +1,7 @@
+import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { readBytes } from '../../api/placement/demand.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
@@ -10,6 +13,8 @@ export interface UsageIndex {
   countOf(prefix: string, namespace: string): number;
   /** Stored bytes of all its objects but the quotas, which the API itself writes. */
   bytesOf(namespace: string): number;
+  /** The sum of `sizeOf` over its volumes or its images. */
+  sizeOf(prefix: string, namespace: string): number;
   computeOf(namespace: string): ComputeLedger;
   close(): void;
 }
@@ -22,6 +27,8 @@ const claimPrefixes = [
 export function createUsageIndex(store: StoreReader): UsageIndex {
   const bytes = new Map<string, number>();
   const ledgers = new Map<string, ComputeLedger>();
+  // Entries are immutable, so a sum decodes only those that have changed.
+  const sizes = new WeakMap<StoredEntry, number>();
   const weigh = (key: string, entry: StoredEntry | undefined, previous?: StoredEntry): void => {
     const namespace = namespaceOf(key);
     if (namespace === undefined || key.startsWith(quotaPrefix)) return;
@@ -44,6 +51,12 @@ export function createUsageIndex(store: StoreReader): UsageIndex {
       return entries.length + remaining;
     },
     bytesOf: (namespace) => bytes.get(namespace) ?? 0,
+    sizeOf: (prefix, namespace) =>
+      store.range(`${prefix}${namespace}/`).entries.reduce((sum, entry) => {
+        const size = sizes.get(entry) ?? sizeOf(decodeStoredJson(entry.value));
+        sizes.set(entry, size);
+        return sum + size;
+      }, 0),
     computeOf(namespace) {
       const known = ledgers.get(namespace);
       if (known !== undefined) return known;
@@ -79,5 +92,12 @@ function noteClaim(ledger: ComputeLedger, key: string, entry: StoredEntry | unde
 /** Of an instance or a profile. Without the rest, which would be kept in memory for nothing. */
 export function claimOf(object: unknown): InstanceClaim & ProfileClaim {
   const { spec, status } = object as Partial<Instance>; // -- validated by now
-  return { profiles: spec?.profiles, resources: spec?.resources, runsWith: status?.runsWith };
+  const { devices, profiles, resources } = spec ?? {};
+  return { devices, profiles, resources, runsWith: status?.runsWith, isPlaced: status?.member !== undefined };
+}
+
+/** The size that a volume asks for, or that of an image's file; 0 where it is not set. */
+export function sizeOf(object: unknown): number {
+  const { spec, status } = object as Partial<Pick<StorageVolume, 'spec'> & Pick<Image, 'status'>>; // -- validated by now
+  return status?.sizeBytes ?? readBytes(spec?.size);
 }

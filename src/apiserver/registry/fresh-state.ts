@@ -6,14 +6,15 @@ export class LostRace extends Error {
   override readonly name = 'LostRace';
   /** What the client is told when the race is lost again and again, or must not be repeated. */
   readonly refusal: Error;
+  readonly maxAttempts: number;
 
-  constructor(refusal: Error) {
+  /** `isShared`: it lost on a key that writes of many objects share, where each loss is the success of another. */
+  constructor(refusal: Error, isShared = false) {
     super('the write lost a race');
     this.refusal = refusal;
+    this.maxAttempts = isShared ? 100 : 6;
   }
 }
-
-const maxAttempts = 6;
 
 /**
  * Writes start from this member's cache, which may lag behind the leader. So a refusal that fresher state could turn
@@ -29,7 +30,7 @@ export async function withFreshState<T>(
     try {
       return await attempt();
     } catch (error) {
-      if (error instanceof LostRace && number >= maxAttempts) throw error.refusal;
+      if (error instanceof LostRace && number >= error.maxAttempts) throw error.refusal;
       const mayBeStale = number === 1 && isApiError(error, 'NotFound', 'Conflict', 'AlreadyExists');
       if (!(error instanceof LostRace) && !mayBeStale) throw error;
     }

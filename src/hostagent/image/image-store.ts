@@ -62,6 +62,8 @@ export interface ContentSource {
   readonly description: string;
   /** See `StoredImage`: the content is that of both files, one after the other. */
   readonly metadataBytes?: number | undefined;
+  /** Called with the size so far; throws to end the download. */
+  readonly checkSize?: (sizeBytes: number) => void;
 }
 
 export interface ImageStoreDeps {
@@ -169,7 +171,7 @@ async function receive(
   try {
     const { metadataBytes } = source;
     const content = await source.open(signal);
-    const { digest, sizeBytes } = await writeAndDigest(content, draft, metadataBytes, signal);
+    const { digest, sizeBytes } = await writeAndDigest(content, draft, source, signal);
     if (wantedDigest !== undefined && digest !== wantedDigest) {
       throw new HostError(
         'NotSupported',
@@ -248,7 +250,7 @@ function hexOf(digest: string): string {
 async function writeAndDigest(
   content: Readable,
   directory: string,
-  metadataBytes = 0,
+  { metadataBytes = 0, checkSize }: ContentSource,
   signal: AbortSignal,
 ): Promise<{ readonly digest: string; readonly sizeBytes: number }> {
   const hash = createHash('sha256');
@@ -262,6 +264,7 @@ async function writeAndDigest(
     content,
     async (chunks: AsyncIterable<Buffer>) => {
       for await (const chunk of chunks) {
+        checkSize?.(sizeBytes + chunk.length);
         if (roomBytes < chunk.length) roomBytes = await findRoom(directory);
         roomBytes -= chunk.length;
         hash.update(chunk);

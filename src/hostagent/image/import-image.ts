@@ -13,6 +13,7 @@ import type { AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { Jobs, Tell } from '../jobs.ts';
 import { findWrongType } from './find-wrong-type.ts';
+import { readImageQuota, type CheckSize } from './image-quota.ts';
 import type { ContentSource, ImageStore, StoredImage } from './image-store.ts';
 import {
   downloadUnlessRejected,
@@ -138,14 +139,15 @@ async function bring(
   const { arrivals, clock, failures, openSource } = deps;
   using deadline = createDeadline(clock, longestImportMs, `importing ${nameSource(stored)}`, signal);
   const wanted = stored.status?.digest ?? stored.spec.digest;
-  if (await takeFromBeside(deps, stored, wanted, signal)) return;
+  const checkSize = await readImageQuota(deps.clusterApi, stored, signal);
+  if (await takeFromBeside(deps, stored, { wanted, checkSize }, signal)) return;
   const source = await openSource(stored, wanted, tellProgress, deadline.signal);
   using arrival = holdArrival(arrivals);
   try {
     const image = await addImage(
       deps,
       stored,
-      { ...arrival.watch(source), digest: wanted ?? source.digest },
+      { ...arrival.watch(source), digest: wanted ?? source.digest, checkSize },
       deadline.signal,
     );
     await report(
@@ -204,7 +206,7 @@ export function holdArrival(arrivals: Arrivals) {
 async function takeFromBeside(
   deps: ImportDeps,
   stored: Image,
-  wanted: string | undefined,
+  { wanted, checkSize }: { readonly wanted: string | undefined; readonly checkSize: CheckSize },
   signal: AbortSignal,
 ): Promise<boolean> {
   const { namespace, uid } = stored.metadata;
@@ -219,6 +221,7 @@ async function takeFromBeside(
   arrival.begin();
   const known = await deps.store.find(wanted);
   if (known === undefined || findWrongType(stored, known) !== undefined) return false;
+  checkSize(known.sizeBytes);
   // Those of a product are not stored with the content.
   const requirements = twins.flatMap(({ status }) => Object.entries(pickRequirements(status?.properties)));
   const properties = { ...known.properties, ...Object.fromEntries(requirements) };

@@ -10,6 +10,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { commitDraft, say } from '../agent-tools.ts';
 import type { Tell } from '../jobs.ts';
+import { readImageQuota } from './image-quota.ts';
 import type { StoredImage } from './image-store.ts';
 import { addImage, holdArrival, longestImportMs, mostReports, type ImportDeps } from './import-image.ts';
 import { isUpdateDue } from './plan.ts';
@@ -54,9 +55,10 @@ async function bringNewest(deps: UpdateDeps, stored: Image, tell: Tell, signal: 
   let newer: StoredImage | undefined;
   let saying: Saying;
   try {
+    const checkSize = await readImageQuota(deps.clusterApi, stored, deadline.signal);
     const source = await openSource(stored, undefined, tell, deadline.signal);
     if (source.digest !== stored.status?.digest)
-      newer = await addImage(deps, stored, arrival.watch(source), deadline.signal);
+      newer = await addImage(deps, stored, { ...arrival.watch(source), checkSize }, deadline.signal);
     saying = {
       status: 'True',
       reason: newer === undefined ? 'Newest' : 'Updated',

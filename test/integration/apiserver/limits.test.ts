@@ -82,7 +82,14 @@ describe('apiserver: a tenant at its limits', function () {
   }
 
   describe('quotas', () => {
-    const big = { image: 'i', resources: { cpus: 5, memory: '3Gi' } };
+    const big = {
+      image: 'i',
+      resources: { cpus: 5, memory: '3Gi' },
+      devices: {
+        root: { type: 'disk', disk: { path: '/', pool: 'local', size: '3GiB' } },
+        eth0: { type: 'nic', nic: { network: 'lan' } },
+      },
+    };
     const cases: readonly (readonly [name: string, hard: string, kind: string, over: string])[] = [
       ['count/instances.muster.dev', '0', 'Instance', '1'],
       ...['cpu', 'limits.cpu', 'requests.cpu'].map((name) => [name, '2', 'Instance', '3'] as const),
@@ -92,6 +99,8 @@ describe('apiserver: a tenant at its limits', function () {
       ['configmaps', '0', 'ConfigMap', '1'],
       ['secrets', '0', 'Secret', '1'],
       ['muster.dev/object-bytes', '10', 'ConfigMap', '\\d+'],
+      ['requests.storage', '1Gi', 'Instance', '2Gi'],
+      ['muster.dev/addresses', '0', 'Instance', '1'],
     ];
     it('keeps no backup and no rename from its snapshots', async () => {
       const { create } = await openNamespace();
@@ -115,7 +124,8 @@ describe('apiserver: a tenant at its limits', function () {
     });
     it('has a case for each resource', () => {
       const names = cases.map(([name]) => name.replace(/^count\/.*/, 'count/PLURAL.GROUP'));
-      assert.deepEqual(names.toSorted(), quotaResourceNames.toSorted());
+      // No tenant writes the size of an image: quota.test.ts has that case.
+      assert.deepEqual([...names, 'muster.dev/image-bytes'].toSorted(), quotaResourceNames.toSorted());
     });
     for (const [name, hard, kind, over] of cases) {
       it(name, async () => {

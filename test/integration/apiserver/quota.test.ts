@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { controllersGroup } from '../../../src/api/names.ts';
 import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { type Tenant, createTenant } from '../../support/apiserver/tenant.ts';
@@ -204,6 +205,123 @@ describe('quotas and limit ranges', () => {
     const { code } = await tenant.api.send('PATCH', instance, { spec: { resources: null } }, merge);
     await elsewhere.api.close();
     assert.deepEqual([code, await readUsed('pincer')], [403, { cpu: '2' }]);
+  });
+
+  const root = (size?: string) => ({ root: { type: 'disk', disk: { path: '/', pool: 'local', size } } });
+  const create = ({ api, path }: Tenant, kind: string, name: string, spec: object) =>
+    api.send('POST', path(`${kind.toLowerCase()}s`), {
+      apiVersion: 'muster.dev/v1alpha1',
+      kind,
+      metadata: { name },
+      spec,
+    });
+  const patch = ({ api, path }: Tenant, plural: string, name: string, spec: object) =>
+    api.send('PATCH', `${path(plural)}/${name}`, { spec }, merge);
+  async function setStatus({ path }: Tenant, plural: string, name: string, status: object) {
+    const asController = { ...merge, 'impersonate-user': 'c', 'impersonate-group': controllersGroup };
+    return admin.send('PATCH', `${path(plural)}/${name}/status`, { status }, asController);
+  }
+
+  it('count root disks, also those of profiles, and volumes as storage', async () => {
+    const tenant = await openTenant('disks', { 'requests.storage': '10Gi' });
+    assert.match(
+      (await createInstance(tenant, 'a', { profiles: [] })).text,
+      /must specify requests.storage for: a: set the size/,
+    );
+    assert.match(
+      (await create(tenant, 'StorageVolume', 'v', { pool: 'local' })).text,
+      /must specify requests.storage/,
+    );
+    await create(tenant, 'Profile', 'small', { devices: root('2GiB') });
+    for (const name of ['a', 'b'])
+      assert.equal((await createInstance(tenant, name, { profiles: ['small'] })).code, 201);
+    assert.equal((await create(tenant, 'StorageVolume', 'v', { pool: 'local', size: '5GiB' })).code, 201);
+    assert.deepEqual(await readUsed('disks'), { 'requests.storage': '9Gi' });
+    for (const { text } of [
+      await patch(tenant, 'profiles', 'small', { devices: root('3GiB') }),
+      await patch(tenant, 'instances', 'a', { devices: root('4GiB') }),
+      await patch(tenant, 'storagevolumes', 'v', { size: '7GiB' }),
+      await create(tenant, 'StorageVolume', 'w', { pool: 'local', size: '2GiB' }),
+    ])
+      assert.match(text, /over by: requests.storage=1Gi/);
+    assert.match((await patch(tenant, 'storagevolumes', 'v', { size: null })).text, /must specify/);
+  });
+
+  it('free no storage by a smaller size of a disk that exists', async () => {
+    const tenant = await openTenant('shrink', { 'requests.storage': '10Gi' });
+    await create(tenant, 'Profile', 'large', { devices: root('5GiB') });
+    await createInstance(tenant, 'a', { profiles: ['large'] });
+    await create(tenant, 'StorageVolume', 'v', { pool: 'local', size: '5GiB' });
+    assert.equal((await patch(tenant, 'storagevolumes', 'v', { size: '4GiB' })).code, 200);
+    assert.equal((await patch(tenant, 'profiles', 'large', { devices: root('4GiB') })).code, 200);
+    await setStatus(tenant, 'instances', 'a', { member: 'n1' });
+    await setStatus(tenant, 'storagevolumes', 'v', { member: 'n1' });
+    for (const { text } of [
+      await patch(tenant, 'profiles', 'large', { devices: root('1GiB') }),
+      await patch(tenant, 'instances', 'a', { devices: root('1GiB') }),
+      await patch(tenant, 'storagevolumes', 'v', { size: '1GiB' }),
+    ])
+      assert.match(text, /a disk cannot shrink under requests.storage/);
+  });
+
+  it('count the NICs of stopped instances and of their profiles as addresses', async () => {
+    const tenant = await openTenant('nics', { 'muster.dev/addresses': '3' });
+    const nic = { type: 'nic', nic: { network: 'lan' } };
+    await create(tenant, 'Profile', 'lan', { devices: { eth0: nic } });
+    for (const name of ['a', 'b']) await createInstance(tenant, name, { profiles: ['lan'], running: false });
+    assert.match(
+      (await patch(tenant, 'profiles', 'lan', { devices: { eth1: nic } })).text,
+      /over by: muster.dev\/addresses=1/,
+    );
+    assert.equal((await patch(tenant, 'instances', 'a', { devices: { eth1: nic } })).code, 200);
+    assert.deepEqual(await readUsed('nics'), { 'muster.dev/addresses': '3' });
+  });
+
+  it('refuse the reported size of an image that does not fit, and no other report', async () => {
+    const tenant = await openTenant('images', { 'muster.dev/image-bytes': '3Mi' });
+    for (const name of ['a', 'b'])
+      await create(tenant, 'Image', name, { source: { file: name, member: 'n1' } });
+    const full = { metadata: { name: 'full' }, spec: { hard: { 'muster.dev/object-bytes': '1' } } };
+    assert.equal((await admin.send('POST', '/api/v1/namespaces/images/resourcequotas', full)).code, 201);
+    const sizeBytes = 2 * 1024 ** 2;
+    assert.equal((await setStatus(tenant, 'images', 'a', { sizeBytes })).code, 200);
+    assert.match(
+      (await setStatus(tenant, 'images', 'b', { sizeBytes })).text,
+      /over by: muster.dev\/image-bytes=1Mi/,
+    );
+  });
+
+  it('overbook no member by limits that are raised at once through several members', async () => {
+    const tenant = await openTenant('raise');
+    const members = '/apis/muster.dev/v1alpha1/members';
+    await admin.send('POST', members, {
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Member',
+      metadata: { name: 'tight' },
+      spec: { address: 'tight:8443' },
+    });
+    const reported = await admin.send(
+      'PATCH',
+      `${members}/tight/status`,
+      { status: { capacity: { cpus: 8, memoryBytes: 36 * 1024 ** 3 } } },
+      merge,
+    );
+    assert.equal(reported.code, 200, reported.text);
+    const names = Array.from({ length: 20 }, (_, index) => `i${index}`);
+    for (const name of names) {
+      await createInstance(tenant, name, { resources: { memory: '1Gi' } });
+      await setStatus(tenant, 'instances', name, { member: 'tight' });
+    }
+    const elsewhere = { ...tenant, api: createTestClient(await server.startAnother(), tenant.tls) };
+    const answers = await Promise.all(
+      names.map((name, index) =>
+        patch(index % 2 === 0 ? tenant : elsewhere, 'instances', name, { resources: { memory: '2Gi' } }),
+      ),
+    );
+    await elsewhere.api.close();
+    const refusals = answers.filter(({ code }) => code !== 200);
+    assert.equal(refusals.length, 8); // 32 GiB are for instances
+    for (const { text } of refusals) assert.match(text, /member tight lacks .* of memory/);
   });
 
   it('keep a tenant from filling the store, also by updates and events', async () => {

@@ -19,6 +19,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { load } from 'js-yaml';
 import { apiError } from '../../../src/api/api-error.ts';
+import { resourceQuotas } from '../../../src/api/builtin.ts';
 import type { Image } from '../../../src/api/generated/image.ts';
 import type { ImageRemote } from '../../../src/api/generated/image-remote.ts';
 import { images } from '../../../src/api/generated/resources.ts';
@@ -301,6 +302,21 @@ describe('hostagent/image', () => {
       const status = await agent.run();
       assert.deepEqual([status?.digest, status?.members], [digest, [{ name: 'm1', state: 'Ready' }]]);
       assert.equal(status?.properties?.['os'], 'Small');
+    });
+
+    it('stores no image that exceeds the quota of its namespace, and names the quota', async () => {
+      const agent = build('quota', noPeer, {}, { source: { file: 'small.tar.gz', member: 'quota' } });
+      const [hard, used] = ['1Ki', '1000'].map((bytes) => ({ 'muster.dev/image-bytes': bytes }));
+      const metadata = { name: 'team', namespace: 'default' };
+      const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata, status: { hard, used } };
+      await agent.clusterApi.create(resourceQuotas, quota);
+      cpSync(tarball, join(directory, 'quota', 'import', 'default', 'small.tar.gz'));
+      const status = await agent.run();
+      assert.match(
+        status?.members?.[0]?.message ?? '',
+        /exceeded quota: team: 24 ?B\w* of muster.dev\/image-bytes=1Ki/i,
+      );
+      assert.deepEqual([status?.digest, entriesOf('quota')], [undefined, []]);
     });
 
     const contents = [

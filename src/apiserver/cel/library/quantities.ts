@@ -1,7 +1,7 @@
 import { CelEvaluationError } from '../cel-error.ts';
 import { CelOpaque } from '../cel-value.ts';
 import { type Overload, costing, overload, scan } from '../overload.ts';
-import { nanosPerUnit as scale, parseQuantity } from '../../schema/parse-quantity.ts';
+import { nanosPerUnit as scale, parseQuantity } from '../../../api/formats/parse-quantity.ts';
 
 class Quantity extends CelOpaque {
   readonly typeName = 'quantity';

@@ -1,7 +1,7 @@
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
 import { type JsonObject, asObject, isJsonObject } from '../../../base/json-object.ts';
-import { parseQuantity } from '../parse-quantity.ts';
+import { parseQuantity } from '../../../api/formats/parse-quantity.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { checkQuantity, quantityMap, withTextQuantities } from './quantities.ts';
 import { field, resourceSchema } from './schema-parts.ts';

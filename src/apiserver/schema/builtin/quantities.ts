@@ -2,7 +2,7 @@ import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
 import { isJsonObject, type JsonObject, ownProperty } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../open-api-schema.ts';
-import { nanosPerUnit, parseQuantity } from '../parse-quantity.ts';
+import { nanosPerUnit, parseQuantity } from '../../../api/formats/parse-quantity.ts';
 import { field } from './schema-parts.ts';
 
 /** Quantities by resource: `cpu: 2`, `memory: 4Gi`. */

@@ -15,7 +15,8 @@ export const resourceQuotaKind = builtInKind({
       hard: quantityMap(
         'The most that there may be, by resource: "count/instances.muster.dev" and the like for objects of a kind ' +
           '("configmaps" and "secrets" for short), "cpu" and "memory" for what all instances together are allowed, ' +
-          '"muster.dev/object-bytes" for the stored size of all objects.',
+          '"requests.storage" for the sizes of root disks and volumes, "muster.dev/image-bytes" for the size of image ' +
+          'files, "muster.dev/addresses" for NICs, "muster.dev/object-bytes" for the stored size of all objects.',
       ),
       scopes: field.texts('Not served: a quota here counts all objects.'),
       scopeSelector: field.any('Not served: a quota here counts all objects.'),

@@ -90,7 +90,7 @@ async function insertOnce(
   });
   validateObject(kind, prepared, undefined, exchange.warnings);
   const admission = { operation: 'create', kind, place, user, object: prepared } as const;
-  const { object: admitted, conditions } = admitWrite(admission, deps);
+  const { object: admitted, conditions, companions } = admitWrite(admission, deps);
   const object = trackWrite(tracking ?? trackUpdate(context, { input, options }), {
     ...{ stored: undefined, object: admitted, isChanged: true },
     ...{ time: formatTimestamp(deps.clock.now()), findType: typesOfKind(deps.registry, kind) },
@@ -98,7 +98,7 @@ async function insertOnce(
   const key = storageKey(kind.prefix, place);
   const write = {
     operation: { kind: 'put', key, value: kind.codec.encode(object) },
-    companions: buildFirstProfile(deps, kind, place),
+    companions: [...buildFirstProfile(deps, kind, place), ...companions],
     conditions: [{ key, revision: 0 }, ...conditions],
     ...{ isDryRun: options.isDryRun, term },
   } as const;
@@ -114,7 +114,8 @@ async function insertOnce(
       const entry = deps.store.get(key);
       const there = entry === undefined ? undefined : metadataOf(kind.codec.decode(entry));
       const refusal = alreadyExists(kind, place.name, there?.deletionTimestamp !== undefined);
-      throw result.key === key ? refusal : new LostRace(refusal);
+      const isShared = companions.some((companion) => companion.key === result.key);
+      throw result.key === key ? refusal : new LostRace(refusal, isShared);
     }
   }
 }

@@ -48,7 +48,11 @@ export async function replaceObject(
   });
   validateObject(kind, prepared, stored, exchange.warnings);
   const admission = { kind, place, subresource, user, stored, object: prepared };
-  const { object: admitted, conditions } = admitWrite({ operation: 'update', ...admission }, deps);
+  const {
+    object: admitted,
+    conditions,
+    companions,
+  } = admitWrite({ operation: 'update', ...admission }, deps);
   const isChanged = !isDeepStrictEqual(withRevision(admitted, entry.revision), stored);
   const object = trackWrite(tracking, {
     ...{ stored, object: admitted, isChanged },
@@ -60,13 +64,16 @@ export async function replaceObject(
   }
   const { isGone, ...replacement } = replaceStored(kind, entry.key, object);
   const write = {
-    ...{ ...replacement, isDryRun: options.isDryRun, term },
+    ...{ ...replacement, companions, isDryRun: options.isDryRun, term },
     conditions: [{ key: entry.key, revision: entry.revision }, ...conditions],
   };
   const charged = { write, kind, place, user, object, stored: { entry, object: stored } };
   deps.ownerLimits.check(context, charged);
   const result = await commitWithinQuotas(deps, charged, exchange.signal);
-  if (result.kind === 'conflict') throw new LostRace(conflict(kind, place.name));
+  if (result.kind === 'conflict') {
+    const isShared = companions.some(({ key }) => key === result.key);
+    throw new LostRace(conflict(kind, place.name), isShared);
+  }
   const revision = result.kind === 'written' && !isGone ? result.revision : entry.revision;
   return { kind: 'object', code: 200, object: withRevision(object, revision) };
 }

@@ -1,0 +1,49 @@
+import { isApiError } from '../../api/api-error.ts';
+import { resourceQuotas } from '../../api/builtin.ts';
+import { sayBytes } from '../../api/formats/quantity.ts';
+import type { Image } from '../../api/generated/image.ts';
+import { defaultNamespace, imageBytesResource } from '../../api/names.ts';
+import { parseQuantity, nanosPerUnit } from '../../api/formats/parse-quantity.ts';
+import { valueAt } from '../../base/json-object.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { HostError } from '../exec/host-error.ts';
+
+/** Throws when the image may not have that many bytes. */
+export type CheckSize = (sizeBytes: number) => void;
+
+/**
+ * Ends a download as soon as it exceeds the namespace's quota. The API server checks the reported size again, which
+ * covers imports that run at the same time.
+ */
+export async function readImageQuota(
+  clusterApi: Pick<ClusterApi, 'list'>,
+  { metadata: { namespace = defaultNamespace }, status }: Image,
+  signal: AbortSignal,
+): Promise<CheckSize> {
+  const { items } = await clusterApi.list(resourceQuotas, { namespace }, signal).catch((error: unknown) => {
+    // During an upgrade, the stored role of host agents may still be that of a release without this quota.
+    if (isApiError(error, 'Forbidden')) return { items: [] };
+    throw error;
+  });
+  const rooms = items.flatMap((quota) => {
+    const [hard, used] = ['hard', 'used'].map((part) =>
+      valueAt({ ...quota }, ['status', part, imageBytesResource]),
+    );
+    if (typeof hard !== 'string' || typeof used !== 'string') return [];
+    // A new version replaces the one that is counted now.
+    const left = toBytes(hard) - toBytes(used) + (status?.sizeBytes ?? 0);
+    return [{ name: quota.metadata.name, hard, left: Math.max(left, status?.sizeBytes ?? 0) }];
+  });
+  return (sizeBytes) => {
+    const full = rooms.find(({ left }) => sizeBytes > left);
+    if (full === undefined) return;
+    throw new HostError(
+      'NoSpace',
+      `storing an image: exceeded quota: ${full.name}: ${sayBytes(full.left)} of ${imageBytesResource}=${full.hard} are left; delete images, or ask for a larger quota`,
+    );
+  };
+}
+
+function toBytes(quantity: string): number {
+  return Number((parseQuantity(quantity) ?? 0n) / nanosPerUnit);
+}
