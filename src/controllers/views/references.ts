@@ -14,6 +14,7 @@ import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { formatKey, keyOf, type Resource } from '../../api/resource.ts';
 import {
+  defaultHwaddrsOf,
   networksOf,
   poolsOf,
   reservationsOf,
@@ -36,6 +37,8 @@ export interface References {
   keysNamedBy(instance: Instance, resource: AnyResource): readonly string[];
   /** Of any namespace. */
   instancesWithAddress(reservation: Reservation): readonly Instance[];
+  /** Those of any namespace that have this MAC address without setting it. */
+  instancesWithDefaultHwaddr(reservation: Reservation): readonly Instance[];
   devicesOf(instance: Instance): Devices;
   /** With those of its profiles that exist. */
   expand(instance: Instance): ExpandedInstance;
@@ -67,6 +70,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
       ...(clusterGroup === undefined ? [] : [referenceTo(clusterGroups, { name: clusterGroup })]),
       ...listDeviceReferences(devices, namespace),
       ...reservationsOf(devices).map(nameReservation),
+      ...defaultHwaddrsOf(instance.metadata.uid ?? '', devices).map(nameDefaultHwaddr),
     ];
   };
 
@@ -109,6 +113,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
         .map((reference) => reference.slice(start.length));
     },
     instancesWithAddress: (reservation) => findReferrers(nameReservation(reservation)),
+    instancesWithDefaultHwaddr: (reservation) => findReferrers(nameDefaultHwaddr(reservation)),
     devicesOf,
     expand,
     close: () => {
@@ -128,6 +133,10 @@ function listDeviceReferences(devices: Devices, namespace: string): readonly str
 
 function nameReservation({ network, address }: Reservation): string {
   return `address ${network} ${address}`;
+}
+
+function nameDefaultHwaddr(reservation: Reservation): string {
+  return `default ${nameReservation(reservation)}`;
 }
 
 export function nameInstance(instance: Instance): string {

@@ -1,5 +1,6 @@
 import { networkSettings } from '../../api/defaults.ts';
 import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
+import { isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import type { Instance, InstanceDeviceNic } from '../../api/generated/instance.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -82,7 +83,7 @@ export function attachmentOf({ type: _type, id: hostName, routes: _routes, ...ni
 
 /** One interface as its network's DHCP and DNS have to know it. */
 export function buildNetworkHost(
-  { metadata: { name, namespace = defaultNamespace, uid = '', labels = {} }, spec }: Instance,
+  { metadata: { name, namespace = defaultNamespace, uid = '', labels = {} }, spec, status }: Instance,
   device: string,
   nic: InstanceDeviceNic,
   network: Network,
@@ -103,5 +104,6 @@ export function buildNetworkHost(
     ...granted,
     ...(card && { card }),
     ...(admitsNamespace(network, namespace) ? {} : { isBarred: true }),
+    ...(isAddressRefused({ status }) ? { isRefused: true } : {}),
   };
 }

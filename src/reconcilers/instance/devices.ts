@@ -1,5 +1,6 @@
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
+import { nicHwaddr } from '../../api/instance/device-names.ts';
 
 export type Devices = ReadonlyMap<string, InstanceDevice>;
 
@@ -48,6 +49,15 @@ export function reservationsOf(devices: Devices): readonly Reservation[] {
     const addresses = [hwaddr, ipv4Address, ipv6Address].filter((address) => address !== undefined);
     return addresses.map((address) => ({ network, address: canonicalIp(address).toLowerCase() }));
   });
+}
+
+/** The MAC addresses of the NICs that set none. They are the instance's on every member, so no other may reserve one. */
+export function defaultHwaddrsOf(uid: string, devices: Devices): readonly Reservation[] {
+  return [...devices].flatMap(([name, { nic }]) =>
+    nic === undefined || nic.hwaddr !== undefined
+      ? []
+      : [{ network: nic.network, address: nicHwaddr(uid, name) }],
+  );
 }
 
 function unique(names: readonly (string | undefined)[]): readonly string[] {

@@ -19,10 +19,10 @@ import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
 import { findRootDisk, networksOf, poolsOf, reservationsOf, sayPathTwice, volumesOf } from './devices.ts';
-import { findTakenAddress, type Claimants } from './taken-address.ts';
+import { findTakenAddress, type AddressHolders } from './taken-address.ts';
 import { sayUnserved } from '../../api/instance/machines.ts';
 
-export interface ResolvedDeps {
+export interface ResolvedDeps extends AddressHolders {
   readonly images: Lookup<Image>;
   readonly profiles: Lookup<Profile>;
   readonly networks: Lookup<Network>;
@@ -33,7 +33,6 @@ export interface ResolvedDeps {
   readonly clusterGroups: Lookup;
   readonly placementGroups: Lookup;
   readonly snapshots: Lookup;
-  readonly claimantsOf: Claimants;
   readonly hostAccess: HostAccess;
 }
 
@@ -187,9 +186,9 @@ function checkAcls(
 function checkAddresses(
   instance: Instance,
   { devices }: ExpandedInstance,
-  { claimantsOf }: ResolvedDeps,
+  holders: AddressHolders,
 ): Blocked | undefined {
-  const taken = findTakenAddress(instance, reservationsOf(devices), claimantsOf);
+  const taken = findTakenAddress(instance, reservationsOf(devices), holders);
   if (taken === undefined) return undefined;
   const { address, network } = taken;
   return blocked(

@@ -1,30 +1,45 @@
+import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import type { Reservation } from './devices.ts';
 
-/** Other instances, of any namespace, that reserve the same; the cache may lag. */
-export type Claimants = (reservation: Reservation) => readonly Instance[];
+/** Answers about other instances, of any namespace; the cache may lag. */
+export interface AddressHolders {
+  /** Those that reserve the same address. */
+  readonly claimantsOf: (reservation: Reservation) => readonly Instance[];
+  /** Whether it is the MAC address of a NIC that sets none. */
+  readonly isDefaultOfAnother: (reservation: Reservation) => boolean;
+}
 
 /**
- * The first address that the instance reserves and another has: who holds it already, then who is older. Both are
- * judged by the same rule, so that exactly one of them gets it whoever is looked at first.
+ * The first address that the instance reserves and another has. Two that reserve the same are ranked by the same rule, so
+ * that exactly one of them gets it whoever is looked at first.
  */
 export function findTakenAddress(
   instance: Instance,
   reservations: readonly Reservation[],
-  claimantsOf: Claimants,
+  { claimantsOf, isDefaultOfAnother }: AddressHolders,
 ): Reservation | undefined {
-  return reservations.find((reservation) =>
-    claimantsOf(reservation).some((other) => rankOf(other) < rankOf(instance)),
+  return reservations.find(
+    (reservation) =>
+      isDefaultOfAnother(reservation) ||
+      claimantsOf(reservation).some((other) => rankOf(other) < rankOf(instance)),
   );
 }
 
-function rankOf({ metadata, status }: Instance): string {
-  // What was decided about an earlier spec says nothing about an address that this one asks for.
-  const isHolder =
-    status?.member !== undefined &&
-    status.conditions?.some(
-      ({ type, status: value, observedGeneration }) =>
-        type === 'Resolved' && value === 'True' && observedGeneration === metadata.generation,
-    ) === true;
-  return `${isHolder ? 0 : 1} ${metadata.creationTimestamp ?? ''} ${metadata.uid ?? ''}`;
+function rankOf(instance: Instance): string {
+  const { creationTimestamp = '', uid = '' } = instance.metadata;
+  return `${standingOf(instance)} ${creationTimestamp} ${uid}`;
+}
+
+/**
+ * The holder comes first. A decision about an earlier spec says nothing about an address that this one asks for. One that
+ * was refused comes last, or it would take the address whenever the holder's spec changes.
+ */
+function standingOf(instance: Instance): number {
+  const { metadata, status } = instance;
+  if (isAddressRefused(instance)) return 3;
+  const resolved = findCondition(status, 'Resolved');
+  if (status?.member === undefined || resolved?.status !== 'True') return 2;
+  return resolved.observedGeneration === metadata.generation ? 0 : 1;
 }

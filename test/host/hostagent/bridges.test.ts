@@ -67,6 +67,27 @@ describe('host: bridges', () => {
     await host.remove(network);
   });
 
+  it('take a MAC address from a NIC that was refused it, when its owner arrives', async () => {
+    using lab = openBridgeLab(broker, 1);
+    const [host = assert.fail()] = lab.hosts;
+    const network = buildNetwork('lan', { uid: 'u1', status: { ipv4Address: '10.9.0.1/24' } });
+    const nic = { hwaddr: '00:16:3e:00:00:01', isUnfiltered: false };
+    const reaches = (id: string, address: string): boolean =>
+      lab.succeeds(id, `ip address replace ${address}/24 dev eth0; ping -c2 -i0.3 -W1 10.9.0.1`);
+    await host.keep(network);
+    await host.plug(network, { ...nic, id: 'thief', ipv4Address: '10.9.0.6', isRefused: true });
+    assert(reaches('thief', '10.9.0.6'));
+    await host.plug(network, { ...nic, id: 'owner', ipv4Address: '10.9.0.7' });
+    assert.deepEqual([reaches('thief', '10.9.0.6'), reaches('owner', '10.9.0.7')], [false, true]);
+    for (const rival of [{ id: 'thief', isRefused: true } as const, { id: 'third' }])
+      await assert.rejects(
+        host.plug(network, { ...nic, ...rival }),
+        /another instance on this member has it/,
+      );
+    for (const id of ['thief', 'owner']) host.unplug(id);
+    await host.remove(network);
+  });
+
   describe('by themselves', function () {
     this.bail(true);
     let lab: BridgeLab;

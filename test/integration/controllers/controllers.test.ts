@@ -11,6 +11,7 @@ import {
   storagePools,
   storageVolumes,
 } from '../../../src/api/generated/resources.ts';
+import { nicHwaddr } from '../../../src/api/instance/device-names.ts';
 import type { Condition } from '../../../src/api/meta.ts';
 import { buildInstance, buildNetwork } from '../../support/build-objects.ts';
 import {
@@ -305,6 +306,27 @@ describe('controllers', function () {
     await cluster.patch(instances, 'first', { metadata: { finalizers: [] } });
     await waitUntil(async () => {
       assert.match(told(await cluster.get(instances, 'second'), 'Placed'), /^True/);
+    });
+  });
+
+  it('lets no instance reserve the default MAC address of another, until that one is gone', async () => {
+    const onLan = (name: string, nic: object = {}) =>
+      buildInstance(name, { spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', ...nic } } } } });
+    await cluster.create(instances, onLan('thief'));
+    await cluster.create(instances, onLan('owner'));
+    await waitUntil(async () => {
+      assert.match(told(await cluster.get(instances, 'owner'), 'Placed'), /^True/);
+    });
+    const hwaddr = nicHwaddr((await cluster.get(instances, 'owner'))?.metadata.uid ?? '', 'eth0');
+    await cluster.patch(instances, 'thief', { spec: onLan('thief', { hwaddr }).spec });
+    await waitUntil(async () => {
+      assert.match(told(await cluster.get(instances, 'thief'), 'Resolved'), /^False AddressTaken/);
+    });
+    assert.match(told(await cluster.get(instances, 'owner'), 'Resolved'), /^True/);
+    await cluster.delete(instances, 'owner');
+    await cluster.patch(instances, 'owner', { metadata: { finalizers: [] } });
+    await waitUntil(async () => {
+      assert.match(told(await cluster.get(instances, 'thief'), 'Resolved'), /^True/);
     });
   });
 

@@ -4,6 +4,7 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import type { NetworkPort } from '../../../api/generated/network-port.ts';
 import type { Network } from '../../../api/generated/network.ts';
 import { expandPresent } from '../../../api/instance/expand-instance.ts';
+import { isAddressRefused } from '../../../api/instance/is-address-refused.ts';
 import { formatKey } from '../../../api/resource.ts';
 import type { InformerChange } from '../../../runtime/informer.ts';
 import { buildNetworkHost } from '../../device/nic.ts';
@@ -59,7 +60,12 @@ export function listConcernedNetworks(
 export function concernsNetworks({ before, after }: InformerChange<Instance>): boolean {
   if (after === undefined) return true;
   if (before === undefined) return !wantsRunning(after.spec);
-  const wiringOf = ({ metadata, spec }: Instance) => [metadata.uid, spec.profiles, spec.devices];
+  const wiringOf = ({ metadata, spec, status }: Instance) => [
+    metadata.uid,
+    spec.profiles,
+    spec.devices,
+    isAddressRefused({ status }),
+  ];
   return !isDeepStrictEqual(wiringOf(before), wiringOf(after));
 }
 

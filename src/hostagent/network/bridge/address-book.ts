@@ -31,6 +31,8 @@ export class AddressBook {
   readonly #seats = new Map<string, Seat>();
   /** Of each hardware and IP address, the id of its holder. */
   readonly #holders = new Map<string, string>();
+  /** Ids of the hosts that are `isRefused`. */
+  readonly #refused = new Set<string>();
 
   constructor(seats: Iterable<readonly [id: string, seat: Seat]>) {
     for (const [id, seat] of seats) this.#put(id, seat);
@@ -38,6 +40,17 @@ export class AddressBook {
 
   get(id: string): Seat | undefined {
     return this.#seats.get(id);
+  }
+
+  /** The id of an interface that has this host's MAC address although the cluster has refused it that. It has to give way. */
+  findUsurper({ hwaddr, isRefused }: NetworkHost): string | undefined {
+    const holder = this.#holders.get(hwaddr.toLowerCase());
+    return isRefused !== true && holder !== undefined && this.#refused.has(holder) ? holder : undefined;
+  }
+
+  noteRefusal({ id, isRefused }: NetworkHost): void {
+    if (isRefused === true) this.#refused.add(id);
+    else this.#refused.delete(id);
   }
 
   /** Throws `InUse` when the host wants what is somebody else's, `NoSpace` when nothing is left to lend. */

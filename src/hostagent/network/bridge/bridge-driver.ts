@@ -237,19 +237,24 @@ async function removePiece(
 }
 
 async function putHost(
-  { dnsmasq, openBook, policies, ports, routing }: BridgeTools,
+  tools: BridgeTools,
   spec: NetworkSpec,
   host: NetworkHost,
   signal: AbortSignal,
 ): Promise<void> {
+  const { dnsmasq, openBook, policies, ports, routing } = tools;
   const { id, isUnfiltered, routes: wanted = [] } = host;
   policies.note(id, host.owner);
-  if (host.isBarred === true) {
-    await routing.remove(id, signal);
-    return ports.put(spec, id, buildBarredPort(id), signal);
-  }
+  if (host.isBarred === true) return barHost(tools, spec, id, signal);
   if (!isUnfiltered) await ports.checkKernel(signal);
   const book = await openBook();
+  book.noteRefusal(host);
+  const usurper = book.findUsurper(host);
+  if (usurper !== undefined) {
+    await barHost(tools, spec, usurper, signal);
+    await ports.enforce([usurper], signal, spec.interface);
+    await forgetHost(tools, spec.interface, usurper, signal);
+  }
   const leases = book.get(id) === undefined ? await dnsmasq.readLeases() : new Map<string, string>();
   const guard = (held: Seat, routes: readonly string[]): Promise<void> => {
     policies.note(id, host.owner, routes);
@@ -269,6 +274,16 @@ async function putHost(
   await guard(seat, routes);
   await dnsmasq.putHost({ id, seat, ...namesOf(spec, host) }, signal);
   if (refusal !== undefined) throw refusal;
+}
+
+async function barHost(
+  { ports, routing }: BridgeTools,
+  spec: NetworkSpec,
+  id: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await routing.remove(id, signal);
+  await ports.put(spec, id, buildBarredPort(id), signal);
 }
 
 function namesOf({ dns, isJoined }: NetworkSpec, { name }: NetworkHost) {

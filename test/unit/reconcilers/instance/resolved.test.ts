@@ -213,6 +213,7 @@ describe('reconcilers/instance/resolved', () => {
         members: lookup(...(given.members ?? [buildMember('a')])),
         clusterGroups: lookup(),
         claimantsOf: () => [],
+        isDefaultOfAnother: () => false,
         hostAccess: {
           paths: [],
           nodes: [],

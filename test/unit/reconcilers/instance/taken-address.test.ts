@@ -17,6 +17,11 @@ function build(createdDay: number, resolvedGeneration?: number): Instance {
   return instance;
 }
 
+function refused(instance: Instance): Instance {
+  Object.assign(instance.status?.conditions?.[0] ?? {}, { status: 'False', reason: 'AddressTaken' });
+  return instance;
+}
+
 describe('reconcilers/instance/taken-address', () => {
   const cases = [
     { name: 'of two new ones the older gets it', one: build(1), other: build(2) },
@@ -27,11 +32,21 @@ describe('reconcilers/instance/taken-address', () => {
       other: build(1, 1),
     },
     { name: 'of two who have it the older keeps it', one: build(1, 2), other: build(2, 2) },
+    {
+      name: 'a holder whose spec has just changed keeps it from an older one that was refused',
+      one: build(2, 1),
+      other: refused(build(1, 2)),
+    },
+    {
+      name: 'of two that were refused the older gets it',
+      one: refused(build(1, 2)),
+      other: refused(build(2, 2)),
+    },
   ];
   for (const { name, one, other } of cases) {
     it(name, () => {
       const takenFrom = (instance: Instance, rival: Instance) =>
-        findTakenAddress(instance, [wanted], () => [rival]);
+        findTakenAddress(instance, [wanted], { claimantsOf: () => [rival], isDefaultOfAnother: () => false });
       assert.deepEqual([takenFrom(one, other), takenFrom(other, one)], [undefined, wanted]);
     });
   }
