@@ -1,13 +1,14 @@
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
 import { findHostAccess } from '../api/instance/host-access.ts';
+import { isAddressRefused } from '../api/instance/is-address-refused.ts';
 import { isHeirOf } from '../api/placement/is-heir-of.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { deletion, findQuietMs, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
-import { findRootDisk, networksOf, reservationsOf } from '../reconcilers/instance/devices.ts';
+import { findRootDisk, networksOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, held, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findWish } from '../reconcilers/instance/move-wish.ts';
 import { move, retryMove, withMove, type MoveDeps } from '../reconcilers/instance/move.ts';
@@ -91,8 +92,8 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           when: ({ before, after }) =>
             before !== undefined &&
             before.metadata.generation !== after?.metadata.generation &&
-            reservationsOf(world.references.devicesOf(before)).length > 0,
-          waits: waitsForAddress,
+            networksOf(world.references.devicesOf(before)).length > 0,
+          waits: isAddressRefused,
         }),
         onRoom(world, clock),
       ],
@@ -105,8 +106,8 @@ function depsFor(instance: Instance, world: World, { clock }: ControllerTools): 
   const { informers, assumed, references } = world;
   const { name: ownName, namespace } = instance.metadata;
   // Of thousands each time: the text of a key would be most of the work.
-  const isSelf = (other: Instance['metadata']): boolean =>
-    other.name === ownName && other.namespace === namespace;
+  const isRival = (other: Instance): boolean =>
+    (other.metadata.name !== ownName || other.metadata.namespace !== namespace) && !isHeirOf(instance, other);
   const referred: ResolvedDeps = {
     images: lookup(informers.images, namespace),
     profiles: lookup(informers.profiles, namespace),
@@ -119,10 +120,8 @@ function depsFor(instance: Instance, world: World, { clock }: ControllerTools): 
     members: lookup(informers.members),
     clusterGroups: lookup(informers.clusterGroups),
     hostAccess: findHostAccess(informers.clusters.get(clusterName), instance.metadata),
-    claimantsOf: (reservation) =>
-      references
-        .instancesWithAddress(reservation)
-        .filter((other) => !isSelf(other.metadata) && !isHeirOf(instance, other)),
+    claimantsOf: (reservation) => references.instancesWithAddress(reservation).filter(isRival),
+    isDefaultOfAnother: (reservation) => references.instancesWithDefaultHwaddr(reservation).some(isRival),
   };
   return {
     ...referred,
@@ -150,6 +149,7 @@ function depsFor(instance: Instance, world: World, { clock }: ControllerTools): 
     memberOfSnapshot: (name) => informers.snapshots.get(keyBeside(instance, name))?.status?.member,
     findPlace: world.findPlace,
     findStray: (key) => world.ledger.findStray(key),
+    listUnreported: () => world.ledger.listUnreported(),
     assume: assumed.assume,
   };
 }
@@ -175,12 +175,6 @@ function isUnsettled({ metadata, spec, status }: Instance): boolean {
   if ((spec.placement?.member ?? status?.member) !== status?.member) return true;
   if (findWish({ spec, status }) !== undefined) return true;
   return status?.member === undefined || isDeleting(metadata) || isUnresolved(status);
-}
-
-function waitsForAddress({ status }: Instance): boolean {
-  return (
-    status?.conditions?.some(({ type, reason }) => type === 'Resolved' && reason === 'AddressTaken') ?? false
-  );
 }
 
 function isUnresolved({ conditions = [] }: NonNullable<Instance['status']> = {}): boolean {

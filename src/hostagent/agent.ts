@@ -1,3 +1,5 @@
+import type { Instance } from '../api/generated/instance.ts';
+import type { Informer } from '../runtime/informer.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
 import { isAborted, pause } from '../runtime/backoff.ts';
 import { createImportJobs } from './image/import-jobs.ts';
@@ -9,7 +11,7 @@ import { createJobs } from './jobs.ts';
 import { keyOfVolumeId } from './volume/volume-id.ts';
 import type { HostAgentDeps } from './host-agent-deps.ts';
 import { createLoops } from './loops/create-loops.ts';
-import { addInstance } from './loops/instance-loop.ts';
+import { addInstance, addUnknown } from './loops/instance-loop.ts';
 
 // Each of them keeps a disk or a processor busy.
 const longJobs = 4;
@@ -75,7 +77,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     signal,
   ).then(deps.onStatusVerified);
   await Promise.all([
-    addLeftovers(deps, loops, signal),
+    addLeftovers(deps, loops, informers.instances, signal),
     ...Object.values(loops).map(async ({ queue }) => {
       if (queue === loops.instances.queue) await verified;
       await queue.run(signal);
@@ -93,6 +95,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
 async function addLeftovers(
   { clock, host, logger }: HostAgentDeps,
   { instances, networks, pools, standbys, volumes, zones }: ReturnType<typeof createLoops>,
+  known: Informer<Instance>,
   signal: AbortSignal,
 ): Promise<void> {
   const { queue, records, strays } = instances;
@@ -106,6 +109,7 @@ async function addLeftovers(
       for (const id of await standbys.records.list()) addInstance(standbys.queue, ownerOfVolume(id));
       for (const { namespace, name } of strays.list()) queue.add(formatKey({ namespace, name }));
       const found = await Promise.all([host.instances.list(signal), records.listHostNames()]);
+      strays.expect(addUnknown(queue, known, found.flat()));
       for (const hostName of found.flat()) addInstance(queue, hostName);
       return;
     } catch (error) {

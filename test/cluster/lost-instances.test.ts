@@ -8,9 +8,10 @@ import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
+import { findCondition } from '../../src/api/conditions.ts';
 import type { MemberStatusStray } from '../../src/api/generated/member.ts';
-import { members } from '../../src/api/generated/resources.ts';
-import { discardAnnotation } from '../../src/api/names.ts';
+import { instances, members } from '../../src/api/generated/resources.ts';
+import { assumeNoStraysAnnotation, discardAnnotation } from '../../src/api/names.ts';
 import { hostFolders } from '../../src/hostagent/host-places.ts';
 import { clusterTimeoutMs, useTestCluster, writeContexts } from '../support/cluster.ts';
 import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
@@ -56,6 +57,14 @@ describe('cluster: instances whose objects are lost', function () {
     });
   }
 
+  function waitUntilUnplaced(name: string, why: RegExp): Promise<void> {
+    return eventually(why.source, 60_000, async () => {
+      const { status } = await cluster().get(instances, name, { member: 3 });
+      const placed = findCondition(status, 'Placed');
+      assert.match(`${placed?.reason}: ${placed?.message}`, why);
+    });
+  }
+
   it('runs what one member never hears of', async () => {
     await applyImage(cluster());
     await place('early');
@@ -81,17 +90,26 @@ describe('cluster: instances whose objects are lost', function () {
       '--data-dir',
       dataDirectory,
     ]);
-    for (const index of [3, 2]) {
-      await cluster().lab.start(member(index));
-      await waitUntilServing(member(index));
-    }
+    await cluster().lab.start(member(3));
+    await waitUntilServing(member(3));
+    // As a GitOps pipeline would, while the host that runs it is still away.
+    await cluster().apply(buildInstance('late', {}), { member: 3 });
+    await waitUntilUnplaced('late', /^MembersNotReported: .* since: n1, n2\./);
+    await cluster().lab.start(member(2));
+    await waitUntilServing(member(2));
     const [stray] = await waitForStrays(3, ['late']);
-    assert.deepEqual([stray?.state, stray?.reason], ['Running', 'Unknown']);
+    await waitUntilUnplaced('late', /^NameTaken/);
+    assert.deepEqual([stray?.state, stray?.reason], ['Running', 'Replaced']);
     assert.deepEqual(await readContainers(member(2)), held.containers);
     await muster(3, 'stray', 'adopt', '--all');
     await waitUntilReady(cluster(), ['early', 'late'], { member: 3 });
     assert.deepEqual(await readContainers(member(2)), held.containers);
     await waitForStrays(3, []);
+    await cluster().apply(buildInstance('fresh', { placement: { member: 'n3' } }), { member: 3 });
+    await waitUntilUnplaced('fresh', /^MembersNotReported: .* since: n1\./);
+    await cluster().kubectl(['annotate', 'member/n1', `${assumeNoStraysAnnotation}=true`], { member: 3 });
+    await waitUntilReady(cluster(), ['fresh'], { member: 3 });
+    await muster(3, 'delete', '--force', 'fresh');
   });
 
   it('keeps them after the restore of an older backup, on a host that has nothing else left', async () => {

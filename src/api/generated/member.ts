@@ -202,7 +202,7 @@ export interface MemberStatus {
    */
   strays?: MemberStatusStray[] | undefined;
   /**
-   * Online is True while the leader hears from the member in time; NeedsReboot while its host has updates that wait for one; DiskPressure while the disk of its database is nearly full; InstancesBounded while instances cannot take the memory and the processes that the host itself needs; Strays while its host has instances or volumes that the cluster does not know there. SysctlsSufficient, KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the checks of its host that "muster doctor" shows, refreshed every minute; those that do not apply are absent. Each condition has one owner and says in its message what is missing and what would help.
+   * Online is True while the leader hears from the member in time; NeedsReboot while its host has updates that wait for one; DiskPressure while the disk of its database is nearly full; InstancesBounded while instances cannot take the memory and the processes that the host itself needs; Strays while its host has instances or volumes that the cluster does not know there (Unknown from a recovery of the database until the host has listed them). SysctlsSufficient, KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the checks of its host that "muster doctor" shows, refreshed every minute; those that do not apply are absent. Each condition has one owner and says in its message what is missing and what would help.
    */
   conditions?: Condition[] | undefined;
 }

@@ -1,5 +1,6 @@
+import { findCondition, type Saying } from '../conditions.ts';
 import type { Member, MemberStatusStray, MemberStatusStrayVolume } from '../generated/member.ts';
-import { discardAnnotation } from '../names.ts';
+import { assumeNoStraysAnnotation, discardAnnotation } from '../names.ts';
 
 export type Stray = MemberStatusStray | (MemberStatusStrayVolume & { readonly manifest?: undefined });
 
@@ -11,4 +12,22 @@ export function straysOf({ status }: Pick<Member, 'status'>): readonly Stray[] {
 /** The ids of the strays that somebody wants removed. */
 export function listDiscards(member: Member | undefined): readonly string[] {
   return member?.metadata.annotations?.[discardAnnotation]?.split(',') ?? [];
+}
+
+export const straysCondition = 'Strays';
+
+/** Of every Member after a recovery or restore, until its host has listed what it has. */
+export const straysNotReported: Saying = {
+  status: 'Unknown',
+  reason: 'NotReported',
+  message: 'This host has not listed all its instances since the database was recovered',
+};
+
+/** Whether its host may run instances that neither the database nor its list of strays has. */
+export function mayHideStrays({ metadata, status }: Member): boolean {
+  return (
+    findCondition(status, straysCondition)?.status === 'Unknown' &&
+    metadata.deletionTimestamp === undefined &&
+    metadata.annotations?.[assumeNoStraysAnnotation] !== 'true'
+  );
 }

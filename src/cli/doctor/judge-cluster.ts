@@ -6,6 +6,7 @@ import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import { mayHideStrays, straysCondition } from '../../api/healing/strays.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
@@ -172,8 +173,13 @@ function judgeAddresses({ metadata: { name }, status }: Member): readonly Findin
   });
 }
 
-function judgeStrays({ metadata: { name }, status }: Member): readonly Finding[] {
-  const condition = findCondition(status, 'Strays');
+function judgeStrays(member: Member): readonly Finding[] {
+  const { name } = member.metadata;
+  const condition = findCondition(member.status, straysCondition);
+  if (mayHideStrays(member)) {
+    const problem = 'new instances wait until it has listed its instances after the recovery of the database';
+    return [warning(`member ${name}`, problem, `start it, or kubectl delete member ${name}`)];
+  }
   if (condition?.status !== 'True') return [];
   return [warning(`member ${name}`, condition.message, 'muster stray adopt, or muster stray discard')];
 }

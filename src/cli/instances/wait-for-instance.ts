@@ -85,7 +85,7 @@ function refuseUnplaced({ metadata: { name }, status }: Instance): void {
   const { reason = '', message = '' } = findCondition(status, 'Placed') ?? {};
   if (
     status?.member !== undefined ||
-    !['MemberUnavailable', 'NameTaken', 'NoSuitableMember'].includes(reason)
+    !['MembersNotReported', 'MemberUnavailable', 'NameTaken', 'NoSuitableMember'].includes(reason)
   )
     return;
   throw new Error(

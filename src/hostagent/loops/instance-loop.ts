@@ -1,8 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { formatKey } from '../../api/resource.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { formatKey, parseKey } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
+import type { Reconcile } from '../agent-tools.ts';
 import { createDiskDriver } from '../device/disk.ts';
 import { createNicDriver } from '../device/nic-driver.ts';
 import { createNodeDriver } from '../device/node.ts';
@@ -59,8 +61,14 @@ export function createInstanceLoop(
       addInstance(queue, hostName);
     },
   });
+  const reconcileAndNote: Reconcile = async (key, signal) => {
+    const result = await reconcile(key, signal);
+    const { namespace = defaultNamespace, name } = parseKey(key);
+    strays.noteChecked(instanceHostName(namespace, name));
+    return result;
+  };
   // A guest decides how long some passes take, such as by holding on to a device.
-  const queue = queueOf(deps, 'instances', 4, reconcile, 4);
+  const queue = queueOf(deps, 'instances', 4, reconcileAndNote, 4);
   return { queue, records, strays, templates, keys: ownKeys(informers.instances, ownReports.isNews) };
 }
 
@@ -69,10 +77,16 @@ export function addInstance(queue: WorkQueue, hostName: string): void {
   if (name !== undefined) queue.add(formatKey(name));
 }
 
-/** Those that the cache knows are looked at anyway. */
-export function addUnknown(queue: WorkQueue, known: Informer<Instance>, hostNames: readonly string[]): void {
-  for (const hostName of hostNames) {
+/** Those that the cache knows are looked at anyway. Returns the others. */
+export function addUnknown(
+  queue: WorkQueue,
+  known: Informer<Instance>,
+  hostNames: readonly string[],
+): readonly string[] {
+  const unknown = hostNames.filter((hostName) => {
     const name = parseInstanceHostName(hostName);
-    if (name !== undefined && known.get(formatKey(name)) === undefined) queue.add(formatKey(name));
-  }
+    return name !== undefined && known.get(formatKey(name)) === undefined;
+  });
+  for (const hostName of unknown) addInstance(queue, hostName);
+  return unknown;
 }

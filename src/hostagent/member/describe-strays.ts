@@ -1,8 +1,7 @@
 import type { Member, MemberStatusStray } from '../../api/generated/member.ts';
-import type { Saying } from '../../api/conditions.ts';
+import { findCondition, type Saying } from '../../api/conditions.ts';
+import { straysCondition, straysNotReported } from '../../api/healing/strays.ts';
 import { formatKey, type ObjectName } from '../../api/resource.ts';
-
-export const straysCondition = 'Strays';
 
 export const mostStrays = 100;
 const namedMax = 5;
@@ -23,11 +22,14 @@ export function listStrays(strays: readonly MemberStatusStray[]): MemberStatusSt
 export function sayStrays(
   strays: readonly ObjectName[],
   { status }: Pick<Member, 'status'>,
+  isComplete: boolean,
 ): Saying | undefined {
+  const before = findCondition(status, straysCondition);
+  // Placement waits for this answer, so it is given only when the status lists them all.
+  if (before?.status === 'Unknown' && !isComplete) return straysNotReported;
   if (strays.length === 0) {
-    const wasSaid = status?.conditions?.some(({ type }) => type === straysCondition) ?? false;
     const message = 'The cluster knows every instance and volume of this host';
-    return wasSaid ? { status: 'False', reason: 'NoStrays', message } : undefined;
+    return before && { status: 'False', reason: 'NoStrays', message };
   }
   const names = strays.slice(0, namedMax).map(formatKey);
   const more = strays.length > namedMax ? ` and ${strays.length - namedMax} more` : '';

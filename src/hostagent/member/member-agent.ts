@@ -3,6 +3,7 @@ import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { findCondition, type Saying } from '../../api/conditions.ts';
 import { members as resource } from '../../api/generated/resources.ts';
+import { straysCondition } from '../../api/healing/strays.ts';
 import { checkHostSettings, type HostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { hostCheckTypes } from '../../base/host-checks/host-check.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
@@ -10,7 +11,7 @@ import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tool
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { describeDatabaseDisk, diskCondition, type DatabaseDisk } from './database-disk.ts';
-import { listStrays, mostStrays, sayStrays, straysCondition } from './describe-strays.ts';
+import { listStrays, mostStrays, sayStrays } from './describe-strays.ts';
 import type { HostFacts } from './host-facts.ts';
 
 export interface MemberAgentDeps extends AgentTools {
@@ -21,7 +22,7 @@ export interface MemberAgentDeps extends AgentTools {
   readonly databaseDisk?: DatabaseDisk;
   /** Answers what instances could still take from the host. */
   readonly limitInstances: () => Promise<readonly string[]>;
-  readonly strays: Pick<StrayList, 'list'>;
+  readonly strays: Pick<StrayList, 'isComplete' | 'list'>;
   readonly strayVolumes: Pick<StrayVolumes, 'list'>;
   readonly readFacts: (signal: AbortSignal) => Promise<HostFacts>;
   readonly readSettings?: ((signal: AbortSignal) => Promise<HostSettings>) | undefined;
@@ -99,7 +100,7 @@ function reportStrays(
   status.strays = found.length === 0 ? undefined : listStrays(found);
   const volumes = strayVolumes.list();
   status.strayVolumes = volumes.length === 0 ? undefined : volumes.slice(0, mostStrays);
-  const saying = sayStrays([...found, ...volumes], stored);
+  const saying = sayStrays([...found, ...volumes], stored, strays.isComplete() && found.length <= mostStrays);
   return saying === undefined ? () => undefined : sayNews(deps, stored, draft, straysCondition, saying);
 }
 

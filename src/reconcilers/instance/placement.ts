@@ -1,7 +1,9 @@
 import type { Saying } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { assumeNoStraysAnnotation } from '../../api/names.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../draft.ts';
+import { enumerate } from '../in-use.ts';
 import { describePlacement } from '../placement/describe-placement.ts';
 import type { FindPlace, Place } from '../placement/place.ts';
 import { blocked, type Outcome, type Step } from '../step.ts';
@@ -10,6 +12,8 @@ export interface PlacementDeps {
   readonly findPlace: FindPlace;
   /** The member that has an instance of this key which the cluster has lost. */
   readonly findStray: (key: string) => string | undefined;
+  /** The members that have not reported their strays since the database was recovered. */
+  readonly listUnreported: () => readonly string[];
   /** Where a snapshot of the instance's namespace is. */
   readonly memberOfSnapshot: (name: string) => string | undefined;
   /** Takes note of a decision, so that the next one counts it before the cache shows it. */
@@ -17,6 +21,7 @@ export interface PlacementDeps {
 }
 
 const strayRecheckMs = 5_000;
+const unreportedRecheckMs = 2_000;
 
 /** Chooses a member for an unplaced instance. Moving a placed one is another matter. */
 export const placement: Step<Draft<Instance>, PlacementDeps> = {
@@ -27,6 +32,9 @@ export const placement: Step<Draft<Instance>, PlacementDeps> = {
     delete status.placement;
     const holder = deps.findStray(keyOf(draft));
     if (holder !== undefined) return sayLost(holder);
+    // One that has been placed before is fenced by its epoch.
+    const unreported = status.epoch === undefined ? deps.listUnreported() : [];
+    if (unreported.length > 0) return sayUnreported(unreported);
     const choice = choose(draft, deps);
     const chosen = choice.kind === 'found' ? { member: choice.member } : {};
     if (choice.passedOver !== undefined) status.placement = { ...chosen, passedOver: [...choice.passedOver] };
@@ -60,6 +68,13 @@ function sayLost(member: string): Outcome {
     `member ${member} has an instance of this name that the cluster has lost: "muster stray adopt" takes it up in ` +
     'the place of this one, "muster stray discard" removes it';
   return { kind: 'waiting', reason: 'NameTaken', message, recheckMs: strayRecheckMs };
+}
+
+function sayUnreported(members: readonly string[]): Outcome {
+  const message =
+    `the database was recovered, and this instance may still run on a member that has not reported since: ${enumerate(members)}. ` +
+    `Start it, delete it if it is lost, or skip it with "kubectl annotate member NAME ${assumeNoStraysAnnotation}=true"`;
+  return { kind: 'waiting', reason: 'MembersNotReported', message, recheckMs: unreportedRecheckMs };
 }
 
 /** The reasons of the decision, unless it has moved since. */

@@ -1,3 +1,4 @@
+import { mayHideStrays } from '../../api/healing/strays.ts';
 import { crc32 } from 'node:zlib';
 import { allocatableOf } from '../../api/placement/allocatable.ts';
 import { toDebianArchitecture } from '../../api/image/architecture.ts';
@@ -59,6 +60,7 @@ export class Ledger {
   readonly #bookings = new Map<string, Booking>();
   #sorted: readonly Host[] | undefined;
   #strays: ReadonlyMap<string, string> | undefined;
+  #unreported: readonly string[] | undefined;
 
   /** By name. */
   get hosts(): readonly Host[] {
@@ -88,6 +90,13 @@ export class Ledger {
     return this.#strays.get(key);
   }
 
+  /** The members whose hosts may have lost instances that they have not reported yet. */
+  listUnreported(): readonly string[] {
+    return (this.#unreported ??= this.hosts
+      .filter(({ member }) => mayHideStrays(member))
+      .map(({ name }) => name));
+  }
+
   /** Adds up counts by member to counts by the members' value of a label. */
   countBy(
     topologyKey: string,
@@ -109,6 +118,7 @@ export class Ledger {
     else this.#hosts.set(name, toHost(member, this.reservations.on(name), this.#loadOf(name)));
     this.#sorted = undefined;
     this.#strays = undefined;
+    this.#unreported = undefined;
   }
 
   book(key: string, booking: Booking | undefined): void {

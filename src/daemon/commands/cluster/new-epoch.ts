@@ -11,6 +11,7 @@ import { withOfflineStore } from '../../../consensus/recovery/offline-store.ts';
 import { setAside } from '../../../consensus/recovery/set-aside.ts';
 import { writeConfig, type MemberConfig } from '../../../membership/files/config.ts';
 import { findReleasePaths } from '../../run/paths.ts';
+import { markUnreported, membersPrefix } from './revise-members.ts';
 import type { StoppedMember } from './stopped-member.ts';
 
 /**
@@ -37,7 +38,7 @@ export async function foundEpochHere(
       { get: (key) => state.get(key), range },
       { reason: 'recovered', peers: fresh, nowMs },
     );
-    await beginAnew(plan.operations);
+    await beginAnew([...plan.operations, ...markUnreported(range(membersPrefix), nowMs)]);
     return { epoch: plan.epoch, peers: fresh };
   });
   const address = peers.find((peer) => peer.id === id)?.address ?? config.address;

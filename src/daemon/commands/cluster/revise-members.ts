@@ -2,10 +2,12 @@ import { setCondition } from '../../../api/conditions.ts';
 import { members } from '../../../api/generated/resources.ts';
 import type { Member } from '../../../api/generated/member.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import { straysCondition, straysNotReported } from '../../../api/healing/strays.ts';
+import { assumeNoStraysAnnotation } from '../../../api/names.ts';
 import type { Peer } from '../../../consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
 
-const prefix = `/registry/${members.apiVersion.split('/')[0] ?? ''}/${members.plural}/`;
+export const membersPrefix = `/registry/${members.apiVersion.split('/')[0] ?? ''}/${members.plural}/`;
 
 /**
  * The Members of a backup as they are after it is restored: nobody is in the database but `self`, which may have
@@ -16,12 +18,25 @@ export function reviseMembers(
   self: Peer,
   nowMs: number,
 ): readonly WriteOperation[] {
+  return markUnreported(entries, nowMs, (member) =>
+    member.metadata.name === self.name ? takeOver(member, self) : strike(member, nowMs),
+  );
+}
+
+/** The writes that were lost may have created instances on any host, so each has to list what it has before new ones are placed. */
+export function markUnreported(
+  entries: readonly StoredEntry[],
+  nowMs: number,
+  revise = (member: Member): Member => member,
+): readonly WriteOperation[] {
   return entries
-    .filter(({ key }) => key.startsWith(prefix))
+    .filter(({ key }) => key.startsWith(membersPrefix))
     .map(({ key, value }): WriteOperation => {
-      const member = JSON.parse(Buffer.from(value).toString()) as Member; // validated when it was stored
-      const revised = member.metadata.name === self.name ? takeOver(member, self) : strike(member, nowMs);
-      return { kind: 'put', key, value: Buffer.from(JSON.stringify(revised)) };
+      const member = revise(JSON.parse(Buffer.from(value).toString()) as Member); // validated when it was stored
+      setCondition((member.status ??= {}), { type: straysCondition, ...straysNotReported }, nowMs);
+      // It was about an earlier recovery.
+      Reflect.deleteProperty(member.metadata.annotations ?? {}, assumeNoStraysAnnotation);
+      return { kind: 'put', key, value: Buffer.from(JSON.stringify(member)) };
     });
 }
 

@@ -7,6 +7,11 @@ export interface StrayList {
   /** All that were found under a name, in place of what was known of it. */
   set(hostName: string, strays: readonly MemberStatusStray[]): void;
   has(hostName: string): boolean;
+  /** At start: the names on this host that no instance placed here has. */
+  expect(hostNames: readonly string[]): void;
+  noteChecked(hostName: string): void;
+  /** Whether all expected names have been checked. */
+  isComplete(): boolean;
   list(): readonly MemberStatusStray[];
   /** Those that run: their networks serve them as before. */
   listRunning(): readonly Instance[];
@@ -20,6 +25,10 @@ export function createStrayList(
   const known = new Map<string, readonly MemberStatusStray[]>();
   for (const [hostName, stray] of before) known.set(hostName, [...(known.get(hostName) ?? []), stray]);
   const watchers = new Set<() => void>();
+  const notify = (): void => {
+    for (const tell of watchers) tell();
+  };
+  let unchecked: Set<string> | undefined;
   const list = (): readonly MemberStatusStray[] =>
     [...known.values()].flat().toSorted((a, b) => (a.id < b.id ? -1 : 1));
   return {
@@ -27,8 +36,16 @@ export function createStrayList(
       if (isDeepStrictEqual(known.get(hostName) ?? [], strays)) return;
       if (strays.length === 0) known.delete(hostName);
       else known.set(hostName, strays);
-      for (const tell of watchers) tell();
+      notify();
     },
+    expect(hostNames) {
+      unchecked = new Set(hostNames);
+      if (unchecked.size === 0) notify();
+    },
+    noteChecked(hostName) {
+      if (unchecked?.delete(hostName) === true && unchecked.size === 0) notify();
+    },
+    isComplete: () => unchecked?.size === 0,
     has: (hostName) => known.has(hostName),
     list,
     listRunning: () =>

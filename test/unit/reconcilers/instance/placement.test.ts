@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { placement } from '../../../../src/reconcilers/instance/placement.ts';
-import { buildInstance, runStep, type Differences } from '../../../support/build-objects.ts';
+import { buildCondition, buildInstance, runStep, type Differences } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
 const stray = { id: 'x', namespace: 'default', name: 'lost', state: 'Running', reason: 'Replaced' } as const;
@@ -18,6 +18,7 @@ function start() {
     const outcome = await runStep(placement, draft, {
       findPlace: world.findPlace,
       findStray: (key) => world.ledger.findStray(key),
+      listUnreported: () => world.ledger.listUnreported(),
       assume: world.assumed.assume,
       memberOfSnapshot: (name) => (name === 'on-b' ? 'b' : undefined),
     });
@@ -60,6 +61,21 @@ describe('reconcilers/instance/placement', () => {
       assert.match((await start().run(given)).outcome, want);
     });
   }
+
+  it('places nothing new while a member has not reported its strays, unless told to', async () => {
+    const { world, run } = start();
+    const put = (annotations = {}): void => {
+      const member = buildHost('c');
+      member.metadata.annotations = annotations;
+      member.status?.conditions?.push(buildCondition('Strays', { status: 'Unknown' }));
+      world.ledger.putMember('c', member);
+    };
+    put();
+    assert.match((await run({})).outcome, /^waiting: MembersNotReported: .* reported since: c\./);
+    assert.match((await run({ status: { epoch: 1 } })).outcome, /^settled/);
+    put({ 'muster.dev/assume-no-strays': 'true' });
+    assert.match((await run({})).outcome, /^settled/);
+  });
 
   it('counts a decision from the moment that it is made, until it is taken back or its instance is gone', async () => {
     const { world, run } = start();
