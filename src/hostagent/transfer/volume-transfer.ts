@@ -5,8 +5,7 @@ import { isJsonObject } from '../../base/json-object.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { HostError } from '../exec/host-error.ts';
 import { fewestIds, mostIds } from '../id-map.ts';
-import type { TreeNeeds } from '../storage/content/audit-tree.ts';
-import type { Rights } from '../storage/content/tree-rights.ts';
+import type { Rights, TreeNeeds } from '../storage/content/tree-needs.ts';
 
 /**
  * A volume on another member or in another pool. The receiver drives a transfer by calls; the sender only answers. An answer ends with an

@@ -6,18 +6,7 @@ import { borrowedFolder, diskProgram, withBorrowed } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-root-of.ts';
 import { copyMs } from './copy-files.ts';
-
-/** What it takes to copy a tree whole. */
-export interface TreeNeeds {
-  /** Among owners, groups and ACL entries, as the container sees them. 0 if there can be none above 65535. */
-  readonly highestId: number;
-  /** It holds a file that only a privileged container can create, and only root of the host can copy. */
-  readonly isPrivileged: boolean;
-  /** It has a long path or a file flag, which neither cp nor rsync can carry. */
-  readonly needsArchive: boolean;
-  /** Names the file that needs the most rights, for a refusal. */
-  readonly cause: string;
-}
+import type { TreeNeeds } from './tree-needs.ts';
 
 /** By the kinds of `native/audit.c`, each as the start of a message. */
 type Findings = ReadonlyMap<string, { readonly cause: string; readonly detail: string }>;

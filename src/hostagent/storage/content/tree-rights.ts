@@ -1,10 +1,7 @@
 import { HostError } from '../../exec/host-error.ts';
 import { fewestIds, mostIds, type IdMap } from '../../id-map.ts';
 import type { OwnedTree } from './as-root-of.ts';
-import type { TreeNeeds } from './audit-tree.ts';
-
-/** A user namespace with the ids of the tree's container, one with `mostIds` ids, or no user namespace. */
-export type Rights = 'hostRoot' | 'usual' | 'wide';
+import type { Rights, TreeNeeds } from './tree-needs.ts';
 
 /** The most that may be written to a tree. */
 export interface Allowance {

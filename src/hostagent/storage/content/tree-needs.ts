@@ -1,0 +1,14 @@
+/** What it takes to copy a tree whole. */
+export interface TreeNeeds {
+  /** Among owners, groups and ACL entries, as the container sees them. 0 if there can be none above 65535. */
+  readonly highestId: number;
+  /** It holds a file that only a privileged container can create, and only root of the host can copy. */
+  readonly isPrivileged: boolean;
+  /** It has a long path or a file flag, which neither cp nor rsync can carry. */
+  readonly needsArchive: boolean;
+  /** Names the file that needs the most rights, for a refusal. */
+  readonly cause: string;
+}
+
+/** A user namespace with the ids of the tree's container, one with `mostIds` ids, or no user namespace. */
+export type Rights = 'hostRoot' | 'usual' | 'wide';
