@@ -1,9 +1,10 @@
 import { constants } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { lstat, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { HostError, hostErrorFrom } from '../exec/host-error.ts';
+import { isSharedFile } from './shared-import-files.ts';
 
 export interface ImportFile {
   readonly namespace: string;
@@ -14,14 +15,14 @@ export interface ImportFile {
 // be waited for.
 const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
-/** Opens a file of the namespace's own folder: what lies in another one's cannot be named. */
+/** Opens a file in the namespace's own directory, or one that an earlier release shared with all namespaces. */
 export async function openImportFile(directory: string, { namespace, file }: ImportFile): Promise<Readable> {
   for (const name of [namespace, file]) {
     if (name === '' || name === '.' || name === '..' || name.includes('/')) {
       throw new HostError('NotSupported', `importing ${file}: "${name}" is not a plain name`);
     }
   }
-  const path = join(directory, namespace, file);
+  const path = await locate(directory, { namespace, file });
   const handle = await open(path, flags).catch((cause: unknown) => {
     if (systemCodeOf(cause) === 'ENOENT') {
       throw new HostError('NotFound', `importing ${path}: there is no such file; put it there`, { cause });
@@ -36,4 +37,14 @@ export async function openImportFile(directory: string, { namespace, file }: Imp
   if ((await handle.stat()).isFile()) return handle.createReadStream();
   await handle.close();
   throw new HostError('NotSupported', `importing ${path}: it is not a file`);
+}
+
+async function locate(directory: string, { namespace, file }: ImportFile): Promise<string> {
+  const [own, shared] = [join(directory, namespace, file), join(directory, 'default', file)];
+  // Opening the namespace's own path reports any error.
+  const [ownEntry, sharedEntry] = await Promise.all(
+    [own, shared].map((path) => lstat(path).catch(() => undefined)),
+  );
+  if (ownEntry !== undefined || sharedEntry === undefined) return own;
+  return (await isSharedFile(directory, file, sharedEntry)) ? shared : own;
 }

@@ -5,21 +5,31 @@ import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { listDirectory } from '../exec/list-directory.ts';
+import { isSharedList, recordSharedFiles } from './shared-import-files.ts';
 
 const namespace = 'default';
 /** The temporary name of a file called "default", which has to make way for the directory. */
 const displacedName = '.default.migrating';
 
 /**
- * Moves `import/FILE` to `import/default/FILE`. No other namespace gets these files, because nothing records whose
- * they are. Directories belong to namespaces and links could point into one, so both stay where they are.
+ * Moves `import/FILE` to `import/default/FILE`. Directories belong to namespaces and links could point into one, so both
+ * stay where they are.
  */
 export async function migrateImportFiles(directory: string, logger: Logger): Promise<void> {
   const target = join(directory, namespace);
   if ((await findEntry(target))?.isFile() === true) await rename(target, join(directory, displacedName));
+  const files = new Map<string, Stats>();
   for (const name of await listDirectory(directory)) {
+    const entry = await findEntry(join(directory, name));
+    if (entry?.isFile() === true && !isSharedList(name)) files.set(name, entry);
+  }
+  // Every release that separates namespaces creates import/default. Without it, all namespaces could import the files.
+  if (files.size > 0 && (await findEntry(target)) === undefined)
+    await recordSharedFiles(directory, files).catch((error: unknown) => {
+      logger.warn({ cause: describeError(error) }, 'cannot share the files to import with other namespaces');
+    });
+  for (const name of files.keys()) {
     const file = join(directory, name);
-    if ((await findEntry(file))?.isFile() !== true) continue;
     // A file that stays fails only its own import, which is no reason to keep the member down.
     await moveInto(target, file, name === displacedName ? namespace : name).catch((error: unknown) => {
       logger.warn(

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { text } from 'node:stream/consumers';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { clearDataDir, findForeignEntry } from '../../../src/daemon/data-dir-entries.ts';
 import { migrateDataDir } from '../../../src/daemon/data-dir-version.ts';
+import { openImportFile } from '../../../src/hostagent/image/import-file.ts';
 import { createDnsmasqProcess } from '../../../src/hostagent/network/bridge/dnsmasq-process.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
@@ -34,9 +36,30 @@ describe('daemon: the version of the data directory', function () {
     await write({ 'import/a.tar': 'a', 'import/default': 'named default', 'import/shop/own.tar': 'own' });
     await symlink('shop/own.tar', at('import/link.tar'));
     await migrate();
-    const moved = ['default', 'default/a.tar', 'default/default'];
+    const moved = ['.shared', 'default', 'default/a.tar', 'default/default'];
     assert.deepEqual(await list('import'), [...moved, 'link.tar', 'shop', 'shop/own.tar']);
     assert.equal(await read('import/default/default'), 'named default');
+  });
+
+  const importInShop = async (file: string) =>
+    text(await openImportFile(at('import'), { namespace: 'shop', file }));
+
+  it('lets every namespace import the files that it could before, until they are replaced', async () => {
+    await write({ 'import/a.tar': 'a', 'import/b.tar': 'b', 'import/c.tar': 'c' });
+    await migrate();
+    await write({
+      'import/default/b.tar': 'private',
+      'import/default/d.tar': 'd',
+      'import/shop/c.tar': 'own',
+    });
+    assert.deepEqual([await importInShop('a.tar'), await importInShop('c.tar')], ['a', 'own']);
+    for (const file of ['b.tar', 'd.tar']) await assert.rejects(importInShop(file), /no such file/);
+  });
+
+  it('shares no file of a release that already separated the namespaces', async () => {
+    await write({ 'import/a.tar': 'a', 'import/default/b.tar': 'b' });
+    await migrate();
+    for (const file of ['a.tar', 'b.tar']) await assert.rejects(importInShop(file), /no such file/);
   });
 
   it('overwrites no file to import', async () => {

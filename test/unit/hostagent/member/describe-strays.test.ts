@@ -11,7 +11,9 @@ describe('hostagent/member: the condition Strays after a recovery', () => {
     const say = () => sayStrays(strays.list(), recovered, strays.isComplete())?.reason;
     assert.equal(say(), 'NotReported');
     strays.expect(['default_a', 'default_b']);
-    strays.set('default_a', [{ id: 'x', namespace: 'default', name: 'a', state: 'Running', reason: 'Unknown' }]);
+    strays.set('default_a', [
+      { id: 'x', namespace: 'default', name: 'a', state: 'Running', reason: 'Unknown' },
+    ]);
     strays.noteChecked('default_a');
     assert.equal(say(), 'NotReported');
     let changes = 0;

@@ -1,0 +1,35 @@
+import type { Stats } from 'node:fs';
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { systemCodeOf } from '../../base/system-code-of.ts';
+
+/**
+ * Lists the files that every namespace could import before each namespace had its own directory. They are in
+ * `import/default` now, and stay shared until they are replaced. One line for each: size, modification time, name.
+ */
+const listName = '.shared';
+
+export async function recordSharedFiles(directory: string, files: ReadonlyMap<string, Stats>): Promise<void> {
+  const draft = join(directory, `${listName}.new`);
+  await writeFile(draft, [...files].map(([name, stats]) => `${identify(name, stats)}\n`).join(''), {
+    flush: true,
+    mode: 0o600,
+  });
+  await rename(draft, join(directory, listName));
+}
+
+export async function isSharedFile(directory: string, name: string, stats: Stats): Promise<boolean> {
+  const list = await readFile(join(directory, listName), 'utf8').catch((error: unknown) => {
+    if (systemCodeOf(error) === 'ENOENT') return '';
+    throw error;
+  });
+  return list.split('\n').includes(identify(name, stats));
+}
+
+export function isSharedList(name: string): boolean {
+  return name === listName || name === `${listName}.new`;
+}
+
+function identify(name: string, { mtimeMs, size }: Stats): string {
+  return `${size} ${Math.floor(mtimeMs / 1000)} ${JSON.stringify(name)}`;
+}
