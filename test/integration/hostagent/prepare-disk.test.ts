@@ -63,7 +63,12 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
       jobs,
       pass: async (spec: Partial<InstanceSpec>, name = 'one', rootBytes?: number): Promise<string> => {
         const built = buildInstance('web', { uid: 'u1' });
-        const parts = { pool: { metadata: { name } }, imageDigest: image.digest, rootBytes } as InstanceParts; // likewise
+        const parts = {
+          pool: { metadata: { name } },
+          imageDigest: image.digest,
+          rootBytes,
+          limits: {},
+        } as InstanceParts; // likewise
         const stored = { ...built, spec: { ...built.spec, ...spec } };
         return (await prepareDisk(deps, stored, 'default_web', parts, signal)).kind;
       },

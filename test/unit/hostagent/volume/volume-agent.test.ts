@@ -12,6 +12,8 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
   const host = { record: known, isBusy: false, isPoolMade: true, resizes: 0 };
   const deps = {
     volumes: { get: () => structuredClone(volume) },
+    arrivingVolumes: { get: () => undefined },
+    arrivals: { drop: () => undefined },
     copies: { tidy: () => undefined },
     clock: { now: () => 0 },
     events: { record: () => undefined },
