@@ -8,6 +8,7 @@ import { openApiConnection } from '../../runtime/api-connection.ts';
 import { refusalFrom } from '../../runtime/to-api-error.ts';
 import { confirm } from '../ask.ts';
 import { withCluster } from '../cluster-connection.ts';
+import { resolveOutputFile } from '../output-file.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -25,7 +26,8 @@ export async function takeImpliedBackup(file: string, flags: GlobalFlags): Promi
 }
 
 /** Writes a backup of the cluster into a file, which is there whole or not at all. */
-export async function takeBackup(file: string, { kubeconfig }: GlobalFlags): Promise<void> {
+export async function takeBackup(target: string, { kubeconfig }: GlobalFlags): Promise<void> {
+  const file = await resolveOutputFile(target);
   await withCluster(
     kubeconfig,
     async ({ endpoint, signal }) => {
@@ -59,7 +61,7 @@ async function save(response: IncomingMessage, file: string): Promise<void> {
   const handle = await open(draft, 'w', 0o600);
   try {
     for await (const chunk of response as AsyncIterable<Buffer>) {
-      await handle.write(chunk);
+      await handle.writeFile(chunk);
       hash.update(chunk);
       const before = Math.floor(receivedBytes / tellEveryBytes);
       receivedBytes += chunk.length;

@@ -1,5 +1,6 @@
 import { systemClock } from '../../../base/clock.ts';
 import { buildDebianImage } from '../../images/build-debian.ts';
+import { resolveOutputFile } from '../../output-file.ts';
 import { UsageError } from '../../usage-error.ts';
 
 interface BuildFlags {
@@ -23,7 +24,7 @@ export async function buildImage(
   if (release === undefined)
     throw new UsageError(`"${system}" cannot be built: say debian/12, debian/13 or debian/SUITE`);
   const isMachine = flags.vm === true;
-  const file = given ?? `debian-${release}.${isMachine ? 'qcow2' : 'tar.gz'}`;
+  const file = await resolveOutputFile(given ?? `debian-${release}.${isMachine ? 'qcow2' : 'tar.gz'}`);
   const image = {
     suite: suites.get(release) ?? release,
     packages: flags.package,

@@ -5,6 +5,7 @@ import { resourcePath } from '../../../api/resource.ts';
 import { sendContent } from '../../../runtime/send-content.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { getImage } from '../../images/image-access.ts';
+import { resolveOutputFile } from '../../output-file.ts';
 import { UsageError } from '../../usage-error.ts';
 
 /** Writes the image as it was imported: one file, or its metadata and its root file system. Both are checked by the digest. */
@@ -20,12 +21,14 @@ export async function exportImage(
     status: { digest, metadataBytes } = {},
   } = await getImage(connection, word);
   if (digest === undefined) throw new UsageError(`image "${name}" has no content yet`);
-  const target = given ?? `${name}.image`;
-  const files = metadataBytes === undefined ? [target] : [`${target}.meta`, target];
+  const named = given ?? `${name}.image`;
+  const target = await resolveOutputFile(named);
+  const meta = metadataBytes === undefined ? undefined : await resolveOutputFile(`${named}.meta`);
+  const files = meta === undefined ? [target] : [meta, target];
   try {
     const path = `${resourcePath(images, { name, namespace })}/content?anyMember=true`;
     const content = await sendContent(endpoint, { method: 'GET', path }, signal);
-    if ((await writeParts(content, target, metadataBytes)) !== digest)
+    if ((await writeParts(content, { target, meta }, metadataBytes)) !== digest)
       throw new Error(`image "${name}" arrived with another digest; it may have been updated, try again`);
     for (const file of files) await rename(`${file}.part`, file);
   } finally {
@@ -38,10 +41,10 @@ export async function exportImage(
 /** Returns the digest of what was written. */
 async function writeParts(
   content: AsyncIterable<Buffer>,
-  target: string,
+  { target, meta }: { readonly target: string; readonly meta: string | undefined },
   metadataBytes = 0,
 ): Promise<string> {
-  await using metadata = metadataBytes === 0 ? undefined : await open(`${target}.meta.part`, 'w', 0o600);
+  await using metadata = meta === undefined ? undefined : await open(`${meta}.part`, 'w', 0o600);
   await using rest = await open(`${target}.part`, 'w', 0o600);
   const hash = createHash('sha256');
   let leftBytes = metadataBytes;

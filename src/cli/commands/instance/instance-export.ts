@@ -23,6 +23,7 @@ import {
 import { tellOfVolumes } from '../../instances/attached-volumes.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { listSnapshots } from '../../instances/snapshot-access.ts';
+import { resolveOutputFile } from '../../output-file.ts';
 import { removeSnapshot, takeOne } from './instance-snapshots.ts';
 
 interface ExportFlags {
@@ -36,12 +37,13 @@ export async function exportInstance(
   target = `${name}.tar`,
   { instanceOnly = false }: ExportFlags,
 ): Promise<void> {
+  const file = await resolveOutputFile(target);
   const instance = await getInstance(connection, name);
   await tellOfVolumes(connection, instance, 'is left out; "muster volume export" saves it');
   const known = instanceOnly ? [] : await listSnapshots(connection, instance);
   const now = await takeOne(connection, instance, `export-${randomBytes(3).toString('hex')}`, '1d');
   const subject = { instance: { name, spec: instance.spec } };
-  await writeExport(connection, target, { subject, now, known });
+  await writeExport(connection, file, { subject, now, known });
 }
 
 interface Exported {

@@ -9,6 +9,7 @@ import type { SizeFlags } from '../../program/flags.ts';
 import { takeSnapshotOf } from '../../instances/take-snapshot.ts';
 import { namesLink, transferVolume, type TransferFlags } from '../../replication/transfer.ts';
 import { UsageError } from '../../usage-error.ts';
+import { resolveOutputFile } from '../../output-file.ts';
 import {
   getVolume,
   makeVolume,
@@ -85,7 +86,7 @@ export async function exportVolume(
   flags: TargetFlags & { readonly volumeOnly?: boolean },
 ): Promise<void> {
   const volume = await getVolume(connection, pool, name, flags);
-  await writeExport(connection, file, {
+  await writeExport(connection, await resolveOutputFile(file), {
     subject: { volume: { name, spec: volume.spec } },
     known: flags.volumeOnly === true ? [] : await listSnapshots(connection, volume),
     now: await takePassing(connection, volume, 'export'),

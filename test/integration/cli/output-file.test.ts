@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { takeBackup } from '../../../src/cli/commands/backup.ts';
+import { resolveOutputFile } from '../../../src/cli/output-file.ts';
+
+describe('cli/output-file', () => {
+  let folder = '';
+  const at = (name: string): string => join(folder, name);
+  before(() => {
+    folder = realpathSync(mkdtempSync(join(tmpdir(), 'muster-output-')));
+    writeFileSync(at('file'), 'old');
+    symlinkSync('file', at('link'));
+    symlinkSync('missing', at('dangling'));
+    mkdirSync(at('directory'));
+    execFileSync('mkfifo', [at('pipe')]);
+    symlinkSync('pipe', at('link-to-pipe'));
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  it('accepts a new or existing file, and follows a link to one', async () => {
+    const resolved = await Promise.all(['new', 'file', 'link'].map((name) => resolveOutputFile(at(name))));
+    assert.deepEqual(resolved, [at('new'), at('file'), at('file')]);
+  });
+
+  for (const [name, message] of [
+    ['pipe', /pipe is not a regular file/],
+    ['link-to-pipe', /link-to-pipe is not a regular file/],
+    ['directory', /directory is a directory/],
+    ['dangling', /dangling is a symbolic link that cannot be followed/],
+    ['missing/file', /directory .*missing not found/],
+    ['missing/', /directory .*missing\/ not found/],
+  ] as const) {
+    it(`refuses ${name}`, () => assert.rejects(resolveOutputFile(at(name)), message));
+  }
+
+  it('refuses standard output', () => assert.rejects(resolveOutputFile('-'), /standard output/));
+
+  it('stops a backup to a pipe before it connects, and keeps the pipe', async () => {
+    await assert.rejects(takeBackup(at('pipe'), { kubeconfig: at('none') }), /not a regular file/);
+    assert(lstatSync(at('pipe')).isFIFO());
+  });
+});
