@@ -104,7 +104,7 @@ function createStore(
       }
       await log.moveFloor(revision);
       await removeSuperseded(database, clock);
-      await log.release();
+      await log.release(statementLimitMs);
       return revision;
     },
   };

@@ -76,9 +76,9 @@ export class LogTable implements TermLog {
   }
 
   /** Says that no read is answered in this term any more, so that the next one need not wait for its lease. */
-  async release(): Promise<void> {
+  async release(limitMs = releaseLimitMs): Promise<void> {
     const sql = `UPDATE meta SET value = ${this.term} WHERE name = 'released' AND ${this.#ifTerm}`;
-    await this.#exec(sql, [], 'ending a term', releaseLimitMs);
+    await this.#exec(sql, [], 'ending a term', limitMs);
   }
 
   /** Says that nothing below this revision can be read any more. Rows that only older revisions saw may stay. */
