@@ -121,7 +121,7 @@ async function fillByFiles(
     await trees.remove(folder, signal);
     await files.run('mv', ['-T', '--', join(volumesOf(pool), entry), folder], signal);
   }
-  if (part.isChanging && part.isLimited === true) await trees.tryLimit?.(folder, signal);
+  if ((isFirst || part.isChanging) && part.isLimited === true) await trees.tryLimit?.(folder, signal);
   const storedAs = trees.rootOf(own);
   await giveTo(files, { base: storedAs }, folder, signal);
   const draft = { folder, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };

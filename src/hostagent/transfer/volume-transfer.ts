@@ -92,7 +92,7 @@ export interface Reception {
   readonly tag: string;
   /** See `VolumeSpec`; by default that of the offer. */
   readonly sizeBytes?: number | undefined;
-  /** It gets a limit afterwards: a pool that has none says so in a first pass, and not after the instance was stopped. */
+  /** It gets a size limit afterwards. A pool without quotas then refuses the first pass, before the disk has moved. */
   readonly isLimited?: boolean;
   /** Only the snapshots are fetched: the volume itself comes by another way. */
   readonly isLeftOut?: boolean;

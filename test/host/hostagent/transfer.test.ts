@@ -216,26 +216,28 @@ describe('host: hostagent: transfers', function () {
     assert.equal(await runInVolume(to, received, 'cat ../tpm-1'), 'new');
   });
 
-  it('says while the instance still runs whether a folder can get its size', async () => {
-    await using pair = await prepare('dir', 'dir', 'echo some >file');
-    const { from, to } = pair;
-    const judge = (work: Promise<unknown>) =>
-      work.then(
-        () => 'can',
-        (error: unknown) => (isHostError(error, 'NotSupported') ? 'cannot' : error),
+  for (const isChanging of [true, false]) {
+    it(`says in the first pass of a ${isChanging ? 'running' : 'stopped'} instance whether a directory can get its size`, async () => {
+      await using pair = await prepare('dir', 'dir', 'echo some >file');
+      const { from, to } = pair;
+      const judge = (work: Promise<unknown>) =>
+        work.then(
+          () => 'can',
+          (error: unknown) => (isHostError(error, 'NotSupported') ? 'cannot' : error),
+        );
+      const source = sourceOf(from);
+      const pass = { volume: received, source, offer: await readOffer(source, signal), tag: 'test' };
+      // Both pools lie on the file system of this machine, which may have project quotas.
+      assert.equal(
+        await judge(
+          to.driver.receive(to.pool, { ...pass, isChanging, isLimited: true }, signal, () => undefined),
+        ),
+        await judge(
+          from.driver.apply(from.pool, { action: 'limitVolume', name: sent, sizeBytes: mib }, signal),
+        ),
       );
-    const source = sourceOf(from);
-    const pass = { volume: received, source, offer: await readOffer(source, signal), tag: 'test' };
-    // Both pools lie on the file system of this machine, which may have project quotas.
-    assert.equal(
-      await judge(
-        to.driver.receive(to.pool, { ...pass, isChanging: true, isLimited: true }, signal, () => undefined),
-      ),
-      await judge(
-        from.driver.apply(from.pool, { action: 'limitVolume', name: sent, sizeBytes: mib }, signal),
-      ),
-    );
-  });
+    });
+  }
 
   /** As a privileged container runs it. */
   function runAsHostRoot(rootfs: string, script: string): string {
