@@ -8,19 +8,17 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools, Reconcile } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
-import { importImage, type ImageSource, type ImportDeps } from './import-image.ts';
+import { importImage, type ImportDeps } from './import-image.ts';
 import { peerSource, type FetchContent } from './peer-source.ts';
 import { planImage } from './plan.ts';
 import { tell, tellFailure } from './report-image.ts';
 import { updateImage, type UpdateDeps } from './update-image.ts';
 
 export interface ImageAgentDeps
-  extends AgentTools, Pick<UpdateDeps, 'jobs' | 'openSource' | 'updateIntervalMs' | 'wake'> {
+  extends AgentTools, Pick<UpdateDeps, 'hasUpload' | 'jobs' | 'openSource' | 'takeUpload' | 'updateIntervalMs' | 'wake'> {
   readonly images: Informer<Image>;
   readonly store: ImageStore;
   readonly fetchContent: FetchContent;
-  /** What somebody sends at this moment for the image with this key. */
-  readonly takeUpload: (key: string) => ImageSource | undefined;
 }
 
 type Deps = ImageAgentDeps & ImportDeps;

@@ -44,6 +44,9 @@ export interface ImportDeps extends AgentTools {
   readonly images: Pick<Informer<Image>, 'list'>;
   readonly store: Pick<ImageStore, 'add' | 'find'>;
   readonly openSource: OpenSource;
+  /** Takes the upload that a client is offering for the image with this key. */
+  readonly takeUpload: (key: string) => ImageSource | undefined;
+  readonly hasUpload: (key: string) => boolean;
   readonly jobs: Jobs;
   readonly wake: (key: string) => void;
   readonly arrivals: Arrivals;
@@ -86,7 +89,8 @@ export async function importImage(
   const { clock, clusterApi, failures, jobs, memberName, wake } = deps;
   const key = keyOf(stored);
   const failure = failures.get(key);
-  const waitMs = (failure?.retryAtMs ?? 0) - clock.monotonicMs();
+  // A client that offers an upload is waiting for the result.
+  const waitMs = deps.hasUpload(key) ? 0 : (failure?.retryAtMs ?? 0) - clock.monotonicMs();
   if (waitMs > 0 && isDeepStrictEqual(failure?.wish, attemptOf(stored))) return { recheckMs: waitMs };
   const request = { on: key, doing: `importing ${nameSource(stored)}`, wake: () => wake(key) };
   try {
@@ -140,7 +144,12 @@ async function bring(
   using deadline = createDeadline(clock, longestImportMs, `importing ${nameSource(stored)}`, signal);
   const wanted = stored.status?.digest ?? stored.spec.digest;
   const checkSize = await readImageQuota(deps.clusterApi, stored, signal);
-  if (await takeFromBeside(deps, stored, { wanted, checkSize }, signal)) return;
+  try {
+    if (await takeFromBeside(deps, stored, { wanted, checkSize }, signal)) return;
+  } catch (error) {
+    deps.takeUpload(keyOf(stored))?.settle?.(error);
+    throw error;
+  }
   const source = await openSource(stored, wanted, tellProgress, deadline.signal);
   using arrival = holdArrival(arrivals);
   try {

@@ -8,6 +8,7 @@ export interface Uploads {
   offer(key: string, source: ImageSource): Promise<void>;
   /** What is offered for the image; nobody else gets it then. */
   readonly take: (key: string) => ImageSource | undefined;
+  readonly has: (key: string) => boolean;
   /** Calls back with the keys of images for which something is offered. */
   subscribe(offered: (key: string) => void): void;
 }
@@ -41,6 +42,7 @@ export function createUploads(clock: Clock): Uploads {
       offers.delete(key);
       return source;
     },
+    has: (key) => offers.has(key),
     subscribe: (offered) => void listeners.push(offered),
   };
 }

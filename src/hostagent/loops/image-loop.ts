@@ -41,6 +41,7 @@ export function createImageLoop(
     updateIntervalMs: () =>
       clusterSettings(informers.clusters.get(clusterName)).imagesAutoUpdateHours * 3_600_000,
     takeUpload: uploads.take,
+    hasUpload: uploads.has,
     openSource: createSourceOpener({
       web: { clock, listRemotes: () => informers.remotes.list() },
       importDirectory: host.places.imports,

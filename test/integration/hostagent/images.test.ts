@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
+  createReadStream,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -30,6 +31,7 @@ import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/
 import { createImageAgent } from '../../../src/hostagent/image/image-agent.ts';
 import type { FetchContent } from '../../../src/hostagent/image/peer-source.ts';
 import { createSourceOpener } from '../../../src/hostagent/image/open-source.ts';
+import { createUploads } from '../../../src/hostagent/image/uploads.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createImageStore, type ImageStore } from '../../../src/hostagent/image/image-store.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
@@ -234,6 +236,8 @@ describe('hostagent/image', () => {
       const store = openStore(member);
       const told: string[] = [];
       const jobs = createJobs({ mostAtOnce: 2, signal });
+      const uploads = createUploads(systemClock);
+      const others: Image[] = [];
       const reconcile = createImageAgent({
         memberName: member,
         clusterApi,
@@ -245,7 +249,7 @@ describe('hostagent/image', () => {
           start: () => undefined,
           synced: Promise.resolve(),
           get: () => cached.image,
-          list: () => [cached.image],
+          list: () => [cached.image, ...others],
           subscribe: () => () => undefined,
         },
         store,
@@ -253,7 +257,8 @@ describe('hostagent/image', () => {
         updateIntervalMs: () => 0,
         jobs,
         wake: () => undefined,
-        takeUpload: () => undefined,
+        takeUpload: uploads.take,
+        hasUpload: uploads.has,
         openSource: createSourceOpener({
           web: { clock: systemClock, listRemotes: () => remotes },
           importDirectory: join(directory, member, 'import'),
@@ -267,6 +272,8 @@ describe('hostagent/image', () => {
         clusterApi,
         told,
         jobs,
+        uploads,
+        others,
         /** Twice: what it begins has an end, which the second look finds. */
         async run(): Promise<Image['status']> {
           for (let looks = 0; looks < 2; looks += 1) {
@@ -317,6 +324,22 @@ describe('hostagent/image', () => {
         /exceeded quota: team: 24 ?B\w* of muster.dev\/image-bytes=1Ki/i,
       );
       assert.deepEqual([status?.digest, entriesOf('quota')], [undefined, []]);
+    });
+
+    it('tells a client at once that its second copy of an image exceeds the quota', async () => {
+      const agent = build('twin', noPeer, {}, { source: { file: 'none', member: 'twin' }, digest });
+      const source = { description: 'an upload', open: () => Promise.resolve(createReadStream(tarball)) };
+      await agent.store.add(source, digest, signal);
+      const twin = { namespace: 'default', name: 'twin', uid: 'i2' };
+      agent.others.push({ metadata: twin, spec: { source: {} }, status: { digest } } as Image);
+      const [hard, used] = ['1Ki', '1000'].map((bytes) => ({ 'muster.dev/image-bytes': bytes }));
+      const metadata = { name: 'team', namespace: 'default' };
+      const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata, status: { hard, used } };
+      await agent.clusterApi.create(resourceQuotas, quota);
+      await agent.run();
+      const refused = assert.rejects(agent.uploads.offer(formatKey(name), source), /exceeded quota: team/);
+      await agent.run();
+      await refused;
     });
 
     const contents = [
