@@ -4,6 +4,7 @@ import { networks, profiles } from '../../api/generated/resources.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { UsageError } from '../usage-error.ts';
 import { readKeyValues } from '../words/key-values.ts';
 import { configPatchFor } from './instance-config.ts';
 import { readDevices } from './launch-spec.ts';
@@ -15,6 +16,8 @@ export interface OverrideFlags {
   readonly device: readonly string[];
   readonly profile: readonly string[];
   readonly network?: string | undefined;
+  /** The caller applies it. */
+  readonly storage?: string | undefined;
 }
 
 export function hasOverrides({ config, device, profile, network }: OverrideFlags): boolean {
@@ -39,7 +42,7 @@ export async function applyOverrides(
 /** `--profile` replaces the profiles, `--network` applies to all NICs, `--device` comes last. An empty `--config` value removes the key. */
 export function overrideSpec(
   original: InstanceSpec,
-  { config, device, profile, network }: OverrideFlags,
+  { config, device, profile, network, storage }: OverrideFlags,
   getProfile: (name: string) => Profile | undefined,
 ): InstanceSpec {
   const values = [...readKeyValues(config)].map(([key, value]) => [key, value || undefined] as const);
@@ -48,6 +51,11 @@ export function overrideSpec(
   const inherited = expandPresent({ spec }, getProfile).devices;
   const nics = new Map(network === undefined ? [] : connectTo(network, inherited));
   const changed = readDevices({ device }, (name) => nics.get(name) ?? inherited.get(name));
+  for (const [name, { disk }] of changed) {
+    const namesPool = device.some((text) => text.startsWith(`${name},`) && text.includes(',pool='));
+    if (storage !== undefined && namesPool && disk?.path === '/' && disk.pool !== storage)
+      throw new UsageError(`--storage and --device ${name} name different pools for the root disk`);
+  }
   if (nics.size + changed.length > 0)
     spec.devices = { ...spec.devices, ...Object.fromEntries([...nics, ...changed]) };
   return spec;

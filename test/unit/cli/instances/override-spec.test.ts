@@ -24,6 +24,12 @@ describe('cli/instances/override-spec', () => {
     assert.deepEqual(devices?.['eth0']?.nic, { network: 'new', ipv4Address: '10.1.0.5' });
   });
 
+  it('refuses two different pools for the root disk', () => {
+    const device = ['root,type=disk,path=/,pool=fast'];
+    assert.throws(() => override({ device, storage: 'slow' }), /name different pools/);
+    assert.equal(override({ device, storage: 'fast' }).devices?.['root']?.disk?.pool, 'fast');
+  });
+
   it('refuses a device that it does not have', () => {
     assert.throws(() => override({ device: ['eth9,mtu=1400'] }), /no such device/);
   });
