@@ -111,13 +111,14 @@ export async function renameInstance(
   const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
   const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
   warnOfGit(former, 'gone');
-  for (const line of await findNameReferences(connection, from, name)) console.error(line);
+  const references = await findNameReferences(connection, from, name);
   const spec = { ...withoutHistory(former.spec), renamedFrom: from };
   const created = await clusterApi.create(
     instances,
     { apiVersion, kind, metadata: { namespace, name, labels, annotations }, spec },
     signal,
   );
+  for (const line of references) console.error(line);
   if (wait === false) return;
   const renamed = await waitForInstance(connection, created, {
     judge: judgeProgress,
