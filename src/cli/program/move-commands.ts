@@ -18,7 +18,10 @@ export function addMoveCommands(program: Command): void {
       'make an instance with the disk of another one, or of its snapshot: INSTANCE/SNAPSHOT; LINK:NAME is in a linked cluster',
     )
     .option('--target <member>', 'where it goes, or @GROUP; by default to the same member')
-    .option('-s, --storage <pool>', 'where its root disk is')
+    .option(
+      '-s, --storage <pool>',
+      'storage pool for the root disk; between clusters or namespaces, also for its volumes',
+    )
     .option('--refresh', 'between clusters: bring a stopped copy that is there up to date')
     .option('--instance-only', 'between clusters or namespaces: without its snapshots')
     .addOption(targetProjectOption())
@@ -36,7 +39,10 @@ export function addMoveCommands(program: Command): void {
       'move an instance with its snapshots and volumes to another member, pool, namespace or cluster (LINK:NAME); it is restarted once, unless it moves live',
     )
     .option('--target <member>', 'where it goes, or @GROUP')
-    .option('-s, --storage <pool>', 'the pool of its root disk, on that member or on the same one')
+    .option(
+      '-s, --storage <pool>',
+      'storage pool for the root disk; between clusters or namespaces, also for its volumes',
+    )
     .option('--instance-only', 'between clusters or namespaces: without its snapshots')
     .option('--live', 'between clusters: a virtual machine keeps running')
     .option('--cancel', 'let it stay where it is')
