@@ -1565,6 +1565,12 @@ spec:
                 renamedFrom:
                   description: The name of the instance whose disk it was given.
                   type: string
+                heldAddresses:
+                  description: The MAC and IP addresses that its NICs reserve and that no other instance may take, each as NETWORK/ADDRESS.
+                  type: array
+                  items:
+                    description: A network and an address, such as lan/10.0.0.5.
+                    type: string
                 renamedTo:
                   description: The instance that is taking over its disk. This one does not run any more, and is deleted next.
                   type: object

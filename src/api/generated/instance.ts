@@ -975,6 +975,10 @@ export interface InstanceStatus {
    * The name of the instance whose disk it was given.
    */
   renamedFrom?: string | undefined;
+  /**
+   * The MAC and IP addresses that its NICs reserve and that no other instance may take, each as NETWORK/ADDRESS.
+   */
+  heldAddresses?: string[] | undefined;
   renamedTo?: InstanceStatusRenamedTo | undefined;
   /**
    * What spec.rebuild said when the root disk was last made.

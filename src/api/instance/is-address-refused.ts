@@ -5,3 +5,16 @@ import type { Instance } from '../generated/instance.ts';
 export function isAddressRefused({ status }: Pick<Instance, 'status'>): boolean {
   return findCondition(status, 'Resolved')?.reason === 'AddressTaken';
 }
+
+/** An entry of `status.heldAddresses`. The address must be canonical, and in lower case. */
+export function formatHeldAddress(network: string, address: string): string {
+  return `${network}/${address}`;
+}
+
+export function holdsAddress(
+  { status }: Pick<Instance, 'status'>,
+  network: string,
+  address: string,
+): boolean {
+  return status?.heldAddresses?.includes(formatHeldAddress(network, address)) === true;
+}

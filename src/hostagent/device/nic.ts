@@ -1,6 +1,6 @@
 import { networkSettings } from '../../api/defaults.ts';
 import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
-import { isAddressRefused } from '../../api/instance/is-address-refused.ts';
+import { holdsAddress, isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import type { Instance, InstanceDeviceNic } from '../../api/generated/instance.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -92,6 +92,8 @@ export function buildNetworkHost(
   const { granted, denied } = judgeNicWishes({ namespace, name }, nic, network);
   const isMachine = spec.type === 'virtual-machine';
   const card = describeCard({ instance: { namespace, name }, isMachine, device, nic, denied }, network);
+  // No other instance can have the default MAC address.
+  const isOwnHwaddr = hwaddr === undefined || holdsAddress({ status }, nic.network, hwaddr.toLowerCase());
   return {
     id: deviceId(uid, device),
     hwaddr: hwaddr ?? nicHwaddr(uid, device),
@@ -104,6 +106,6 @@ export function buildNetworkHost(
     ...granted,
     ...(card && { card }),
     ...(admitsNamespace(network, namespace) ? {} : { isBarred: true }),
-    ...(isAddressRefused({ status }) ? { isRefused: true } : {}),
+    ...(isAddressRefused({ status }) && !isOwnHwaddr ? { isRefused: true } : {}),
   };
 }

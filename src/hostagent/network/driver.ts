@@ -147,7 +147,7 @@ export interface NetworkHost {
   readonly isUnfiltered: boolean;
   /** The network is not for its namespace any more: it may send nothing. */
   readonly isBarred?: true;
-  /** Its instance asks for an address of another: it keeps its MAC address only until the owner comes to this member. */
+  /** Its instance was refused an address, and does not hold this MAC address: it keeps that only until the owner comes to this member. */
   readonly isRefused?: true;
   readonly owner?: CardOwner;
   /** On a network with a parent. */

@@ -1,7 +1,7 @@
 import { findConfigProblems, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { imageType, instanceProfiles, instanceType } from '../../api/defaults.ts';
-import { expandInstance, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
+import { expandInstance, expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { findDenied, sayDenied, type HostAccess } from '../../api/instance/host-access.ts';
 import { findUnmetRequirement } from '../../api/image/requirements.ts';
@@ -19,7 +19,7 @@ import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
 import { findRootDisk, networksOf, poolsOf, reservationsOf, sayPathTwice, volumesOf } from './devices.ts';
-import { findTakenAddress, type AddressHolders } from './taken-address.ts';
+import { findTakenAddress, listHeldAddresses, type AddressHolders } from './taken-address.ts';
 import { sayUnserved } from '../../api/instance/machines.ts';
 
 export interface ResolvedDeps extends AddressHolders {
@@ -50,7 +50,15 @@ export const resolved: Step<Draft<Instance>, ResolvedDeps> = {
   run(draft, deps) {
     draft.status.state ??= 'Pending';
     draft.status.type = instanceType(draft.spec);
-    return findProblem(draft, deps) ?? { kind: 'settled' };
+    const problem = findProblem(draft, deps);
+    const held = listHeldAddresses(
+      draft,
+      reservationsOf(expandPresent(draft, deps.profiles.get).devices),
+      deps,
+    );
+    if (held.length > 0) draft.status.heldAddresses = held;
+    else delete draft.status.heldAddresses;
+    return problem ?? { kind: 'settled' };
   },
 };
 

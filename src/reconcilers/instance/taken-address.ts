@@ -1,6 +1,6 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { isAddressRefused } from '../../api/instance/is-address-refused.ts';
+import { formatHeldAddress, holdsAddress, isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import type { Reservation } from './devices.ts';
 
 /** Answers about other instances, of any namespace; the cache may lag. */
@@ -18,26 +18,46 @@ export interface AddressHolders {
 export function findTakenAddress(
   instance: Instance,
   reservations: readonly Reservation[],
-  { claimantsOf, isDefaultOfAnother }: AddressHolders,
+  holders: AddressHolders,
 ): Reservation | undefined {
-  return reservations.find(
-    (reservation) =>
-      isDefaultOfAnother(reservation) ||
-      claimantsOf(reservation).some((other) => rankOf(other) < rankOf(instance)),
+  return reservations.find((reservation) => isTaken(instance, reservation, holders));
+}
+
+/** Returns its `status.heldAddresses`. */
+export function listHeldAddresses(
+  instance: Instance,
+  reservations: readonly Reservation[],
+  holders: AddressHolders,
+): string[] {
+  return reservations
+    .filter((reservation) => !isTaken(instance, reservation, holders))
+    .map(({ network, address }) => formatHeldAddress(network, address));
+}
+
+function isTaken(
+  instance: Instance,
+  reservation: Reservation,
+  { claimantsOf, isDefaultOfAnother }: AddressHolders,
+): boolean {
+  const rank = rankOf(instance, reservation);
+  return (
+    isDefaultOfAnother(reservation) ||
+    claimantsOf(reservation).some((other) => rankOf(other, reservation) < rank)
   );
 }
 
-function rankOf(instance: Instance): string {
+function rankOf(instance: Instance, reservation: Reservation): string {
   const { creationTimestamp = '', uid = '' } = instance.metadata;
-  return `${standingOf(instance)} ${creationTimestamp} ${uid}`;
+  return `${standingOf(instance, reservation)} ${creationTimestamp} ${uid}`;
 }
 
 /**
- * The holder comes first. A decision about an earlier spec says nothing about an address that this one asks for. One that
- * was refused comes last, or it would take the address whenever the holder's spec changes.
+ * The holder comes first, whatever else is wrong with it. A decision about an earlier spec says nothing about an address
+ * that this one asks for. One that was refused comes last, or it would take the address whenever the holder's spec changes.
  */
-function standingOf(instance: Instance): number {
+function standingOf(instance: Instance, { network, address }: Reservation): number {
   const { metadata, status } = instance;
+  if (status?.member !== undefined && holdsAddress(instance, network, address)) return 0;
   if (isAddressRefused(instance)) return 3;
   const resolved = findCondition(status, 'Resolved');
   if (status?.member === undefined || resolved?.status !== 'True') return 2;

@@ -309,6 +309,32 @@ describe('controllers', function () {
     });
   });
 
+  for (const [what, trouble, reason] of [
+    ['lacks a profile', { profiles: ['default', 'missing'] }, 'ProfileNotFound'],
+    [
+      'is refused another address',
+      { devices: { eth1: { type: 'nic', nic: { network: 'lan', ipv6Address: 'fd42::b' } } } },
+      'AddressTaken',
+    ],
+  ] as const) {
+    it(`keeps an address for a holder that ${what}`, async () => {
+      const reserving = (name: string, ipv6Address: string) =>
+        buildInstance(name, {
+          spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', ipv6Address } } } },
+        });
+      const expect = (name: string, type: string, want: RegExp) =>
+        waitUntil(async () => assert.match(told(await cluster.get(instances, name), type), want));
+      for (const [name, address] of Object.entries({ rival: 'fd42::c', holder: 'fd42::a', b: 'fd42::b' })) {
+        await cluster.create(instances, reserving(name, address));
+        await expect(name, 'Placed', /^True/);
+      }
+      await cluster.patch(instances, 'holder', { spec: trouble });
+      await expect('holder', 'Resolved', new RegExp(`^False ${reason}`));
+      await cluster.patch(instances, 'rival', { spec: reserving('rival', 'fd42::a').spec });
+      await expect('rival', 'Resolved', /^False AddressTaken/);
+    });
+  }
+
   it('lets no instance reserve the default MAC address of another, until that one is gone', async () => {
     const onLan = (name: string, nic: object = {}) =>
       buildInstance(name, { spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', ...nic } } } } });

@@ -64,7 +64,7 @@ export function concernsNetworks({ before, after }: InformerChange<Instance>): b
     metadata.uid,
     spec.profiles,
     spec.devices,
-    isAddressRefused({ status }),
+    isAddressRefused({ status }) && (status?.heldAddresses ?? []),
   ];
   return !isDeepStrictEqual(wiringOf(before), wiringOf(after));
 }

@@ -50,4 +50,11 @@ describe('reconcilers/instance/taken-address', () => {
       assert.deepEqual([takenFrom(one, other), takenFrom(other, one)], [undefined, wanted]);
     });
   }
+
+  it('a holder that is refused another address keeps its own from an older one', () => {
+    const holder = refused(build(2, 2));
+    holder.status = { ...holder.status, heldAddresses: ['lan/10.0.0.5'] };
+    const holders = { claimantsOf: () => [build(1, 1)], isDefaultOfAnother: () => false };
+    assert.equal(findTakenAddress(holder, [wanted], holders), undefined);
+  });
 });

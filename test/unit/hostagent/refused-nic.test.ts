@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import type { Network } from '../../../src/api/generated/network.ts';
+import { buildNetworkHost } from '../../../src/hostagent/device/nic.ts';
+import { buildInstance } from '../../support/build-objects.ts';
+
+describe('hostagent/device/nic', () => {
+  it('marks only the NIC whose MAC address was refused', () => {
+    const saying = { status: 'False', reason: 'AddressTaken', message: '', lastTransitionTime: '' } as const;
+    const status = {
+      conditions: [{ type: 'Resolved', ...saying }],
+      heldAddresses: ['lan/00:16:3e:00:00:0a'],
+    };
+    const network: Network = {
+      apiVersion: '',
+      kind: 'Network',
+      metadata: { name: 'lan' },
+      spec: { type: 'bridge' },
+    };
+    const marks = [{}, { hwaddr: '00:16:3E:00:00:0A' }, { hwaddr: '00:16:3e:00:00:0b' }].map(
+      (nic) =>
+        buildNetworkHost(buildInstance('web', { status }), 'eth0', { network: 'lan', ...nic }, network)
+          .isRefused,
+    );
+    assert.deepEqual(marks, [undefined, undefined, true]);
+  });
+});
