@@ -63,7 +63,7 @@ spec:
                   type: boolean
                 lowLevel:
                   description: >-
-                    Whether resources.hugePages, boot.stopSeconds and shifted disks may be set. Default false. LXD:
+                    Whether resources.hugePages, boot.stopSeconds, security.idmapSize and shifted disks may be set. Default false. LXD:
                     restricted.containers.lowlevel, restricted.virtual-machines.lowlevel.
                   type: boolean
                 hostPaths:

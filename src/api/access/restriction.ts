@@ -94,6 +94,7 @@ function judgeSettings(settings: Settings, allowed: RestrictionSpec): readonly V
   return [
     ...flag(allowed, 'privileged', security?.privileged, 'spec.security.privileged'),
     ...flag(allowed, 'nesting', security?.nesting, 'spec.security.nesting'),
+    ...flag(allowed, 'lowLevel', security?.idmapSize, 'spec.security.idmapSize'),
     ...flag(allowed, 'lowLevel', resources?.hugePages, 'spec.resources.hugePages'),
     ...flag(allowed, 'lowLevel', boot?.stopSeconds, 'spec.boot.stopSeconds'),
     ...Object.entries(devices).flatMap(([name, device]) => judgeDevice(name, device, allowed)),

@@ -24,7 +24,7 @@ export interface RestrictionSpec {
    */
   nesting?: boolean | undefined;
   /**
-   * Whether resources.hugePages, boot.stopSeconds and shifted disks may be set. Default false. LXD: restricted.containers.lowlevel, restricted.virtual-machines.lowlevel.
+   * Whether resources.hugePages, boot.stopSeconds, security.idmapSize and shifted disks may be set. Default false. LXD: restricted.containers.lowlevel, restricted.virtual-machines.lowlevel.
    */
   lowLevel?: boolean | undefined;
   /**

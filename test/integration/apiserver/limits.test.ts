@@ -194,6 +194,11 @@ describe('apiserver: a tenant at its limits', function () {
       'spec.resources.hugePages (takes lowLevel: true)',
       { lowLevel: true },
     ],
+    [
+      { security: { idmapSize: 300_000 } },
+      'spec.security.idmapSize (takes lowLevel: true)',
+      { lowLevel: true },
+    ],
     [{ boot: { stopSeconds: 0 } }, 'spec.boot.stopSeconds (takes lowLevel: true)', { lowLevel: true }],
     [
       disk({ source: '/srv' }),
