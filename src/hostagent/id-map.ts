@@ -35,12 +35,15 @@ export function parseIdMap(subuid: string, subgid: string): IdMap {
 /**
  * A part of the range for one volume alone, another than those that begin at `taken`. The first part is never given:
  * an owner of that number has the whole range, as volumes of earlier releases have it. When all are taken, two share.
+ * The lower half is used up first, and then the upper half from its start, so that large maps find consecutive parts there.
  */
 export function chooseIds(all: IdMap, seed: string, taken: ReadonlySet<number>): IdMap {
   const parts = Math.floor(all.count / fewestIds) - 1;
   if (parts < 1) return all;
+  const lower = Math.max(1, Math.floor(parts / 2));
   const start = createHash('sha256').update(seed).digest().readUInt32BE();
-  const baseOf = (index: number): number => all.base + (1 + ((start + index) % parts)) * fewestIds;
+  const baseOf = (index: number): number =>
+    all.base + (1 + (index < lower ? (start + index) % lower : index)) * fewestIds;
   const tries = Math.min(parts, taken.size + 1);
   const free = Array.from({ length: tries }, (_, index) => baseOf(index)).find((base) => !taken.has(base));
   return { base: free ?? baseOf(0), count: fewestIds };

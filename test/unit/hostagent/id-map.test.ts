@@ -37,4 +37,13 @@ describe('hostagent/id-map', () => {
       assert.deepEqual(idsOfOwner(all, owner), all);
     }
   });
+
+  it('leaves the upper half to large maps while the lower half has free parts', () => {
+    const range = { base: all.base, count: 1_000_000_000 };
+    const taken = new Set<number>();
+    for (let index = 0; index < 500; index++) taken.add(chooseIds(range, `v${index}`, taken).base);
+    assert.equal(taken.size, 500);
+    assert(Math.max(...taken) < range.base + range.count / 2);
+    assert.equal(chooseManyIds(range, 256 * each, taken).count, 256 * each);
+  });
 });
