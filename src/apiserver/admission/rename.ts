@@ -44,8 +44,20 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteD
 function checkPromise({ kind, object, place, stored }: AdmissionRequest, deps: WriteDeps): void {
   const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before
   if (before.status?.renamedTo !== undefined || after.status?.renamedTo === undefined) return;
-  const problem = findObstacle(before, deps);
+  const problem = findObstacle(before, deps) ?? findShrinking(before, after.status.renamedTo.name, deps);
   if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
+}
+
+function findShrinking({ metadata }: Instance, heir: string, { quotas }: WriteDeps): string | undefined {
+  const { name, namespace = '' } = metadata;
+  const quota = quotas
+    .of(namespace)
+    .find(({ limits }) => limits.some(({ measure }) => measure.kind === 'storage'));
+  if (quota === undefined) return undefined;
+  const ledger = quotas.usage.computeOf(namespace);
+  return ledger.storageOf(heir) < ledger.storageOf(name)
+    ? `failed quota: ${quota.name}: a disk cannot shrink under requests.storage; give instance ${heir} a root disk as large as that of ${name}`
+    : undefined;
 }
 
 function findObstacle(former: Instance, { quotas, store }: WriteDeps): string | undefined {

@@ -12,6 +12,7 @@ import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import { compareUse, type CountedWrite, type Difference } from './judge-write.ts';
 import { buildStatus, formatUse, type Quota, type QuotaLimit, type Quotas } from './quotas.ts';
 import { imagePrefix, quotaPrefix, restrictionPrefix, snapshotPrefix } from './prefixes.ts';
+import { findOriginSize } from './origin-size.ts';
 import { sayWhomToAsk } from './whom-to-ask.ts';
 import { abandonsRename, beginsRename } from './rename-allowance.ts';
 
@@ -113,10 +114,13 @@ interface Finding extends Difference {
 function judge({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement {
   const judgement: Judgement = { companions: [], conditions: [] };
   for (const quota of quotas.of(write.place.namespace)) {
-    const findings = quota.limits.map((limit) => ({
-      limit,
-      ...compareUse(limit.measure, write, quotas.usage),
-    }));
+    const findings = quota.limits.map((limit): Finding => {
+      const found = { limit, ...compareUse(limit.measure, write, quotas.usage) };
+      const size = limit.measure.kind === 'storage' ? found.after - found.before : 0;
+      return size > 0 && size < findOriginSize(write, store, quotas.usage)
+        ? { ...found, isShrunk: true }
+        : found;
+    });
     if (abandonsRename(write) && findings.some(({ before, limit }) => before > limit.hard)) {
       const problem = `exceeded quota: ${quota.name}: spec.renamedFrom cannot be changed now; delete this instance to cancel the rename`;
       return { ...judgement, refusal: forbiddenWrite(write.kind, write.place.name, problem) };

@@ -14,7 +14,7 @@ export interface ComputeUse extends Amounts {
 
 /** As much of the objects as says what instances are allowed. */
 export type InstanceClaim = Pick<Instance['spec'], 'devices' | 'profiles' | 'resources'> &
-  Pick<InstanceStatus, 'runsWith'> & { readonly isPlaced?: boolean };
+  Pick<InstanceStatus, 'runsWith'> & { readonly mayHoldData?: boolean };
 export type ProfileClaim = Pick<Profile['spec'], 'devices' | 'resources'>;
 
 type Change =
@@ -39,6 +39,11 @@ export class ComputeLedger {
     return this.#total;
   }
 
+  /** The size of an instance's root disk; 0 if it has none. */
+  storageOf(name: string): number {
+    return this.#instances.get(name)?.use.storage ?? 0;
+  }
+
   note(change: Change): void {
     for (const [name, after] of this.#listChanged(change)) {
       this.#total = add(this.#total, after?.use ?? nothing, this.#instances.get(name)?.use ?? nothing);
@@ -61,7 +66,7 @@ export class ComputeLedger {
     return this.#listChanged(change).some(([name, after]) => {
       const before = this.#instances.get(name);
       const size = after?.use.storage ?? 0;
-      return before?.claim.isPlaced === true && size > 0 && size < before.use.storage;
+      return before?.claim.mayHoldData === true && size > 0 && size < before.use.storage;
     });
   }
 

@@ -7,7 +7,7 @@ import type { InstanceResource } from './compute-ledger.ts';
 import type { QuotaMeasure } from './quota-resource.ts';
 import { imagePrefix, instancePrefix, profilePrefix, volumePrefix } from './prefixes.ts';
 import { readUse } from './quotas.ts';
-import { claimOf, sizeOf, type UsageIndex } from './usage-index.ts';
+import { claimOf, mayHoldData, sizeOf, type UsageIndex } from './usage-index.ts';
 
 export interface CountedWrite {
   readonly kind: ResourceKind;
@@ -74,7 +74,7 @@ function compareVolume(before: number, write: CountedWrite): Difference {
   // An ISO volume cannot have a size.
   const lacksSize = sizeOf(object) === 0 && valueAt(object, ['spec', 'contentType']) !== 'iso';
   const isUnlimited = lacksSize && (stored === undefined || growth < 0);
-  const isShrunk = growth < 0 && valueAt(stored?.object ?? {}, ['status', 'member']) !== undefined;
+  const isShrunk = growth < 0 && mayHoldData(stored?.object ?? {});
   return { before, after: before + growth, isUnlimited, isShrunk, isCounted: growth !== 0 || isUnlimited };
 }
 

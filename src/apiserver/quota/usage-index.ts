@@ -93,7 +93,13 @@ function noteClaim(ledger: ComputeLedger, key: string, entry: StoredEntry | unde
 export function claimOf(object: unknown): InstanceClaim & ProfileClaim {
   const { spec, status } = object as Partial<Instance>; // -- validated by now
   const { devices, profiles, resources } = spec ?? {};
-  return { devices, profiles, resources, runsWith: status?.runsWith, isPlaced: status?.member !== undefined };
+  return { devices, profiles, resources, runsWith: status?.runsWith, mayHoldData: mayHoldData(object) };
+}
+
+/** Whether an instance or volume has a disk, or is about to get the data of another. */
+export function mayHoldData(object: unknown): boolean {
+  const { spec, status } = object as Partial<Instance>; // -- validated by now; a volume has the same fields, or none
+  return status?.member !== undefined || spec?.renamedFrom !== undefined || spec?.from?.kind === 'Snapshot';
 }
 
 /** The size that a volume asks for, or that of an image's file; 0 where it is not set. */

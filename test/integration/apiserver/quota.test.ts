@@ -264,6 +264,43 @@ describe('quotas and limit ranges', () => {
       assert.match(text, /a disk cannot shrink under requests.storage/);
   });
 
+  it('free no storage by a rename to a smaller disk', async () => {
+    const tenant = await openTenant('heirs', { 'requests.storage': '20Gi' });
+    const rename = (name: string, renamedFrom: string, size: string) =>
+      createInstance(tenant, name, { renamedFrom, devices: root(size) });
+    assert.equal((await rename('early', 'big', '64MiB')).code, 201);
+    await createInstance(tenant, 'big', { devices: root('9GiB') });
+    await setStatus(tenant, 'instances', 'big', { member: 'n1', imageDigest: 'none' });
+    const promise = async (name: string) => {
+      const { body } = await admin.send('GET', `${tenant.path('instances')}/${name}`);
+      const { uid } = body.metadata as { uid: string };
+      return setStatus(tenant, 'instances', 'big', { renamedTo: { name, uid } });
+    };
+    assert.match((await rename('small', 'big', '64MiB')).text, /cannot shrink/);
+    assert.match((await promise('early')).text, /cannot shrink/);
+    assert.equal((await rename('same', 'big', '9GiB')).code, 201);
+    assert.equal((await promise('same')).code, 200);
+    assert.match((await patch(tenant, 'instances', 'same', { devices: root('1GiB') })).text, /cannot shrink/);
+  });
+
+  it('free no storage by a smaller copy of a snapshot', async () => {
+    const tenant = await openTenant('copies', { 'requests.storage': '20Gi' });
+    for (const [kind, plural, sized] of [
+      ['Instance', 'instances', (size: string) => ({ image: 'busybox', devices: root(size) })],
+      ['StorageVolume', 'storagevolumes', (size: string) => ({ pool: 'local', size })],
+    ] as const) {
+      const from = { kind: 'Snapshot', name: `${plural}.a` };
+      for (const { code, text } of [
+        await create(tenant, kind, 'big', sized('4GiB')),
+        await create(tenant, 'Snapshot', from.name, { of: { kind, name: 'big' } }),
+      ])
+        assert.equal(code, 201, text);
+      assert.match((await create(tenant, kind, 'copy', { from, ...sized('1GiB') })).text, /cannot shrink/);
+      assert.equal((await create(tenant, kind, 'copy', { from, ...sized('4GiB') })).code, 201);
+      assert.match((await patch(tenant, plural, 'copy', sized('1GiB'))).text, /cannot shrink/);
+    }
+  });
+
   it('count the NICs of stopped instances and of their profiles as addresses', async () => {
     const tenant = await openTenant('nics', { 'muster.dev/addresses': '3' });
     const nic = { type: 'nic', nic: { network: 'lan' } };
