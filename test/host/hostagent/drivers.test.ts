@@ -95,6 +95,55 @@ describe('host: hostagent drivers', function () {
   });
 
   for (const name of ['dir', 'btrfs'] as const) {
+    it(`${name} keeps the owners and special files of a squashfs, or refuses it`, async () => {
+      const { host, test } = open();
+      const source = join(host.places.pools, name === 'dir' ? 'whole' : 'whole.img');
+      const pool: PoolRef = { name: 'whole', uid: crypto.randomUUID(), source };
+      const driver = host.storage[name];
+      await driver.apply(pool, { action: 'createPool', sizeBytes: 256 * 1024 * 1024 }, signal);
+      const describeFile =
+        'cd "$0"; stat -c "%a %F" f; getfattr -d -m trusted f; echo $(($(stat -c %u f) - $(stat -c %u .)))';
+      for (const [index, [script, shape]] of (
+        [
+          ['touch f; chown 200000 f; chmod 4755 f', { idCount: 300_000 }],
+          ['touch f; setfattr -n trusted.note -v hi f', { isShared: true }],
+          ['mknod f c 1 3', { isShared: true }],
+        ] as const
+      ).entries()) {
+        const tree = join(test.dataDir, `${name}-whole-${index}`);
+        const path = `${tree}.squashfs`;
+        test.run(
+          'sh',
+          '-ec',
+          `mkdir "$0"; cd "$0"; ${script}; mksquashfs . "$1" -quiet -no-progress`,
+          tree,
+          path,
+        );
+        const image = { path, compression: 'squashfs', isBare: true, isTrusted: true } as const;
+        const volume = { name: 'default_web_1', from: { kind: 'image', digest, image } } as const;
+        await assert.rejects(driver.apply(pool, { action: 'createVolume', volume }, signal), {
+          code: 'NotSupported',
+          message: /cannot unpack the archive/,
+        });
+        await driver.apply(pool, { action: 'createVolume', volume: { ...volume, ...shape } }, signal);
+        const [made] = (await driver.observe(pool, signal)).volumes;
+        assert.equal(
+          test.run('sh', '-c', describeFile, made?.rootfs ?? ''),
+          test.run('sh', '-c', describeFile, tree),
+        );
+        await driver.apply(pool, { action: 'deleteVolume', name: volume.name }, signal);
+      }
+      const path = join(test.dataDir, `${name}-whole-damaged.squashfs`);
+      const damage =
+        'mkdir "$0.d"; seq 99999 >"$0.d/f"; mksquashfs "$0.d" "$0" -quiet -no-progress; dd if=/dev/zero of="$0" bs=1 seek=500 count=500 conv=notrunc status=none';
+      test.run('sh', '-ec', damage, path);
+      const from = { kind: 'image', digest, image: { path, compression: 'squashfs', isBare: true } } as const;
+      await assert.rejects(
+        driver.apply(pool, { action: 'createVolume', volume: { name: 'default_web_1', from } }, signal),
+      );
+      await driver.apply(pool, { action: 'deletePool' }, signal);
+    });
+
     it(`${name} makes a volume of a root file system that is a squashfs`, async () => {
       const { host, test } = open();
       const tree = join(test.dataDir, `${name}-tree`);
@@ -102,7 +151,7 @@ describe('host: hostagent drivers', function () {
       test.run('tar', '--extract', `--file=${test.image}`, `--directory=${tree}`);
       // As nearly every distribution has it, and nobody may make in a user namespace.
       test.run('mknod', join(tree, 'rootfs', 'dev', 'null'), 'c', '1', '3');
-      test.run('mknod', join(tree, 'rootfs', 'root', 'odd'), 'c', '1', '3');
+      test.run('setfattr', '-n', 'security.ima', '-v', 'label', join(tree, 'rootfs', 'bin', 'busybox'));
       writeFileSync(join(tree, 'rootfs', 'etc', 'hostname'), 'builder');
       const path = join(test.dataDir, `${name}.squashfs`);
       test.run('mksquashfs', join(tree, 'rootfs'), path, '-quiet', '-no-progress');

@@ -9,16 +9,9 @@ import { asRootOf, type OwnedTree } from './as-root-of.ts';
 import { foldPaths } from './fold-paths.ts';
 import { flagsKey } from './tar-entries.ts';
 
-// tar only warns of an attribute that it cannot set. Labels are assigned by the host's kernel, and attributes in other
-// namespaces belong to another file system, so neither is a loss.
-const lossFilter = `
-/Cannot set .(security[.](selinux|SMACK64|ima|evm)|trusted[.]SGI_ACL_[A-Z]+). / { next }
-/Cannot set .(user|trusted|security)[.]|Cannot set .system[.]posix_acl_|keyword .${flagsKey}|File name too long$/ ||
-/Cannot change ownership .*: Invalid argument$|Cannot mknod: Operation not permitted$/ {
-  if (lost == "") lost = $0
-  next
-}
-{ print }
+// Labels are assigned by the host's kernel, and attributes in other namespaces belong to another file system, so neither is a loss.
+const harmlessAttributes = '(security[.](selinux|SMACK64|ima|evm)|trusted[.]SGI_ACL_[A-Z]+)';
+const reportLoss = `
 END {
   if (lost == "") exit
   if (length(lost) > 300) lost = substr(lost, 1, 180) "..." substr(lost, length(lost) - 100)
@@ -26,6 +19,27 @@ END {
   exit 1
 }
 `;
+// tar only warns of an attribute that it cannot set.
+const lossFilter = `
+/Cannot set .${harmlessAttributes}. / { next }
+/Cannot set .(user|trusted|security)[.]|Cannot set .system[.]posix_acl_|keyword .${flagsKey}|File name too long$/ ||
+/Cannot change ownership .*: Invalid argument$|Cannot mknod: Operation not permitted$/ {
+  if (lost == "") lost = $0
+  next
+}
+{ print }
+${reportLoss}`;
+// unsquashfs is told to ignore all errors, because it cannot skip single attributes. So any other message is a failure.
+const squashfsLossFilter = `
+/^$/ || /^write_xattr: failed to write xattr ${harmlessAttributes} / { next }
+/^write_xattr: failed to write xattr / || /: failed to change uid and gids on .*Invalid argument$/ ||
+/^create_inode: failed to create [a-z]+ device .*Operation not permitted$/ {
+  lost = $0
+  sub(/^[a-z_]+: /, "", lost)
+  exit
+}
+{ print; exit 1 }
+${reportLoss}`;
 const lossScript = 'set -o pipefail; "$@" 2>&1 | awk "$0" >&2';
 
 // Reads on after tar has ended, because a sender reports its failure last. Then undoes `foldPaths`.
@@ -65,6 +79,11 @@ export function tarOptions(directory: string): readonly string[] {
 /** Wraps a tar command so that it fails if it cannot keep something: see `findLoss`. */
 export function reportingLosses(tar: readonly string[]): readonly string[] {
   return ['bash', '-c', lossScript, lossFilter, ...tar];
+}
+
+/** The same for unsquashfs. */
+export function reportingSquashfsLosses(unsquashfs: readonly string[]): readonly string[] {
+  return ['bash', '-c', lossScript, squashfsLossFilter, ...unsquashfs];
 }
 
 /** Returns a refusal if that is why the command failed. */

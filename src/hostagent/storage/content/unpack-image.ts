@@ -13,7 +13,14 @@ import type { Tell } from '../../jobs.ts';
 import { diskProgram, showAs, withIds } from '../disk-program.ts';
 import type { ImageCompression, VolumeImage } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { extractArchive, findLoss, reportingLosses, tarOptions } from './extract-archive.ts';
+import { asRootOf } from './as-root-of.ts';
+import {
+  extractArchive,
+  findLoss,
+  reportingLosses,
+  reportingSquashfsLosses,
+  tarOptions,
+} from './extract-archive.ts';
 import { tellHowFar } from './tell-how-far.ts';
 import { equipFully, type Allowance } from './tree-rights.ts';
 import { imageDiskFile, unpackDisk } from './unpack-disk.ts';
@@ -101,7 +108,7 @@ export async function unpackImage(
 
 /** The slower way, for an archive with long paths or with files that need more rights than root of its container has. */
 async function unpackAgain(
-  { files, sessions }: UnpackTools,
+  { commands, files, sessions }: UnpackTools,
   image: VolumeImage,
   { folder, ids, storedAs, allowance }: UnpackTarget,
   loss: HostError,
@@ -115,6 +122,16 @@ async function unpackAgain(
   await files.run('find', [folder, ...removal], signal, unpackTimeoutMs);
   // An archive may have set the owner and mode of the directory itself.
   await files.run(diskProgram, ['give', folder, `${storedAs}`], signal);
+  const directory = isBare ? join(folder, 'rootfs') : folder;
+  if (compression === 'squashfs') {
+    const command = limitMemory(asRootOf(tree, unsquash(directory, leftOutOf(image))));
+    await commands
+      .run({ ...command, input: { kind: 'file', path }, timeoutMs: unpackTimeoutMs }, signal)
+      .catch((error: unknown) => {
+        throw findLoss(error) ?? error;
+      });
+    return;
+  }
   const words = compression === 'none' ? ['cat'] : [compression, '--decompress', '--stdout'];
   const decompressing = { ...limitMemory(withIds(ids, words)), doing: `unpacking ${path}` };
   const archive = async function* (until: AbortSignal): AsyncGenerator<Buffer> {
@@ -126,7 +143,6 @@ async function unpackAgain(
       file.destroy();
     }
   };
-  const directory = isBare ? join(folder, 'rootfs') : folder;
   await extractArchive(sessions, { tree, directory, options: exclusionsOf(image), archive }, signal);
 }
 
@@ -162,13 +178,13 @@ function exclusionsOf(image: VolumeImage): readonly string[] {
 
 /** It has to move about in the file, so it opens its own input once more, which is allowed to everybody who has it. */
 function unsquash(directory: string, leftOut: readonly string[]): readonly string[] {
-  return [
+  return reportingSquashfsLosses([
     'unsquashfs',
     ...['-no-progress', '-quiet', '-force', '-dest', directory],
     // By itself it takes as many processors as there are, and half a gigabyte.
     ...['-processors', '1', '-data-queue', '64', '-frag-queue', '64'],
-    // What cannot be made in a user namespace is left out, as by tar: device nodes, and marks of other systems.
-    '-no-exit-code',
+    // Its messages decide whether it has failed.
+    ...['-ignore-errors', '-no-exit-code'],
     ...['-excludes', '/proc/self/fd/0', ...leftOut],
-  ];
+  ]);
 }
