@@ -310,7 +310,10 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(pool, unpackWithin(50));
     const [{ rootfs } = assert.fail()] = (await observe(pool)).volumes;
     run('dd', 'if=/dev/zero', `of=${join(rootfs, 'b')}`, 'bs=1M', 'count=20', 'conv=fsync', 'status=none');
-    await apply(pool, { action: 'deleteVolume', name: 'default_bomb_1' }, remove);
+    await apply(pool, { action: 'deleteVolume', name: 'default_bomb_1' });
+    // The pool has cached the image by now.
+    await assert.rejects(apply(pool, unpackWithin(8)), /needs more than the 8.0MiB/);
+    await apply(pool, remove);
   });
 
   it('keeps and brings back subvolumes that were made inside, and deletes them with the rest', async () => {

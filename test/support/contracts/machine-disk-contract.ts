@@ -39,6 +39,10 @@ export function describeMachineDisk(title: string, open: () => TransferEnd): voi
         });
       await assert.rejects(createWithin(4 * mib), /the size of the disk allows, namely 8.0MiB/);
       await createWithin(sizeBytes);
+      await apply({ action: 'deleteVolume', name });
+      // The pool may have cached the image by now.
+      await assert.rejects(createWithin(4 * mib), /the size of the disk allows, namely 8.0MiB/);
+      await createWithin(sizeBytes);
       assert.match(await use('read -P 1 1M 64k', 'length'), /^8 MiB$/m);
     });
 

@@ -11,7 +11,7 @@ import { giveTo, workerOf } from './tree-owners.ts';
 import { allowanceOf, exceedsUsual, usualAllowance, type Allowance } from './tree-rights.ts';
 import type { TreeDriver } from './trees.ts';
 import { unpackImage } from './unpack-image.ts';
-import { unpackWithinLimit } from './unpack-limit.ts';
+import { findExcess, unpackWithinLimit } from './unpack-limit.ts';
 
 interface Filling {
   readonly from: VolumeOrigin;
@@ -67,7 +67,9 @@ async function fillFromImage(
             throw error;
           },
         );
-    if (kept !== undefined) return deps.trees.copy(kept, draft, own, signal);
+    // For one that looks too large the pool's quota decides, as without a cache: compressed, it may fit.
+    if (kept !== undefined && (await findExcess(deps.files, kept, image, signal)) === undefined)
+      return deps.trees.copy(kept, draft, own, signal);
   }
   await unpack(deps, { image, folder: draft, ids: own, allowance }, tell, signal);
 }

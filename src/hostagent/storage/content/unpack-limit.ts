@@ -1,6 +1,8 @@
+import { join } from 'node:path';
 import { sayBytes } from '../../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { VolumeImage } from '../driver.ts';
+import type { PoolFiles } from '../pool-files.ts';
 import { roomForDisk, type DiskRoom } from '../room-for-disk.ts';
 
 /**
@@ -29,6 +31,23 @@ export async function unpackWithinLimit(
   });
   // Clones would inherit it.
   await limit(undefined);
+}
+
+const measureMs = 10 * 60_000;
+// The disk of a VM is sparse, and counts with its length.
+const measureScript = 'du -sxB1 -- "$0" && find "$0" -maxdepth 1 -name root.img -type f -printf "%s\\n"';
+
+/** Returns a refusal if a cached image, or its clone, exceeds the limit. The cache was filled under another disk's limit. */
+export async function findExcess(
+  files: Pick<PoolFiles, 'run'>,
+  directory: string,
+  { mostBytes }: VolumeImage,
+  signal: AbortSignal,
+): Promise<HostError | undefined> {
+  if (mostBytes === undefined) return undefined;
+  const output = await files.run('sh', ['-c', measureScript, join(directory, 'rootfs')], signal, measureMs);
+  const bytes = Math.max(...output.split('\n').map((line) => Number.parseInt(line, 10) || 0));
+  return bytes > mostBytes ? exceedsSize(mostBytes, `namely ${sayBytes(bytes)}`) : undefined;
 }
 
 export function exceedsSize(mostBytes: number, detail: string, cause?: unknown): HostError {

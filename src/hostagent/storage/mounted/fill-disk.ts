@@ -5,7 +5,7 @@ import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
 import { giveTo, readIds, readMark, sharedIds, workerOf } from '../content/tree-owners.ts';
 import { exceedsUsual, type Allowance } from '../content/tree-rights.ts';
 import { unpackImage } from '../content/unpack-image.ts';
-import { unpackWithinLimit } from '../content/unpack-limit.ts';
+import { findExcess, unpackWithinLimit } from '../content/unpack-limit.ts';
 import type { VolumeImage, VolumeOrigin } from '../driver.ts';
 import { nameSuccessor } from './disk-names.ts';
 import { clone, inTurn, withDraft } from './drafts.ts';
@@ -29,6 +29,10 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, sha
     const kept = await findKept(turn, from, shape);
     if (kept === undefined) return unpack(turn, name, from.image, shape);
     const disk = await clone(turn, kept, name);
+    if (from.image.mostBytes !== undefined) {
+      const excess = await findExcess(turn.files, await mount(turn, disk), from.image, turn.signal);
+      if (excess !== undefined) throw excess;
+    }
     return shape.isShared === true || shape.idCount !== undefined ? markOwner(turn, disk, shape) : disk;
   }
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.volume;
