@@ -3,7 +3,7 @@ import { apiError } from '../api/api-error.ts';
 import { snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import { musterGroup } from '../api/meta.ts';
-import { metadataBytesHeader } from '../api/storage/snapshot-content.ts';
+import { idCountHeader, metadataBytesHeader } from '../api/storage/snapshot-content.ts';
 import type { StreamedSubresource } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
@@ -49,6 +49,7 @@ export function createSnapshotContent({ memberName, clock, find }: SnapshotConte
       response.statusCode = 200;
       response.setHeader('content-type', 'application/octet-stream');
       response.setHeader(metadataBytesHeader, `${source.metadataBytes ?? 0}`);
+      if (source.idCount !== undefined) response.setHeader(idCountHeader, `${source.idCount}`);
       await pipeline(content, response, { signal });
     },
   };

@@ -4,6 +4,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { formatKey } from '../../api/resource.ts';
+import { idCountProperty } from '../../api/storage/snapshot-content.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -27,6 +28,7 @@ export async function publishSnapshot(
   deps: PublishDeps,
   namespace: string,
   name: string,
+  idCount?: number,
 ): Promise<ImageSource> {
   const snapshot = deps.snapshots.get(formatKey({ namespace, name }));
   if (snapshot?.spec.of.kind === 'StorageVolume') {
@@ -52,10 +54,12 @@ export async function publishSnapshot(
   }
   const { imageDigest, pool } = record.disk;
   const { digest, properties } = findOrigin(deps, namespace, snapshot) ?? {};
+  const { [idCountProperty]: _idCount, ...inherited } = properties ?? {};
+  const own = idCount === undefined ? {} : { [idCountProperty]: `${idCount}` };
   const metadata = describeMetadata({
     architecture: machine(),
     createdAtMs: Date.parse(takenAt),
-    properties: { ...properties, description: `Made from ${name}` },
+    properties: { ...inherited, ...own, description: `Made from ${name}` },
     templates: (await deps.templates.find(imageDigest)) ?? (await deps.templates.find(digest)),
   });
   return {

@@ -14,6 +14,7 @@ import { createRecordStore } from '../record-store.ts';
 import { findVolumePool } from '../storage/find-volume-pool.ts';
 import { locatePool } from '../storage/locate-pool.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
+import { readOffer } from '../transfer/volume-transfer.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 
 /** What the API sends of a snapshot on this host: an image of it, which can be imported anywhere. */
@@ -22,7 +23,7 @@ export async function openSnapshotContent(
   clusterApi: Pick<ClusterApi, 'get'>,
   snapshot: Snapshot,
   signal: AbortSignal,
-): Promise<ImageSource> {
+): Promise<ImageSource & { readonly idCount?: number | undefined }> {
   if (snapshot.spec.of.kind === 'StorageVolume') return openVolumeContent({ places, storage }, snapshot);
   const pools = createRecordStore<PoolRecord>(join(places.records, 'pools'));
   const records = createRecordStore<InstanceRecord>(join(places.records, 'instances'));
@@ -49,7 +50,22 @@ export async function openSnapshotContent(
     disks,
     templates: createKeptTemplates(imageStore, places.records),
   };
-  return publishSnapshot(deps, namespace, name);
+  const readIdCount = async (): Promise<number | undefined> => {
+    const { volume } = locateSnapshot(snapshot) ?? {};
+    if (volume === undefined || instance?.spec.type === 'virtual-machine') return undefined;
+    const { pool = '' } = (await records.get(volume))?.disk ?? {};
+    const record = pool === '' ? undefined : await pools.get(pool);
+    const found = record && locatePool(storage, pool, record);
+    if (found?.driver.pack === undefined) return undefined;
+    const offer = await readOffer(
+      (call, until, input) => found.driver.send(found.pool, { volume, call, input }, until),
+      signal,
+    );
+    return offer.idCount;
+  };
+  // The spec may ask for fewer IDs by now than the files use.
+  const idCount = await readIdCount();
+  return { ...(await publishSnapshot(deps, namespace, name, idCount)), idCount };
 }
 
 type PackSnapshot = NonNullable<Host['storage']['dir']['pack']>;

@@ -5,7 +5,7 @@ import { isTrue } from '../../../api/conditions.ts';
 import { snapshots } from '../../../api/generated/resources.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import { resourcePath } from '../../../api/resource.ts';
-import { metadataBytesHeader } from '../../../api/storage/snapshot-content.ts';
+import { idCountHeader, metadataBytesHeader } from '../../../api/storage/snapshot-content.ts';
 import { shortNameOf } from '../../../api/storage/snapshot-names.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { systemClock } from '../../../base/clock.ts';
@@ -68,13 +68,14 @@ export async function writeExport(
     for (const one of kept) {
       const short = shortNameOf(one);
       const { spec } = one;
-      const disk = await save(connection, archive, one, snapshotEntry(short));
+      const { disk } = await save(connection, archive, one, snapshotEntry(short));
       exported.push({ name: short, expiresAt: spec.expiresAt, description: spec.description, ...disk });
     }
+    const { disk, idCount } = await save(connection, archive, now, diskEntry);
     const index = buildIndex({
       createdAt: formatTimestamp(systemClock.now()),
-      ...subject,
-      disk: await save(connection, archive, now, diskEntry),
+      ...withIdCount(subject, idCount),
+      disk,
       snapshots: exported,
     });
     await archive.add(indexEntry, oneChunk(`${JSON.stringify(index, undefined, 2)}\n`));
@@ -91,18 +92,28 @@ export async function writeExport(
   );
 }
 
+/** The disk may have more IDs than the spec asks for: the setting was removed, or is in a profile that the importer lacks. */
+function withIdCount(subject: Exported['subject'], idCount: number): Exported['subject'] {
+  const { instance } = subject;
+  // A disk reserves whole multiples of 65,536.
+  if (instance === undefined || (instance.spec.security?.idmapSize ?? 0) > idCount - 65_536) return subject;
+  const security = { ...instance.spec.security, idmapSize: idCount };
+  return { instance: { ...instance, spec: { ...instance.spec, security } } };
+}
+
 async function save(
   { endpoint, signal }: ClusterConnection,
   archive: ArchiveWriter,
   { metadata: { name, namespace = '' } }: Snapshot,
   entry: string,
-): Promise<ExportedDisk> {
+): Promise<{ readonly disk: ExportedDisk; readonly idCount: number }> {
   const path = `${resourcePath(snapshots, { name, namespace })}/content`;
   const response = await sendContent(endpoint, { method: 'GET', path }, signal);
   const hash = createHash('sha256');
   await archive.add(entry, hashed(response, hash));
   const metadataBytes = Number(response.headers[metadataBytesHeader]);
-  return { digest: `sha256:${hash.digest('hex')}`, metadataBytes };
+  const idCount = Number(response.headers[idCountHeader] ?? 0);
+  return { disk: { digest: `sha256:${hash.digest('hex')}`, metadataBytes }, idCount };
 }
 
 async function* hashed(
