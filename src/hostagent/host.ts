@@ -88,7 +88,7 @@ export interface Host {
   /** Absent where volumes have no files. */
   readonly fill?: (filling: Filling, tell: Tell, signal: AbortSignal) => Promise<boolean>;
   /** Absent where volumes have no owners. */
-  readonly ids?: Pick<IdBook, 'release' | 'share'>;
+  readonly ids?: Pick<IdBook, 'hold' | 'release' | 'share'>;
 }
 
 /** The real host, for production. Fails where the host lacks what containers need, with a sentence about it. */

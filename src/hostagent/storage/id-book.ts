@@ -15,13 +15,20 @@ export interface IdRecord {
 export interface IdBook {
   take(volume: string, count?: number): Promise<IdMap>;
   release(volume: string): Promise<void>;
+  /** Makes `release` do nothing meanwhile, for the removal of one of two copies of a volume. */
+  hold(volume: string): Disposable;
   /** Notes that another name has the same ids, for a volume that is about to get that name. */
   share(volume: string, other: string): Promise<void>;
 }
 
 export function createIdBook(all: IdMap, records: RecordStore<IdRecord>): IdBook {
   const open = readOnce(() => read(all, records));
+  const held = new Set<string>();
   return {
+    hold(volume) {
+      held.add(volume);
+      return { [Symbol.dispose]: () => held.delete(volume) };
+    },
     async take(volume, count = fewestIds) {
       const taken = await open();
       // No wait between the choice and its note: two volumes may be made at the same time.
@@ -41,6 +48,7 @@ export function createIdBook(all: IdMap, records: RecordStore<IdRecord>): IdBook
       await records.put(other, record);
     },
     async release(volume) {
+      if (held.has(volume)) return;
       (await open()).delete(volume);
       await records.remove(volume);
     },

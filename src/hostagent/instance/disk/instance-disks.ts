@@ -49,8 +49,12 @@ export interface InstanceDisks {
   receive(pool: string, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
   /** Copies it with its snapshots into another pool of this host, in a job; returns the progress. A failed copy is removed. */
   copyToPool(volume: string, copy: PoolCopy, request: Omit<SnapshotRequest, 'around'>): string;
-  /** Removes it from one of the two pools that have it, in a job; returns the progress. */
-  removeFromPool(volume: string, pool: string, request: Omit<SnapshotRequest, 'around'>): string;
+  /**
+   * Removes the spare copy that a move has left in this pool, in a job that holds up no work on the volume itself. Returns the
+   * progress, or undefined once the copy or its pool is gone. Throws if the last try has failed.
+   */
+  removeSpare(volume: string, pool: string, wake: () => void): string | undefined;
+  isRemovingSpare(volume: string): boolean;
   /** Whether any job works on it. */
   isBusy(volume: string): boolean;
   limit(pool: string, volume: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
@@ -125,7 +129,7 @@ export interface InstanceDisksDeps {
   readonly records: RecordStore<PoolRecord>;
   readonly store: Pick<ImageStore, 'find'>;
   readonly jobs: Jobs;
-  readonly ids?: Pick<IdBook, 'release' | 'share'> | undefined;
+  readonly ids?: Pick<IdBook, 'hold' | 'release'> | undefined;
   /** Whether nobody accounts for a volume of a shared pool. The others there are not listed: most are other members'. */
   readonly isOrphan?: (pool: string, volume: string) => boolean;
   /** Called when something that was begun for this volume has ended. */
@@ -138,6 +142,8 @@ export interface InstanceDisksDeps {
 
 export const making = 'making its disk';
 const removing = 'removing its disk';
+
+const spareOf = (volume: string): string => `${volume}.spare`;
 
 export function createInstanceDisks({
   drivers,
@@ -152,6 +158,9 @@ export function createInstanceDisks({
 }: InstanceDisksDeps): InstanceDisks {
   /** What the job that replaces a volume is called. */
   const replacements = new Map<string, string>();
+
+  /** The pool from which the spare copy of a volume was removed, until `removeSpare` has reported that. */
+  const removedSpares = new Map<string, string>();
 
   async function placeOf(name: string): Promise<LocatedPool | undefined> {
     const record = await records.get(name);
@@ -234,12 +243,10 @@ export function createInstanceDisks({
 
   async function removeCopy(pool: string, volume: string, signal: AbortSignal): Promise<void> {
     // A driver releases the ids with the volume, but the copy in the other pool has the same ones.
-    const pin = `${volume}.moving`;
-    await ids?.share(volume, pin);
-    const observed = await look(await requirePlace(pool), signal);
-    for (const step of planVolumeRemoval(volume, observed)) await apply(pool, step, signal);
-    await ids?.share(pin, volume);
-    await ids?.release(pin);
+    using _ = ids?.hold(volume);
+    const place = await placeOf(pool);
+    if (place === undefined) return;
+    for (const step of planVolumeRemoval(volume, await look(place, signal))) await apply(pool, step, signal);
   }
 
   async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
@@ -279,6 +286,7 @@ export function createInstanceDisks({
     },
 
     copyToPool(volume, { from, to, ...size }, { after, ...request }) {
+      removedSpares.delete(volume);
       if (!jobs.isBusy(volume)) replacements.set(volume, request.doing);
       return jobs.ensure({ on: volume, ...request }, async (tell, signal) => {
         const [origin, place] = [await requirePlace(from), await requirePlace(to)];
@@ -298,11 +306,18 @@ export function createInstanceDisks({
       });
     },
 
-    removeFromPool: (volume, pool, { after, ...request }) =>
-      jobs.ensure({ on: volume, ...request }, async (_tell, signal) => {
+    removeSpare(volume, pool, wake) {
+      const isRemoved = removedSpares.get(volume) === pool;
+      removedSpares.delete(volume);
+      if (isRemoved) return undefined;
+      const request = { on: spareOf(volume), doing: `removing its copy in pool ${pool}`, wake };
+      return jobs.ensure(request, async (_tell, signal) => {
         await removeCopy(pool, volume, signal);
-        await after?.();
-      }),
+        removedSpares.set(volume, pool);
+      });
+    },
+
+    isRemovingSpare: (volume) => jobs.isBusy(spareOf(volume)),
 
     isBusy: (volume) => jobs.isBusy(volume),
 
@@ -365,7 +380,9 @@ export function createInstanceDisks({
       // Its name may be gone already, and not what it holds.
       if (jobs.find(removal) !== undefined) return 'UnderWay';
       await jobs.cancel(volume);
+      await jobs.cancel(spareOf(volume));
       replacements.delete(volume);
+      removedSpares.delete(volume);
       const names = poolName === undefined ? await records.list() : [poolName];
       const { reached, isComplete } = await lookAround(names, signal);
       const shared = reached.filter(({ driver }) => isSharedDriver(driver.name));

@@ -1,6 +1,7 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { isStopForced } from '../../../api/instance/force-stop.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { describeError } from '../../../base/describe-error.ts';
 import type { DiskRecord } from '../instance-records.ts';
 import { planEnd } from '../plan.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';
@@ -9,7 +10,7 @@ import type { RestoreDeps } from './restore-disk.ts';
 import { rootSizeOf } from './root-size.ts';
 
 interface PoolMoveDeps extends Pick<RestoreDeps, 'driver' | 'events' | 'wake'> {
-  readonly disks: Pick<InstanceDisks, 'copyToPool' | 'isShared' | 'removeFromPool'>;
+  readonly disks: Pick<InstanceDisks, 'copyToPool' | 'isShared' | 'isRemovingSpare' | 'removeSpare'>;
   readonly clock: Clock;
 }
 
@@ -35,16 +36,13 @@ export async function moveToPool(
   const { pool: from, sparePool } = known;
   const to = parts.pool.metadata.name;
   const wake = (): void => deps.wake(hostName);
-  const isDue = await isMoveDue(deps, stored, known, to);
-  if (sparePool !== undefined && (!isDue || sparePool !== to)) {
-    const after = () => remember({ ...known, sparePool: undefined });
-    return disks.removeFromPool(volume, sparePool, {
-      doing: `removing its copy in pool ${sparePool}`,
-      wake,
-      after,
-    });
+  if (!(await isMoveDue(deps, stored, known, to))) return undefined;
+  // The record has room for one spare copy, and a removal must not run into the next copy.
+  if (sparePool !== undefined && (sparePool !== to || disks.isRemovingSpare(volume))) {
+    const progress = disks.removeSpare(volume, sparePool, wake);
+    if (progress !== undefined) return progress;
+    await remember({ ...known, sparePool: undefined });
   }
-  if (!isDue) return undefined;
   const doing = `moving its root disk to pool ${to}`;
   const graceMs = isStopForced(stored) ? 0 : parts.stopGraceMs;
   const { steps, wait } = planEnd(await driver.observe(hostName, signal), graceMs, clock.now());
@@ -57,6 +55,26 @@ export async function moveToPool(
   };
   const copy = { from, to, sizeBytes: rootSizeOf(parts), isLimited: parts.rootBytes !== undefined };
   return disks.copyToPool(volume, copy, { doing, wake, after });
+}
+
+/** Removes the spare copy in the background unless a move is due, and returns the record as it is then. A failure only warns. */
+export async function dropSpare(
+  deps: PoolMoveDeps,
+  { stored, hostName, volume, known, parts, remember }: PoolMove,
+): Promise<DiskRecord> {
+  const { isMade, sparePool } = known;
+  if (!isMade || sparePool === undefined) return known;
+  if (await isMoveDue(deps, stored, known, parts.pool.metadata.name)) return known;
+  try {
+    if (deps.disks.removeSpare(volume, sparePool, () => deps.wake(hostName)) !== undefined) return known;
+  } catch (error) {
+    const message = `cannot remove the unused copy of its root disk from pool ${sparePool}: ${describeError(error)}; the member will retry`;
+    deps.events.record(stored, 'Warning', 'CleanupFailed', message);
+    return known;
+  }
+  const disk = { ...known, sparePool: undefined };
+  await remember(disk);
+  return disk;
 }
 
 async function isMoveDue(

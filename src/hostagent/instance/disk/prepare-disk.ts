@@ -5,11 +5,12 @@ import { wantsRunning } from '../../../api/defaults.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { formatKey } from '../../../api/resource.ts';
-import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
+import { exportedAnnotation, idCountProperty } from '../../../api/storage/snapshot-content.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { uidOf } from '../../agent-tools.ts';
 import { isHostError } from '../../exec/host-error.ts';
+import { fewestIds, mostIds } from '../../id-map.ts';
 import type { InstanceInformers } from '../instance-agent-deps.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../../snapshot/find-snapshot-origin.ts';
 import { making, type DiskOrigin, type InstanceDisks } from './instance-disks.ts';
@@ -27,7 +28,7 @@ import type { Blocked, InstanceParts, Resolution } from '../spec/resolve-instanc
 import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
 import { withUnpackLimit } from '../../storage/content/unpack-limit.ts';
 import { explicitSizeOf, roomOf, rootSizeOf } from './root-size.ts';
-import { moveToPool } from './move-to-pool.ts';
+import { dropSpare, moveToPool } from './move-to-pool.ts';
 
 // That the status has a digest tells everybody that the disk was made.
 const noImageDigest = 'none';
@@ -62,19 +63,20 @@ export async function prepareDisk(
   if (replacement !== undefined) return { kind: 'preparing', progress: replacement };
   const record = await records.get(volume);
   const toldDigest = stored.status?.imageDigest;
-  const known = diskOf(record);
-  const poolName = await choosePool(disks, { stored, volume, known, named: pool.metadata.name }, signal);
   const remember = (disk: DiskRecord): Promise<void> =>
     records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
+  const subject = { stored, hostName, volume, parts, remember };
+  const recorded = diskOf(record);
+  const known = recorded && (await dropSpare(deps, { ...subject, known: recorded }));
+  const poolName = await choosePool(disks, { stored, volume, known, named: pool.metadata.name }, signal);
 
-  const moving =
-    known && (await moveToPool(deps, { stored, hostName, volume, known, parts, remember }, signal));
+  const moving = known && (await moveToPool(deps, { ...subject, known }, signal));
   if (moving !== undefined) return { kind: 'preparing', progress: moving };
   const isUpdated = await isUpdateHere(deps, stored, known, parts);
   const stopping = isUpdated ? await shutDownForUpdate(deps, stored, hostName, parts, signal) : undefined;
   if (stopping !== undefined) return { kind: 'preparing', progress: stopping };
   if (known !== undefined && (isUpdated || isRebuildDue(stored, known))) {
-    return rebuildDisk(deps, { stored, hostName, volume, known, parts, remember }, signal);
+    return rebuildDisk(deps, { ...subject, known }, signal);
   }
   const restore = findRestore(stored, known);
   if (restore !== undefined && known !== undefined) {
@@ -104,6 +106,7 @@ export async function prepareDisk(
     await trySizing(deps, stored, disks.makeRoom(poolName, volume, roomOf(parts), signal));
     const disk = {
       pool: poolName,
+      sparePool: known?.sparePool,
       imageDigest: madeFrom,
       isMade: true,
       sizeBytes: isSized ? rootBytes : known?.sizeBytes,
@@ -124,8 +127,9 @@ export async function prepareDisk(
   const newFrom = classifyOrigin(deps, stored, origin.from);
   await remember({ pool: poolName, imageDigest: origin.digest, isMade: false, newFrom });
   const from = withUnpackLimit(trustIf(isPrivileged, origin.from), explicitSizeOf(parts));
+  const idCount = (origin.idCount ?? 0) > (parts.idCount ?? 0) ? origin.idCount : parts.idCount;
   const progress = disks.create(poolName, volume, from, {
-    ...(parts.idCount === undefined ? {} : { idCount: parts.idCount }),
+    ...(idCount === undefined ? {} : { idCount }),
     sizeBytes: rootSizeOf(parts),
     // Its files belong to root itself.
     ...(isPrivileged ? { isShared: true } : {}),
@@ -215,6 +219,8 @@ interface FoundOrigin {
   readonly kind: 'found';
   readonly from: DiskOrigin;
   readonly digest: string | undefined;
+  /** How many IDs the disk of a backup had, if more than 65,536. */
+  readonly idCount?: number | undefined;
 }
 
 /** What the disk begins with: the image, or a snapshot of another instance. */
@@ -273,11 +279,13 @@ async function findReplacement(
   if (recovery === undefined) return sayMissing(deps, stored, pool);
   const image = await deps.disks.findImage(recovery.digest);
   if (image === undefined) return { kind: 'blocked', ...sayAwaitedBackup(recovery.backup) };
+  const idCount = Number(image.properties[idCountProperty]);
   // It is still of the image that it was made from: with another digest, one that follows its image would be rebuilt.
   return {
     kind: 'found',
     from: { kind: 'image', digest: image.digest, image: { ...image.file, isOfOneHost: true } },
     digest: imageDigest,
+    idCount: idCount > fewestIds ? Math.min(idCount, mostIds) : undefined,
   };
 }
 
