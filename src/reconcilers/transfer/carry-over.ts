@@ -30,9 +30,9 @@ export function carryInstance(
   getProfile: (name: string) => Profile | undefined,
 ): InstanceSpec {
   const own = existing?.spec ?? { placement: member === undefined ? undefined : { member } };
-  const { from, hold, live, placement, rebuild, renamedFrom, restore, standby } = own;
+  const { from, hold, live, moveToPool, placement, rebuild, renamedFrom, restore, standby } = own;
   const carried: InstanceSpec = {
-    ...{ ...spec, from, hold, live, placement, rebuild, renamedFrom, restore },
+    ...{ ...spec, from, hold, live, moveToPool, placement, rebuild, renamedFrom, restore },
     image: existing === undefined ? spec.image : existing.spec.image,
     standby: standby ?? (spec.standby && { ...spec.standby, member: undefined }),
   };

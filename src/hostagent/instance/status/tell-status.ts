@@ -129,7 +129,9 @@ function sayPrepared(pass: Pass, failure: string | undefined): Saying {
   if (resolution.kind === 'blocked') return sayBlocked(resolution, observed, stored);
   if (progress !== undefined) return { status: 'False', reason: 'Preparing', message: progress };
   if (observed !== undefined)
-    return sayWaiting(observed) ?? sayPool(disk?.pool, resolution.parts.pool.metadata.name);
+    return (
+      sayWaiting(observed) ?? sayPool(disk?.pool, resolution.parts.pool.metadata.name, stored.spec.moveToPool)
+    );
   return failure === undefined
     ? { status: 'False', reason: 'Preparing', message: '' }
     : { status: 'False', reason: 'Failed', message: failure };
@@ -158,7 +160,11 @@ function sayWaiting({ runsWith, spec, state }: InstanceObservation): Saying | un
 }
 
 /** A disk stays in the pool where it was made, whichever is named by now. */
-function sayPool(actual: string | undefined, named: string): Saying {
+function sayPool(actual: string | undefined, named: string, wanted = named): Saying {
+  if (wanted !== named && wanted !== actual) {
+    const message = `spec.moveToPool has no effect, because the root device names pool ${named}; name pool ${wanted} there too, or remove spec.moveToPool`;
+    return { status: 'True', reason: 'MoveNeeded', message };
+  }
   if (actual === undefined || actual === named) return { status: 'True', reason: 'Prepared', message: '' };
   const message = `its root disk is in pool ${actual}, and comes to pool ${named} only by a move: "muster move NAME --storage ${named}"`;
   return { status: 'True', reason: 'MoveNeeded', message };
