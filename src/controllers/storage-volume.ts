@@ -6,6 +6,7 @@ import { storageVolumes as resource } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { isWrittenOff } from '../api/healing/outage.ts';
 import { isCreatedOn } from '../api/is-created-on.ts';
+import { clusterName } from '../api/names.ts';
 import { cannotMoveReason, isOnOrBoundFor } from '../api/placement/move.ts';
 import { formatKey, keyBeside } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
@@ -35,6 +36,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
   const depsFor = ({ metadata, spec }: StorageVolume): StorageVolumeDeps => ({
     hasMember,
     getMember: (name) => informers.members.get(name),
+    featureLevel: informers.clusters.get(clusterName)?.status?.featureLevel,
     pool: informers.storagePools.get(spec.pool),
     sharedPool: findSharedPool(informers, spec.pool),
     findNamesake: (member) =>
@@ -87,6 +89,10 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           when: isNewsToUsers,
           waits: (volume) => isArriving(volume) || cannotMove(volume),
         }),
+        onRelief(informers.clusters, storageVolumes, clock, {
+          when: ({ before, after }) => before?.status?.featureLevel !== after?.status?.featureLevel,
+          waits: cannotMove,
+        }),
         onRelief(informers.restrictions, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
         onRelief(informers.members, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
         onReference(world, resource, clock),
@@ -112,7 +118,20 @@ function findAnyMember(
     .filter((member) => isInGroups(member, groups))
     .filter((member) => unavailability(member) === undefined && isCreatedOn(pool, member.metadata.name))
     .map((member) => member.metadata.name);
-  return names.toSorted()[crc32(metadata.namespace ?? '') % names.length];
+  const former = findFormerMember(informers, { metadata, spec });
+  return (
+    names.find((name) => name === former) ?? names.toSorted()[crc32(metadata.namespace ?? '') % names.length]
+  );
+}
+
+/** The member of the original, if a Transfer gives a volume a new name in its namespace. */
+function findFormerMember(
+  { storageVolumes, transfers }: World['informers'],
+  { metadata: { namespace = 'default' }, spec: { from } }: Pick<StorageVolume, 'metadata' | 'spec'>,
+): string | undefined {
+  const transfer = transfers.get(formatKey({ namespace, name: from?.name ?? '' }))?.spec;
+  if (transfer?.targetNamespace !== namespace || transfer.of.kind !== 'StorageVolume') return undefined;
+  return storageVolumes.get(formatKey({ namespace, name: transfer.of.name }))?.status?.member;
 }
 
 /** From another cluster, and without a member so far. */

@@ -12,12 +12,17 @@ import { handVolumeTo, type FollowingDeps } from './following.ts';
 
 export interface MovingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowMs'> {
   readonly getMember: (name: string) => Member | undefined;
+  /** Of the cluster; one that has just been founded has none yet. */
+  readonly featureLevel: number | undefined;
   readonly pool: StoragePool | undefined;
   /** Set if all members share the pool. */
   readonly sharedPool: StoragePool | undefined;
   /** The object that has the volume's name in its pool on that member. */
   readonly findNamesake: (member: string) => string | undefined;
 }
+
+/** A member of an earlier release would ignore its part of the move. */
+const movingLevel = 4;
 
 /**
  * Begins, cancels and hands over the move of a placed volume to `spec.member`; the two hosts write the phases in between.
@@ -72,6 +77,9 @@ function findObstacle(
   if (isDeleting(metadata)) return 'it is being deleted';
   if (spec.hold !== undefined) return 'a transfer holds it';
   if (status.path === undefined) return 'it has not been created yet';
+  const { featureLevel = movingLevel } = deps;
+  if (featureLevel < movingLevel)
+    return `that needs feature level ${movingLevel}, and the cluster's is ${featureLevel}; upgrade all members first`;
   const source = deps.getMember(from);
   if (source === undefined || isUnheard(source)) return `member ${from} is offline`;
   return findTargetObstacle(to, spec.pool, deps);

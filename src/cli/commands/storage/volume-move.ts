@@ -36,8 +36,7 @@ export async function moveVolume(
   }
   await requireNamespace(connection, targetNamespace);
   const of = { kind: 'StorageVolume', name: volume.metadata.name } as const;
-  const place = { pool, member: member ?? (isSameNamespace ? volume.status?.member : undefined) };
-  await carryOut(connection, { of, targetNamespace, mode: 'Move', name, ...place }, flags);
+  await carryOut(connection, { of, targetNamespace, mode: 'Move', name, pool, member }, flags);
 }
 
 function parseWord(word: string): readonly [pool: string, name: string] {
