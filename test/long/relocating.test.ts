@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { images, instances, networks } from '../../src/api/generated/resources.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
 import {
   findTraces,
   launchDiarist,
@@ -34,11 +35,65 @@ describe('cluster: other pools, members and namespaces', function () {
   it('moves a running instance with its snapshot into another pool of its member', async () => {
     await muster('move web --storage fast');
     assert.equal(await inside('web', 'cat /diary'), 'start\nstop\nstart\n');
+    // The former copy is removed in the background.
+    await eventually('change', 30_000, async () =>
+      assert.doesNotMatch((await findTraces(cluster(), 'web')).join(), /\/local\//),
+    );
     const traces = await findTraces(cluster(), 'web');
-    assert(!traces.some((trace) => trace.includes('/local/')), traces.join());
     assert.equal(traces.filter((trace) => trace.includes('/ids/')).length, 1);
     await muster('restore web before');
     assert.equal(await inside('web', 'cat /diary'), 'start\nstart\n');
+  });
+
+  it('reports a spec.moveToPool that the root device does not name', async () => {
+    const request = (moveToPool: string | null) =>
+      cluster().kubectl([
+        'patch',
+        'instance',
+        'web',
+        '--type=merge',
+        '-p',
+        JSON.stringify({ spec: { moveToPool } }),
+      ]);
+    await request('local');
+    await eventually('change', 30_000, async () =>
+      assert.match(
+        await cluster().kubectl(['get', 'instance', 'web', '-o', 'json']),
+        /spec.moveToPool has no effect/,
+      ),
+    );
+    await request(null);
+  });
+
+  it('imports the export of a disk that has more IDs than its spec asks for', async () => {
+    const file = join(directory, 'wide.tar');
+    await muster('launch busybox wide --target n2 -c security.idmap.size=300000');
+    await inside('wide', 'touch /high; chown 200000 /high');
+    await muster('config unset wide security.idmap.size');
+    await muster(`export wide ${file}`);
+    await muster(`import ${file} wide2`);
+    await muster('start wide2');
+    assert.match(await inside('wide2', 'ls -ln /high'), / 200000 /);
+    await muster('delete --force wide wide2');
+  });
+
+  it('renames a volume on its member, in a namespace that may not choose members', async () => {
+    const file = join(directory, 'restriction.json');
+    const metadata = { name: 'default', namespace: 'narrow' };
+    const spec = { snapshots: true, backups: true };
+    writeFileSync(
+      file,
+      JSON.stringify({ apiVersion: 'muster.dev/v1alpha1', kind: 'Restriction', metadata, spec }),
+    );
+    await cluster().kubectl(['create', 'namespace', 'narrow']);
+    for (const member of ['n1', 'n2'])
+      await muster(`volume create -n narrow local on-${member} --target ${member}`);
+    await cluster().kubectl(['create', '-f', file]);
+    for (const member of ['n1', 'n2']) {
+      await muster(`volume move -n narrow local/on-${member} local/new-${member}`);
+      const words = `get storagevolume -n narrow new-${member} -o jsonpath={.status.member}`;
+      assert.equal(await cluster().kubectl(words.split(' ')), member);
+    }
   });
 
   it('moves an unused volume with its snapshot to another member, and refuses one in use', async () => {
@@ -97,5 +152,30 @@ describe('cluster: other pools, members and namespaces', function () {
     assert.equal(await muster('exec -n shop till -- cat /file /data/file'), 'root\nvolume\n');
     assert.match(await listNames('snapshots', 'shop'), /till\.before/);
     assert(!(await muster('list -n shop -o json')).includes(`"${address}"`));
+  });
+
+  it('fails a move to another namespace whose pool cannot limit the size, and keeps the original', async () => {
+    await cluster().kubectl(['create', 'namespace', 'plain']);
+    await muster('launch busybox sized --storage fast -d root,size=200MiB');
+    await assert.rejects(
+      muster('move sized --target-project plain --storage local'),
+      /cannot be created in namespace plain: .*size/,
+    );
+    assert.equal(await inside('sized', 'echo here'), 'here\n');
+    assert.equal(await listNames('instances', 'plain'), '');
+    await assert.rejects(muster('copy sized unsized -d root,pool=local'), /size.*nothing of it is left/s);
+  });
+
+  it('copies and moves the files of a privileged container to another namespace', async () => {
+    await cluster().kubectl(['create', 'namespace', 'trusted']);
+    const spec = { hostAccess: [{ instances: ['default/odd', 'trusted/*'], privileged: true }] };
+    await cluster().kubectl(['patch', 'cluster/cluster', '--type=merge', '-p', JSON.stringify({ spec })]);
+    await muster('launch busybox odd -c security.privileged=true');
+    await inside('odd', 'mknod /null c 1 3; touch /high; chown 200000 /high');
+    await muster('copy odd twin --target-project trusted');
+    await muster('start -n trusted twin');
+    await muster('move odd --target-project trusted');
+    for (const name of ['twin', 'odd'])
+      assert.match(await muster(`exec -n trusted ${name} -- ls -ln /high /null`), / 200000 .*\nc/);
   });
 });

@@ -26,10 +26,10 @@ export function withoutTakenAddresses(spec: InstanceSpec, others: readonly Insta
   return withoutAddresses(spec, (nic) => listClaims(nic).some((claim) => taken.has(claim)));
 }
 
-export function withoutAddresses(
-  spec: InstanceSpec,
+export function withoutAddresses<T extends Pick<InstanceSpec, 'devices'>>(
+  spec: T,
   isDropped: (nic: InstanceDeviceNic) => boolean,
-): InstanceSpec {
+): T {
   const copy = structuredClone(spec);
   for (const nic of listNics(copy).filter(isDropped)) {
     delete nic.hwaddr;
@@ -39,7 +39,7 @@ export function withoutAddresses(
   return copy;
 }
 
-function listNics({ devices = {} }: InstanceSpec): readonly InstanceDeviceNic[] {
+function listNics({ devices = {} }: Pick<InstanceSpec, 'devices'>): readonly InstanceDeviceNic[] {
   return Object.values(devices).flatMap(({ nic }) => nic ?? []);
 }
 

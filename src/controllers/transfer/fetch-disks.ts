@@ -26,6 +26,7 @@ import {
 } from './passage.ts';
 import { requireSameStandby } from './prepare.ts';
 import type { Side } from './side.ts';
+import { requireNotStalled } from './within-cluster.ts';
 
 // For when the other cluster never comes back to remove them.
 const keptMs = 14 * 24 * 3_600_000;
@@ -58,6 +59,7 @@ async function fetchDisk(passage: Passage, pair: Pair, original: Snapshot): Prom
       : waitFor(`the disk of ${pair.copy.name}`, target, fetched);
   if (wait.isTrouble === true || !isTrue((fetched ?? original).status, 'Placed'))
     await requireStillWanted(passage, pair, original);
+  requireNotStalled(passage, fetched ?? original);
   return wait;
 }
 
@@ -164,12 +166,15 @@ async function fetchOne(
   return judgeFetched(passage, original, found);
 }
 
-function judgeFetched({ spec, target }: Passage, original: Snapshot, found: Snapshot): Waiting | undefined {
+function judgeFetched(passage: Passage, original: Snapshot, found: Snapshot): Waiting | undefined {
+  const { spec, target } = passage;
   const isMove = spec.mode === 'Move';
   const { name } = found.metadata;
   const isSame = found.spec.from?.uid === original.metadata.uid;
   if (!isSame && isMove && found.metadata.deletionTimestamp === undefined)
     throw new TransferRefused(`there is another snapshot ${name} ${target.where}`);
   const isDone = isSame ? found.status?.takenAt !== undefined : !isMove;
-  return isDone ? undefined : waitFor(`snapshot ${name}`, target, found);
+  if (isDone) return undefined;
+  requireNotStalled(passage, found);
+  return waitFor(`snapshot ${name}`, target, found);
 }

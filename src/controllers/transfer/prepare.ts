@@ -28,7 +28,7 @@ import {
 } from './passage.ts';
 import { requireModes, requireSameVolumes } from './plan.ts';
 import { resourceOf } from './side.ts';
-import { fitAddresses, requireResolved } from './within-cluster.ts';
+import { fitAddresses, requireCreatable, requireResolved } from './within-cluster.ts';
 
 /** On a Profile that a transfer has brought: replicators keep it like its original. */
 const carriedAnnotation = 'muster.dev/carried';
@@ -48,6 +48,7 @@ export const prepare: Phase = async (passage) => {
     }
     const copy = await ensureCopy(passage, pair, original, member);
     requireResolved(passage, copy);
+    requireCreatable(passage, copy);
     if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));
     if (!isMade(copy)) waits.push(waitFor(`${sayDisk(copy)} to be made`, target, copy));
     // A volume that is new to it is made where it is.
@@ -76,17 +77,18 @@ export async function carryAlong(passage: Passage, original: Instance): Promise<
 
 /** A profile of the other cluster's own is never changed: it says what pools and networks are called there. */
 async function carryProfiles(
-  { spec, target }: Passage,
+  passage: Passage,
   original: Instance,
   { getProfile: theirs }: Origin,
 ): Promise<void> {
+  const { spec, target } = passage;
   const ours = await target.readProfiles();
   for (const name of instanceProfiles(original.spec)) {
     const [wanted, existing] = [theirs(name), ours(name)];
     if (wanted === undefined) continue;
     if (existing === undefined) {
       const metadata = { name, annotations: { [carriedAnnotation]: 'true' } };
-      await target.create(profiles, { metadata, spec: wanted.spec });
+      await target.create(profiles, { metadata, spec: fitAddresses(passage, wanted.spec) });
     } else if (spec.mode === 'Replicate' && existing.metadata.annotations?.[carriedAnnotation] === 'true')
       await target.change(profiles, existing, { ...existing, spec: wanted.spec });
   }

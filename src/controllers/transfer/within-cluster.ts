@@ -1,11 +1,12 @@
-import { findCondition } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { withoutAddresses } from '../../api/instance/without-history.ts';
-import { sayDisk, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
+import { isMade, sayDisk, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
 import { TransferRefused, type Passage } from './passage.ts';
 
 /** Within one cluster the copy exists beside its original, so it cannot have the same reserved addresses. */
-export function fitAddresses({ spec }: Passage, carried: InstanceSpec): InstanceSpec {
+export function fitAddresses<T extends Pick<InstanceSpec, 'devices'>>({ spec }: Passage, carried: T): T {
   return spec.targetNamespace === undefined ? carried : withoutAddresses(carried, () => true);
 }
 
@@ -18,4 +19,20 @@ export function requireResolved({ spec, target }: Passage, copy: Disk): void {
   if (spec.targetNamespace === undefined || resolved?.status !== 'False') return;
   if (!transientReasons.includes(resolved.reason))
     throw new TransferRefused(`${sayDisk(copy)} cannot be created ${target.where}: ${resolved.message}`);
+}
+
+/** Fails the transfer if the member cannot create the disk of the copy, as with a size in a pool without quotas. */
+export function requireCreatable({ spec, target }: Passage, copy: Disk): void {
+  const stalled = findCondition(copy.status, 'Stalled');
+  if (spec.targetNamespace === undefined || stalled?.status !== 'True' || isMade(copy)) return;
+  if (!transientReasons.includes(stalled.reason))
+    throw new TransferRefused(`${sayDisk(copy)} cannot be created ${target.where}: ${stalled.message}`);
+}
+
+/** Fails the transfer if a snapshot that it waits for has failed for good, so that the original is released. */
+export function requireNotStalled({ spec }: Passage, { metadata, status }: Snapshot): void {
+  if (spec.targetNamespace === undefined || !isTrue(status, 'Stalled')) return;
+  throw new TransferRefused(
+    `snapshot ${metadata.name} failed: ${findCondition(status, 'Stalled')?.message ?? ''}`,
+  );
 }

@@ -12,6 +12,8 @@ import { HostError } from '../exec/host-error.ts';
 import type { SnapshotOriginDeps } from './find-snapshot-origin.ts';
 
 export interface ForeignDeps extends HeldVolumeDeps, SnapshotOriginDeps {
+  /** Whether the namespace may have privileged containers, and so their files. */
+  readonly allowsPrivileged: (namespace: string) => boolean;
   readonly openLinkedSource: OpenLinkedSource;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
@@ -34,7 +36,8 @@ export async function findForeignOrigin(
         : await openLocal(deps, { namespace: from.namespace, name, uid }, signal);
     yield* remote.source(call, signal, input);
   };
-  return { kind: 'foreign', source, ...(await findShape(deps, snapshot, volume)) };
+  const isTrusted = from.namespace !== undefined && deps.allowsPrivileged(namespace);
+  return { kind: 'foreign', source, isTrusted, ...(await findShape(deps, snapshot, volume)) };
 }
 
 async function openLocal(

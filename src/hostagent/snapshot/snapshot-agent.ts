@@ -45,8 +45,6 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDe
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'memory' | 'observe' | 'whileStill'>;
-  /** Whether the namespace may have privileged containers, and so their files. */
-  readonly allowsPrivileged: (namespace: string) => boolean;
   /** Looks at a snapshot again. */
   readonly wake: (key: string) => void;
 }

@@ -234,7 +234,8 @@ async function createSnapshot(
       await giveTo(files, { base: storedAs }, draft, signal);
       const tree = { folder: draft, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
       const origin = { ...step.from, source: counted(deps, source, tell) };
-      await receiveForeign(deps, { draft: tree, allowance: allowanceOf(own, false) }, origin, signal);
+      const allowance = allowanceOf(own, own.base === 0 && origin.isTrusted === true);
+      await receiveForeign(deps, { draft: tree, allowance }, origin, signal);
       await giveTo(files, own, draft, signal);
     } else {
       await fill(deps, pool, { from: step.from, draft, own, entries }, tell, signal);

@@ -80,6 +80,8 @@ export interface ForeignOrigin {
   readonly isDisk: boolean;
   /** How much the volume may hold. */
   readonly sizeBytes?: number | undefined;
+  /** It comes from this cluster, into a namespace that may have privileged containers: a shared volume takes their files. */
+  readonly isTrusted?: boolean;
 }
 
 /** One pass of a transfer. After a failure the next one goes on with what has arrived; `deleteVolume` removes that. */

@@ -204,6 +204,18 @@ function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd)
     await assertWhole(to(), received);
   });
 
+  if (isPrivileged) {
+    it('in a snapshot of another namespace that may have privileged containers', async () => {
+      await create(to(), { name: received, from: { kind: 'nothing' }, ...shape });
+      const source: VolumeSource = (call, ...rest) => sourceOf(from())(aboutSnapshot(call, 's'), ...rest);
+      const there = { ...snapshot, volume: received };
+      const origin = { kind: 'foreign', source, isDisk: false, isTrusted: true } as const;
+      await apply(to(), { action: 'createSnapshot', ...there, from: origin });
+      await apply(to(), { action: 'restoreSnapshot', ...there });
+      await assertWhole(to(), received);
+    });
+  }
+
   it('until it is deleted', async () => {
     await apply(from(), { action: 'deleteVolume', name: sent });
     const { volumes, snapshots, hasLeftovers } = await from().driver.observe(from().pool, signal);

@@ -7,7 +7,7 @@ import { fetchDisks, namePassSnapshot } from '../../../src/controllers/transfer/
 import { handOver } from '../../../src/controllers/transfer/hand-over.ts';
 import type { Passage } from '../../../src/controllers/transfer/passage.ts';
 import { plan } from '../../../src/controllers/transfer/plan.ts';
-import { prepare } from '../../../src/controllers/transfer/prepare.ts';
+import { carryAlong, prepare } from '../../../src/controllers/transfer/prepare.ts';
 import { Side } from '../../../src/controllers/transfer/side.ts';
 import { buildInstance, buildProfile, buildVolume, neverAborted } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
@@ -57,6 +57,37 @@ describe('controllers: a Transfer', () => {
     };
     assert.deepEqual(await handOverTo(true), ['delete web']);
     assert.deepEqual(await handOverTo(false), []);
+  });
+
+  const within = { of: web, targetNamespace: 'blue', mode: 'Move' } as const;
+
+  it('fails within the cluster when the fetched snapshot is stalled', async () => {
+    const passage = buildPassage(within, { final: true }, openSide([]), openSide([]));
+    const metadata = { name: namePassSnapshot(passage, web), uid: 's' };
+    const taken = {
+      apiVersion: '',
+      kind: 'Snapshot',
+      metadata,
+      spec: { of: web },
+      status: { takenAt: 'then' },
+    };
+    const conditions = [{ type: 'Stalled', status: 'True', message: 'it is a device node' }];
+    const fetched = { ...taken, spec: { of: web, from: { uid: 's' } }, status: { conditions } };
+    await assert.rejects(
+      async () =>
+        fetchDisks({ ...passage, source: openSide([held, taken]), target: openSide([held, fetched]) }),
+      { name: 'TransferRefused', message: /it is a device node/ },
+    );
+  });
+
+  it('carries a profile to another namespace without its reserved addresses', async () => {
+    const nic = { network: 'lan', hwaddr: '00:16:3e:00:00:01', ipv4Address: '10.0.0.5' };
+    const profile = buildProfile('default', { spec: { devices: { eth0: { type: 'nic', nic } } } });
+    const created: unknown[] = [];
+    const target = openSide([]);
+    target.create = (_resource, one) => Promise.resolve(created.push(Reflect.get(one, 'spec')) as never); // the result is not read
+    await carryAlong(buildPassage(within, {}, openSide([held, profile]), target), held);
+    assert.deepEqual(created, [{ devices: { eth0: { type: 'nic', nic: { network: 'lan' } } } }]);
   });
 
   const volume = { ...buildVolume('data', { path: '/made' }), metadata: { name: 'data', uid: 'original' } };

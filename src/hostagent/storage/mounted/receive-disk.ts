@@ -82,7 +82,10 @@ export async function receiveForeignDisk(
     const folder = await mount(turn, disk);
     await giveTo(files, sharedIds, folder, signal);
     const tree = { folder, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) };
-    const target = { draft: tree, allowance: allowanceOfShape(shape, false) };
+    const target = {
+      draft: tree,
+      allowance: allowanceOfShape(shape, shape.isShared && from.isTrusted === true),
+    };
     await receiveForeign(turn, target, { ...from, source: counted(turn, from.source, turn.tell) }, signal);
     return markOwner(turn, disk, shape);
   });
