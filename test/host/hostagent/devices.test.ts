@@ -1,6 +1,17 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isTrue } from '../../../src/api/conditions.ts';
@@ -64,6 +75,12 @@ describe('host: devices', function () {
   };
   const untilReady = (isRight: (seen: Instance) => boolean = () => true): Promise<Instance> =>
     tenants.until('blue', 'web', (seen) => isTrue(seen.status, 'Ready') && isRight(seen));
+
+  const untilExists = (path: string, want: boolean) =>
+    eventually(
+      () => existsSync(path),
+      (is) => is === want,
+    );
 
   before(async () => {
     const network = { spec: { type: 'bridge' }, status: { ipv4Address: '10.91.11.1/24' } };
@@ -395,6 +412,40 @@ describe('host: devices', function () {
       () => tryOnHost(process.execPath, '-e', ask),
       (answer) => answer === undefined,
     );
+  });
+
+  it('a proxy removes its socket file when it is removed, on either side', async () => {
+    const socket = join(share, 'web.sock');
+    await plug('outer', proxy(`unix:${socket}`, 'tcp:127.0.0.1:80'));
+    await plug('inner', proxy('unix:/run/inner.sock', 'tcp:127.0.0.1:8081', 'instance'));
+    await untilSays(['find', '/run', '-name', 'inner.sock'], '/run/inner.sock');
+    await untilExists(socket, true);
+    await plug('outer', null);
+    await plug('inner', null);
+    await untilSays(['find', '/run', '-name', 'inner.sock'], '');
+    await untilExists(socket, false);
+  });
+
+  it('a proxy leaves a socket alone at which another process listens', async () => {
+    const socket = join(share, 'web.sock');
+    await using server = createServer().listen(socket);
+    await once(server, 'listening');
+    const { ino } = statSync(socket);
+    await plug('outer', proxy(`unix:${socket}`, 'tcp:127.0.0.1:80'));
+    await tenants.until('blue', 'web', ({ status }) => JSON.stringify(status).includes('already in use'));
+    await plug('outer', null);
+    await untilReady();
+    assert.equal(statSync(socket).ino, ino);
+  });
+
+  it('a proxy removes its socket file from the host when the instance stops', async () => {
+    const socket = join(share, 'web.sock');
+    await tenants.startInstance('blue', 'brief', {
+      devices: { outer: proxy(`unix:${socket}`, 'tcp:127.0.0.1:80') },
+    });
+    await untilExists(socket, true);
+    await patch('brief', { running: false });
+    await untilExists(socket, false);
   });
 
   it('all of them are there again after a reboot, also one of its own', async () => {

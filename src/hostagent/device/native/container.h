@@ -32,6 +32,7 @@ void plug_nic(const char *pid, char **args);
 /* proxy.c */
 void run_proxy(struct container container, const char *pid, char **args);
 void end_proxy(const char *lock);
+void remove_proxy_socket(char *listen);
 /* Kills whoever holds it. */
 int take_lock(const char *path);
 

@@ -353,8 +353,15 @@ int main(int argc, char **argv)
 		plug_served(find_container(argv[2]), argv[2], argv + 3);
 		return EXIT_SUCCESS;
 	}
-	if (argc == 3 && strcmp(argv[1], "unproxy") == 0) {
+	if (argc >= 3 && argc <= 5 && strcmp(argv[1], "unproxy") == 0) {
 		end_proxy(argv[2]);
+		if (argc == 5) {
+			struct container container = find_container(argv[4]);
+			become_its_root(container);
+			enter(container);
+		}
+		if (argc >= 4)
+			remove_proxy_socket(argv[3]);
 		return EXIT_SUCCESS;
 	}
 	for (unsigned index = 0; index < sizeof verbs / sizeof *verbs; index++) {

@@ -2,7 +2,7 @@
  * Passes connections on between the host and a container, for as long as the container runs:
  *
  *   muster-plug proxy   PID host|instance LISTEN CONNECT LOCK [FLAGS MODE [RULES]]   where it listens; it connects on the other side
- *   muster-plug unproxy LOCK
+ *   muster-plug unproxy LOCK [LISTEN [PID]]   also removes the socket file of LISTEN: on the host, or in the container of PID
  *
  * An address is tcp:HOST:PORT, udp:HOST:PORT (an IPv6 one in brackets), unix:PATH or unix:@NAME. Between udp and a stream, each
  * sender has a connection of its own, and what is read at once is one datagram. FLAGS is p for the PROXY protocol, or "-".
@@ -121,17 +121,39 @@ static int open_socket(const struct address *address)
 	return socket(address->at.any.sa_family, address->type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 }
 
+/* A datagram socket finds out without making a connection: a stream listener refuses it as being of the wrong type. */
+static bool is_bound(const struct address *address)
+{
+	int probe = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool is_in_use = probe < 0 || connect(probe, &address->at.any, address->length) == 0 || errno == EPROTOTYPE;
+	if (probe >= 0)
+		close(probe);
+	return is_in_use;
+}
+
+/* Removes only a socket file that no process is bound to. A killed proxy releases its lock slightly before its socket, hence the wait. */
+static void remove_stale_socket(const struct address *address)
+{
+	const char *path = address->at.local.sun_path;
+	struct stat known;
+	if (address->at.any.sa_family != AF_UNIX)
+		return;
+	for (int tries = 0; tries < 100 && lstat(path, &known) == 0 && S_ISSOCK(known.st_mode); tries++) {
+		if (!is_bound(address)) {
+			unlink(path);
+			return;
+		}
+		usleep(10000);
+	}
+}
+
 static int start_listening(const struct address *address, const char *text)
 {
 	int on = 1, listener = must(open_socket(address), "listening at", text);
 	/* With udp it would let us take the datagrams of whoever has the port already. */
 	if (address->type == SOCK_STREAM)
 		setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-	/* One of ours that ended has left it behind; anything else that is there stays. */
-	struct stat known;
-	if (address->at.any.sa_family == AF_UNIX && lstat(address->at.local.sun_path, &known) == 0 &&
-	    S_ISSOCK(known.st_mode))
-		unlink(address->at.local.sun_path);
+	remove_stale_socket(address);
 	must(bind(listener, &address->at.any, address->length), "listening at", text);
 	if (address->type == SOCK_STREAM)
 		must(listen(listener, 128), "listening at", text);
@@ -211,6 +233,12 @@ void end_proxy(const char *path)
 {
 	close(take_lock(path));
 	unlink(path);
+}
+
+void remove_proxy_socket(char *listen)
+{
+	struct address address = parse_address(listen);
+	remove_stale_socket(&address);
 }
 
 /* --- Connections ----------------------------------------------------------------------------------- */

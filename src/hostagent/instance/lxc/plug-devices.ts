@@ -113,13 +113,20 @@ export function unplugCommand(
   { own }: PlugPlaces,
 ): Command {
   if (attachment.kind === 'dataset') return takeBackCommand(attachment, pid);
-  if (attachment.kind === 'proxy')
-    return { program: plugProgram, args: ['unproxy', lockOf(attachment, own)] };
+  if (attachment.kind === 'proxy') {
+    const { listen, side } = attachment;
+    const socket = hasSocketFile(attachment) ? [listen, ...(side === 'host' ? [] : [pid])] : [];
+    return { program: plugProgram, args: ['unproxy', lockOf(attachment, own), ...socket] };
+  }
   if (attachment.kind === 'tpm') {
     const { path, resourceManagerPath } = attachment;
     return { program: plugProgram, args: ['untpm', pid, lockOf(attachment, own), path, resourceManagerPath] };
   }
   return { program: plugProgram, args: ['unplug', pid, attachment.target] };
+}
+
+function hasSocketFile({ listen }: ProxyAttachment): boolean {
+  return listen.startsWith('unix:') && !listen.startsWith('unix:@');
 }
 
 /** Held by the process that serves a proxy, a TPM or a file system, whose id is in it. */
@@ -142,12 +149,18 @@ export function buildBootScript(attachments: Attachments, places: PlugPlaces, co
     .flat()
     .flatMap((one) => (one.kind === 'nic' && one.bridge === undefined ? [one.hostName] : []))
     .map((id) => `  ${formatCommand(portUndoCommand(places.ports, id))} "$net"`);
+  const socketRemovals = Object.values(attachments)
+    .flat()
+    .filter((one) => one.kind === 'proxy')
+    .filter((one) => one.side === 'host' && hasSocketFile(one))
+    .map((one) => `  ${formatCommand(unplugCommand(one, pidOfHook, places))}`);
   return [
     '#!/bin/sh',
     usualPath,
     'if [ "$3" = stop ]; then',
     '  for word; do case $word in net:*) net=${word#net:} ;; esac; done',
     ...undoings,
+    ...socketRemovals,
     '  exit 0',
     'fi',
     `exec 2>${quote(complaints)}`,
