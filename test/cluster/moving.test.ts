@@ -168,6 +168,20 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await muster('delete sent');
   });
 
+  it('imports a snapshot that expires too soon without its expiry, and others with theirs', async () => {
+    const file = path.join(cluster().directory, 'expiring.tar');
+    const expiryOf = async (name: string) => (await cluster().get(snapshots, name)).spec.expiresAt;
+    await cluster().apply(buildInstance('aged', { running: false }));
+    await waitUntilReady(cluster(), ['aged']);
+    await muster('snapshot aged soon --expiry 30M');
+    await muster('snapshot aged later --expiry 7d');
+    await muster(`export aged ${file}`);
+    await muster(`import ${file} again`);
+    assert.equal(await expiryOf('again.soon'), undefined);
+    assert.equal(await expiryOf('again.later'), await expiryOf('aged.later'));
+    await muster('delete aged again');
+  });
+
   it('rebuilds it once for each wish', async () => {
     await assert.rejects(muster('rebuild store'), /stop it first/);
     await muster('rebuild store --force');
@@ -192,10 +206,15 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await waitUntilReady(cluster(), ['twin']);
     // What is left out of an image is data here.
     await inside('twin', 'cd /srv; mkdir dev etc; echo old >dev/a; echo name >etc/hostname; chown 33 dev/a');
-    await muster('volume snapshot fast data old');
+    await muster('volume snapshot fast data old --expiry 30M');
     await inside('twin', 'echo new >/srv/dev/a');
     await muster(`volume export fast data ${file}`);
     await muster(`volume import local ${file} back --target n1`);
+    const imported = (await cluster().list(snapshots)).filter(({ spec }) => spec.of.name.startsWith('back'));
+    assert.deepEqual(
+      imported.map(({ spec }) => spec.expiresAt),
+      [undefined],
+    );
     await muster('volume copy fast/data fast/data --destination-target n1');
     await muster('volume copy local/back/old fast/past');
     await assert.rejects(muster('volume delete fast data'), /--target says which/);

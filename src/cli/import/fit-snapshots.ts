@@ -10,7 +10,6 @@ export interface FittedSnapshot {
   readonly expiresAt: string | undefined;
 }
 
-/** What has expired since the backup was made would be deleted at once, and may be why somebody imports it. */
 export function fitSnapshots(known: readonly LxdSnapshot[], nowMs: number) {
   const names = mapNames(
     'snapshot',
@@ -19,19 +18,31 @@ export function fitSnapshots(known: readonly LxdSnapshot[], nowMs: number) {
   const notes: string[] = [];
   const snapshots = known.map(({ name: was, description, created_at, expires_at }): FittedSnapshot => {
     const name = names.get(was) ?? was;
-    const [takenMs, endMs] = [readTime(created_at), readTime(expires_at)];
-    const isOver = endMs !== undefined && endMs < nowMs + soonMs;
+    const takenMs = readTime(created_at);
+    const { expiresAt, note } = fitExpiry(name, expires_at, nowMs);
     if (name !== was) notes.push(`Snapshot ${was} is called ${name} here`);
-    if (isOver) notes.push(`Snapshot ${name} was to expire at ${formatTimestamp(endMs)}, and is kept`);
+    if (note !== undefined) notes.push(note);
     return {
       was,
       name,
       description:
         description || (takenMs === undefined ? undefined : `Taken at ${formatTimestamp(takenMs)}`),
-      expiresAt: endMs === undefined || isOver ? undefined : formatTimestamp(endMs),
+      expiresAt,
     };
   });
   return { snapshots, notes };
+}
+
+/** Drops an expiry that has passed: the snapshot would be deleted at once, and may be the reason for the import. */
+export function fitExpiry(
+  name: string,
+  expiry: string | null | undefined,
+  nowMs: number,
+): { readonly expiresAt?: string; readonly note?: string } {
+  const endMs = readTime(expiry);
+  if (endMs === undefined) return {};
+  if (endMs >= nowMs + soonMs) return { expiresAt: formatTimestamp(endMs) };
+  return { note: `Snapshot ${name} was to expire at ${formatTimestamp(endMs)}, and is kept` };
 }
 
 /** It has to outlive the import. */

@@ -9,6 +9,7 @@ import { images, instances, snapshots } from '../../../api/generated/resources.t
 import type { SnapshotOf } from '../../../api/generated/snapshot.ts';
 import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { nameSnapshot } from '../../../api/storage/snapshot-names.ts';
+import { systemClock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { openArchive, type ArchiveReader } from '../../export/archive.ts';
@@ -22,6 +23,8 @@ import {
   type ExportIndex,
 } from '../../../api/formats/export-index.ts';
 import { sendImage, type SentImage } from '../../images/send-image.ts';
+import { fitExpiry } from '../../import/fit-snapshots.ts';
+import { showText } from '../../import/tar/entry.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { judgeProgress } from '../../../api/instance/instance-progress.ts';
 import { withoutTakenAddresses } from '../../../api/instance/without-history.ts';
@@ -76,7 +79,7 @@ export async function importInstance(
       name: nameSnapshot({ instance: name, snapshot: one.name }),
       member: created.status?.member,
     } as const;
-    await bringSnapshot(connection, archive, place, one);
+    await bringSnapshot(connection, archive, place, keepIfExpired(one));
   }
   console.error(`${name} is here with ${index.snapshots.length} snapshots; "muster start ${name}" starts it`);
 }
@@ -132,6 +135,12 @@ export async function readIndex(archive: ArchiveReader, file: string): Promise<E
   throw new UsageError(
     `${file} is no export of an instance or a volume; for an image there is "muster image import"`,
   );
+}
+
+export function keepIfExpired(snapshot: ExportedSnapshot): ExportedSnapshot {
+  const { expiresAt, note } = fitExpiry(snapshot.name, snapshot.expiresAt, systemClock.now());
+  if (note !== undefined) console.error(showText(note));
+  return { ...snapshot, expiresAt };
 }
 
 export async function bringSnapshot(

@@ -22,6 +22,7 @@ import { writeExport } from '../instance/instance-export.ts';
 import {
   bringSnapshot,
   explainHalfImport,
+  keepIfExpired,
   openExport,
   readIndex,
   withImage,
@@ -139,7 +140,7 @@ export async function importVolume(
       connection,
       archive,
       { of, name: nameVolumeSnapshot(of.name, one.name), member },
-      one,
+      keepIfExpired(one),
     );
   console.error(`Volume ${name} is on ${member ?? 'its member'} with ${snapshots.length} snapshots`);
 }
