@@ -57,6 +57,21 @@ describe('cluster: shells in an instance, through another member', function () {
     );
   });
 
+  for (const [what, command, input, want] of [
+    ['a shell with a line editor', 'sh', 'sleep 1\necho $((6 * 7))\n', /42/],
+    ['a program, after a line without a newline', 'wc -c', 'abc', /3/],
+    ['each of several readers', 'cat; cat; echo both', '', /both/],
+  ] as const) {
+    it(`passes the end of the input through a terminal to ${what}`, async () => {
+      const { child, done } = start('exec', '-t', 'far', '--', 'sh', '-c', command);
+      const timer = setTimeout(() => child.kill('SIGKILL'), 30_000);
+      const { stdout, code } = await done(input);
+      clearTimeout(timer);
+      assert.equal(code, 0);
+      assert.match(stdout, want);
+    });
+  }
+
   it('ends without a word when nobody reads on, as behind "| head"', async () => {
     const { child } = start('exec', 'far', '--', 'yes');
     child.stdout.once('data', () => child.stdout.destroy());

@@ -21,6 +21,8 @@
 #define GRACE_MS 100
 /* More than a pipe or a terminal holds: whoever writes on and on must not keep the session open. */
 #define MOST_AFTER_END (1024 * 1024)
+/* How often a terminal whose input has ended is checked for a reader that needs EOF. */
+#define EOF_EVERY_MS 100
 
 /* One direction. Either end is -1 once it is closed. */
 struct flow {
@@ -127,6 +129,34 @@ static void end_input(const struct program *program, struct flow *in)
 	in->to = -1;
 }
 
+static bool has_unread_input(int terminal)
+{
+	struct pollfd peer = {.fd = ioctl(terminal, TIOCGPTPEER, O_RDONLY | O_NOCTTY | O_CLOEXEC), .events = POLLIN};
+	bool is_readable;
+	if (peer.fd < 0)
+		return false;
+	is_readable = poll(&peer, 1, 0) > 0 && (peer.revents & POLLIN) != 0;
+	close(peer.fd);
+	return is_readable;
+}
+
+/*
+ * On a terminal, one EOF character ends one read, and is lost if a line editor switches to raw mode before reading it.
+ * So it is repeated in canonical mode. Raw mode gets it once, because there it is a key that a program may act on.
+ */
+static void repeat_eof(int terminal)
+{
+	static bool was_sent_raw;
+	struct termios settings;
+	bool is_raw;
+	if (tcgetattr(terminal, &settings) < 0 || settings.c_cc[VEOF] == _POSIX_VDISABLE)
+		return;
+	is_raw = (settings.c_lflag & ICANON) == 0;
+	was_sent_raw = was_sent_raw && is_raw;
+	if (!was_sent_raw && !has_unread_input(terminal) && write(terminal, &settings.c_cc[VEOF], 1) == 1)
+		was_sent_raw = is_raw;
+}
+
 static void end_output(struct flow *flow)
 {
 	if (flow->to >= 0)
@@ -153,7 +183,7 @@ int relay(const struct program *program, const struct sockets *sockets)
 	int status = 0;
 	bool has_ended = false, is_wanted = true, has_input = true;
 	size_t after_end = 0;
-	int64_t until_ms = 0;
+	int64_t until_ms = 0, eof_at_ms = 0;
 	int process = program->pid == 0 ? -1 : (int)syscall(SYS_pidfd_open, program->pid, 0);
 	int signals;
 
@@ -180,8 +210,15 @@ int relay(const struct program *program, const struct sockets *sockets)
 		bool is_quiet = true;
 		int64_t left_ms = until_ms - now_ms();
 		bool waits = !has_ended || holds(&out) || holds(&err);
-		if (poll(watched, 6, waits ? -1 : left_ms < 0 ? 0 : (int)left_ms) < 0 && errno != EINTR)
+		/* Not on a console, which has no process: it outlasts this session, and EOF would log its user out. */
+		bool repeats_eof = !has_input && !has_ended && program->pid > 0 && program->err < 0;
+		int timeout_ms = repeats_eof ? EOF_EVERY_MS : waits ? -1 : left_ms < 0 ? 0 : (int)left_ms;
+		if (poll(watched, 6, timeout_ms) < 0 && errno != EINTR)
 			break;
+		if (repeats_eof && now_ms() >= eof_at_ms) {
+			repeat_eof(program->in);
+			eof_at_ms = now_ms() + EOF_EVERY_MS;
+		}
 		for (int i = 0; i < 3; i++) {
 			if (watched[i].revents == 0)
 				continue;
