@@ -77,8 +77,15 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
     case 'delete':
       return { action: 'delete', path, isRecursive: isTrue(query.get('recursive')) };
     default:
-      if (isArchive)
-        return { action: 'unpack', path, ...(query.has('user') ? { owner: { user, group } } : {}) };
+      if (isArchive) {
+        const mode = query.get('mode');
+        const owner = {
+          ...(query.has('user') ? { user, group } : {}),
+          ...(query.has('group') ? { group } : {}),
+          ...(mode === null ? {} : { mode: readMode(mode) }),
+        };
+        return { action: 'unpack', path, ...(Object.keys(owner).length > 0 ? { owner } : {}) };
+      }
       return {
         ...{ action: 'put', path, makesParents: isTrue(query.get('parents')) },
         owner: { mode: readMode(query.get('mode') ?? '644'), user, group },

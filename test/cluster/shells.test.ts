@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readlink, stat, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 
@@ -144,6 +144,46 @@ describe('cluster: shells in an instance, through another member', function () {
     await muster('file delete --recursive far/srv/tree');
     const { stderr, code } = await start('file', 'pull', 'far/srv/tree/below/letter', folder).done();
     assert.deepEqual([stderr, code], ['muster: get /srv/tree/below/letter: no such file or directory\n', 1]);
+  });
+
+  it('applies --mode and --gid to a pushed tree, each without the others', async () => {
+    const tree = path.join(cluster().directory, 'flags');
+    await mkdir(tree, { mode: 0o750 });
+    await writeFile(path.join(tree, 'file'), '', { mode: 0o600 });
+    const push = async (...flags: string[]) => {
+      await runMuster(cluster(), ['file', 'push', '-r', tree, 'far/tmp', ...flags]);
+      return (
+        await start('exec', 'far', '--', 'stat', '-c', '%u:%g:%a', '/tmp/flags', '/tmp/flags/file').done()
+      ).stdout;
+    };
+    assert.equal(await push('--uid', '7'), '7:7:750\n7:7:600\n');
+    assert.equal(await push('--gid', '8'), '7:8:750\n7:8:600\n');
+    assert.equal(await push('--mode', '640'), '7:8:750\n7:8:640\n');
+    const { stderr, code } = await start('file', 'push', '-r', tree, 'far/tmp', '--mode', 'rw').done();
+    assert.deepEqual([stderr, code], ['muster: mode must be an octal number such as 644, not "rw"\n', 1]);
+  });
+
+  it('follows a symlink that is the source of a recursive copy, and copies a dangling one as a link', async () => {
+    const local = (name: string) => path.join(cluster().directory, 'links', name);
+    await mkdir(local('release'), { recursive: true });
+    await writeFile(local('release/page'), 'new');
+    await symlink('page', local('release/index'));
+    await symlink('release', local('current'));
+    await symlink('nowhere', local('dangling'));
+    await runMuster(cluster(), ['file', 'push', '-r', local('current'), local('dangling'), 'far/tmp/']);
+    await runMuster(cluster(), [
+      'file',
+      'pull',
+      '-rp',
+      'far/tmp/current',
+      'far/tmp/dangling',
+      local('back/'),
+    ]);
+    assert.equal(await readFile(local('back/current/page'), 'utf8'), 'new');
+    assert.equal(await readlink(local('back/current/index')), 'page');
+    assert.equal(await readlink(local('back/dangling')), 'nowhere');
+    const { stderr, code } = await start('file', 'pull', '-r', 'far/dev/null', local('back')).done();
+    assert.deepEqual([stderr, code], ['muster: pack /dev/null: neither a file nor a directory\n', 1]);
   });
 
   for (const version of ['', '-1.32', '-1.30', '-1.27']) {

@@ -17,8 +17,14 @@ export function addFileCommands(program: Command): void {
       '--uid <uid>',
       'owner in the instance; by default that of the replaced file, else of the local one',
     )
-    .option('--gid <gid>', 'group in the instance, with the same default')
-    .option('--mode <mode>', 'mode in the instance, such as 644, with the same default')
+    .option(
+      '--gid <gid>',
+      'group in the instance, with the same default; for a directory, --uid if that is given',
+    )
+    .option(
+      '--mode <mode>',
+      'mode in the instance, such as 644, with the same default; not applied to directories',
+    )
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).pushFiles, longestMs));
   file

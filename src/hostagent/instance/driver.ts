@@ -129,7 +129,8 @@ export type FileWork =
   /** As a tar archive. */
   | { readonly action: 'pack'; readonly path: string }
   /** Into this directory, which is made; all of it can be given to one owner. */
-  | { readonly action: 'unpack'; readonly path: string; readonly owner?: Omit<FileOwner, 'mode'> };
+  /** The mode is for regular files only. */
+  | { readonly action: 'unpack'; readonly path: string; readonly owner?: Partial<FileOwner> };
 
 export interface FileOwner {
   readonly mode: number;

@@ -55,7 +55,7 @@ static void pack_and_unpack(void)
 		return;
 	empty_directory(open("/", O_DIRECTORY));
 	CHECK(dup2(STDOUT_FILENO, STDIN_FILENO) == STDIN_FILENO && lseek(STDIN_FILENO, 0, SEEK_SET) == 0);
-	CHECK(unpack("/out", "1", "2") == 0);
+	CHECK(unpack("/out", "1", "2", NULL) == 0);
 }
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
@@ -72,7 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	feed_with_checksums(data, size);
 	CHECK(chroot(SCRATCH) == 0 && chdir("/") == 0);
 	errno = 0;
-	if (unpack("/in", NULL, NULL) == 0)
+	if (unpack("/in", NULL, NULL, NULL) == 0)
 		pack_and_unpack();
 	empty_directory(open("/", O_DIRECTORY));
 	leave_chroot();

@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { lstat, stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { Readable } from 'node:stream';
@@ -37,9 +37,19 @@ export async function pushFiles(
   const remote = parseRemotePath(target);
   const isInto = remote.isDirectory || sources.length > 1;
   for (const source of sources) {
-    if (source !== '-' && (await stat(source)).isDirectory())
+    if (source !== '-' && (await needsArchive(source, isInto && flags.recursive === true)))
       await pushTree(connection, source, remote, flags);
     else await pushFile(connection, source, isInto ? below(remote, source) : remote, flags);
+  }
+}
+
+/** True for a directory, and for a dangling symlink if that may be pushed as a link. */
+async function needsArchive(source: string, allowsLink: boolean): Promise<boolean> {
+  try {
+    return (await stat(source)).isDirectory();
+  } catch (error) {
+    if (allowsLink && (await lstat(source)).isSymbolicLink()) return true;
+    throw error;
   }
 }
 
@@ -100,10 +110,18 @@ async function pushTree(
   if (flags.recursive !== true)
     throw new UsageError(`${source} is a directory; --recursive pushes it with all in it`);
   const full = path.resolve(source);
-  const tar = startTar(['--create', `--directory=${path.dirname(full)}`, '--', path.basename(full)]);
+  // With "/." tar follows a link that is named as the source, and no link below it.
+  const top = path.basename(full) + ((await isLocalDirectory(full)) ? '/.' : '');
+  const tar = startTar(['--create', `--directory=${path.dirname(full)}`, '--', top]);
   tar.stdin.end();
-  const owner = flags.uid === undefined ? {} : { user: flags.uid, group: flags.gid ?? flags.uid };
-  (await ask(connection, remote, 'PUT', { archive: 'true', ...owner }, tar.stdout)).resume();
+  const { uid: user, gid: group = user, mode } = flags;
+  const query = {
+    archive: 'true',
+    ...(user === undefined ? {} : { user }),
+    ...(group === undefined ? {} : { group }),
+    ...(mode === undefined ? {} : { mode }),
+  };
+  (await ask(connection, remote, 'PUT', query, tar.stdout)).resume();
   await tar.ended;
 }
 

@@ -179,6 +179,11 @@ static int remove_one(const char *path, const struct stat *found, int type, stru
 	return remove(path) == 0 ? 0 : errno;
 }
 
+static const char *read_optional(const char *word)
+{
+	return strcmp(word, "-") == 0 ? NULL : word;
+}
+
 int serve_files(char **words)
 {
 	size_t n = 0;
@@ -197,6 +202,8 @@ int serve_files(char **words)
 	if (n == 2 && strcmp(words[0], "pack") == 0)
 		return pack(words[1]);
 	if ((n == 2 || n == 4) && strcmp(words[0], "unpack") == 0)
-		return unpack(words[1], words[2], n == 4 ? words[3] : NULL);
+		return unpack(words[1], words[2], n == 4 ? words[3] : NULL, NULL);
+	if (n == 5 && strcmp(words[0], "unpack") == 0)
+		return unpack(words[1], read_optional(words[2]), read_optional(words[3]), read_optional(words[4]));
 	return EINVAL;
 }

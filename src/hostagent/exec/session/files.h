@@ -12,14 +12,16 @@
  *                                 `parents`: with the directories above it
  *   delete PATH [all]             `all`: a directory with everything in it
  *   pack PATH                     writes a tar archive of it, under the last part of its name
- *   unpack PATH [USER GROUP]      makes in that directory what an archive has; the owner of all of it may be given
+ *   unpack PATH [USER GROUP [MODE]]
+ *                                 extracts an archive in that directory; the owner of all entries and the mode of regular
+ *                                 files may be given. With all three words, `-` stands for one that is not given
  *
  * A line is type, mode, user, group, size, seconds since 1970 and name, and ends with a NUL. Numbers are decimal, a mode is octal.
  */
 int serve_files(char **words);
 
 int pack(const char *path);
-int unpack(const char *directory, const char *user, const char *group);
+int unpack(const char *directory, const char *user, const char *group, const char *mode);
 
 /* All of it, or false with `errno`. */
 bool write_all(int fd, const void *bytes, size_t length);

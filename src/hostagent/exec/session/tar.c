@@ -186,9 +186,16 @@ static int pack_entry(int parent, const char *file, char *name)
 int pack(const char *path)
 {
 	static const char end[2 * BLOCK_BYTES];
-	char name[PATH_MAX + 2], *real = realpath(path, NULL);
+	char name[PATH_MAX + 2], *real;
 	const char *last;
+	struct stat found;
 	int error;
+	/* A link is followed, unless it has no target: then the link itself is packed. */
+	if (stat(path, &found) == 0 && !S_ISREG(found.st_mode) && !S_ISDIR(found.st_mode))
+		return EINVAL;
+	real = realpath(path, NULL);
+	if (real == NULL && lstat(path, &found) == 0 && S_ISLNK(found.st_mode))
+		real = strdup(path);
 	if (real == NULL)
 		return errno;
 	/* As it was asked for: by a link, root inside would choose what it is called where it is unpacked. */
@@ -372,7 +379,7 @@ static bool is_end(const struct header *header)
 	return true;
 }
 
-int unpack(const char *directory, const char *user, const char *group)
+int unpack(const char *directory, const char *user, const char *group, const char *mode)
 {
 	struct entry entry = {0};
 	struct header header;
@@ -406,6 +413,8 @@ int unpack(const char *directory, const char *user, const char *group)
 		if (entry.size < 0)
 			return EBADMSG;
 		keep_access(&header, &entry);
+		if (mode != NULL && header.type != '5')
+			snprintf(header.mode, sizeof header.mode, "%s", mode);
 		error = unpack_entry(&header, &entry);
 		if (error != 0)
 			return error;

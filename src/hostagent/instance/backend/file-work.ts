@@ -21,8 +21,12 @@ export function describeFileWork(work: FileWork): readonly string[] {
     case 'delete':
       return ['delete', work.path, ...(work.isRecursive ? ['all'] : [])];
     case 'unpack': {
-      const owner = work.owner === undefined ? [] : [`${work.owner.user}`, `${work.owner.group}`];
-      return ['unpack', work.path, ...owner];
+      const { user, group, mode } = work.owner ?? {};
+      // A VM that was started by the previous release has an agent that knows only the two short forms.
+      if (mode === undefined && user === undefined && group === undefined) return ['unpack', work.path];
+      if (mode === undefined && user !== undefined && group !== undefined)
+        return ['unpack', work.path, `${user}`, `${group}`];
+      return ['unpack', work.path, `${user ?? '-'}`, `${group ?? '-'}`, mode?.toString(8) ?? '-'];
     }
   }
 }
