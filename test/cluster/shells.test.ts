@@ -59,6 +59,7 @@ describe('cluster: shells in an instance, through another member', function () {
 
   for (const [what, command, input, want] of [
     ['a shell with a line editor', 'sh', 'sleep 1\necho $((6 * 7))\n', /42/],
+    ['a shell that is busy with its last line', 'sh', 'sleep 1; echo $((6 * 7))\n', /42/],
     ['a program, after a line without a newline', 'wc -c', 'abc', /3/],
     ['each of several readers', 'cat; cat; echo both', '', /both/],
   ] as const) {

@@ -116,6 +116,9 @@ static bool is_gone(int in)
 	return poll(&watched, 1, 0) > 0 && (watched.revents & (POLLHUP | POLLERR)) != 0;
 }
 
+/* The mode of the terminal when EOF was last written to it. */
+static enum { EOF_NONE, EOF_CANONICAL, EOF_RAW } last_eof;
+
 /* The end of the input: a program with pipes finds it there; a connection has it in one direction; at a terminal it is a character. */
 static void end_input(const struct program *program, struct flow *in)
 {
@@ -124,8 +127,9 @@ static void end_input(const struct program *program, struct flow *in)
 		return;
 	if (program->err >= 0)
 		close(in->to);
-	else if (shutdown(in->to, SHUT_WR) < 0 && tcgetattr(in->to, &settings) == 0 && (settings.c_lflag & ICANON) != 0)
-		(void)!write(in->to, &settings.c_cc[VEOF], 1);
+	else if (shutdown(in->to, SHUT_WR) < 0 && tcgetattr(in->to, &settings) == 0 && (settings.c_lflag & ICANON) != 0 &&
+		 write(in->to, &settings.c_cc[VEOF], 1) == 1)
+		last_eof = EOF_CANONICAL;
 	in->to = -1;
 }
 
@@ -141,20 +145,23 @@ static bool has_unread_input(int terminal)
 }
 
 /*
- * On a terminal, one EOF character ends one read, and is lost if a line editor switches to raw mode before reading it.
- * So it is repeated in canonical mode. Raw mode gets it once, because there it is a key that a program may act on.
+ * On a terminal, one EOF character ends one read, so it is repeated in canonical mode. Raw mode gets it once, because there
+ * it is a key that a program may act on. An EOF that is still unread at a switch to raw mode becomes a NUL, which BusyBox's
+ * line editor inserts, and then it ignores EOF. So the line is erased first, unless it holds input of the client.
  */
-static void repeat_eof(int terminal)
+static void repeat_eof(int terminal, const struct flow *in)
 {
-	static bool was_sent_raw;
 	struct termios settings;
-	bool is_raw;
+	bool is_raw, is_line_complete = in->end == 0 || in->bytes[in->end - 1] == '\n';
 	if (tcgetattr(terminal, &settings) < 0 || settings.c_cc[VEOF] == _POSIX_VDISABLE)
 		return;
 	is_raw = (settings.c_lflag & ICANON) == 0;
-	was_sent_raw = was_sent_raw && is_raw;
-	if (!was_sent_raw && !has_unread_input(terminal) && write(terminal, &settings.c_cc[VEOF], 1) == 1)
-		was_sent_raw = is_raw;
+	if ((is_raw && last_eof == EOF_RAW) || has_unread_input(terminal))
+		return;
+	if (is_raw && last_eof == EOF_CANONICAL && is_line_complete && settings.c_cc[VKILL] != _POSIX_VDISABLE)
+		(void)!write(terminal, &settings.c_cc[VKILL], 1);
+	if (write(terminal, &settings.c_cc[VEOF], 1) == 1)
+		last_eof = is_raw ? EOF_RAW : EOF_CANONICAL;
 }
 
 static void end_output(struct flow *flow)
@@ -216,7 +223,7 @@ int relay(const struct program *program, const struct sockets *sockets)
 		if (poll(watched, 6, timeout_ms) < 0 && errno != EINTR)
 			break;
 		if (repeats_eof && now_ms() >= eof_at_ms) {
-			repeat_eof(program->in);
+			repeat_eof(program->in, &in);
 			eof_at_ms = now_ms() + EOF_EVERY_MS;
 		}
 		for (int i = 0; i < 3; i++) {
