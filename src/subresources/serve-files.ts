@@ -89,8 +89,15 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
       return {
         ...{ action: 'put', path, makesParents: isTrue(query.get('parents')) },
         owner: { mode: readMode(query.get('mode') ?? '644'), user, group },
+        required: readRequired(query.get('require') ?? ''),
       };
   }
+}
+
+function readRequired(text: string): readonly ('group' | 'user')[] {
+  const ids = text === '' ? [] : text.split(',');
+  if (ids.every((id) => id === 'user' || id === 'group')) return ids;
+  throw apiError('BadRequest', `require must be "user", "group" or "user,group", not "${text}"`);
 }
 
 function readMode(text: string): number {
@@ -189,7 +196,7 @@ async function explain(session: Session, work: FileWork): Promise<Error> {
 }
 
 // Node's map of errors lacks these.
-const { EBADMSG: badMessage, EDQUOT: overQuota } = constants.errno;
+const { EBADMSG: badMessage, EDQUOT: overQuota, ERANGE: unmappedId } = constants.errno;
 const reasons: Readonly<Record<string, StatusReason>> = {
   EACCES: 'Forbidden',
   EEXIST: 'Conflict',
@@ -202,13 +209,27 @@ const reasons: Readonly<Record<string, StatusReason>> = {
   EPERM: 'Forbidden',
 };
 
-function toApiError(errno: number, { action, path }: FileWork): Error {
-  const doing = `${action} ${path}`;
+function toApiError(errno: number, work: FileWork): Error {
+  const doing = `${work.action} ${work.path}`;
+  const ids = errno === unmappedId ? listRequiredIds(work) : [];
+  if (ids.length > 0) {
+    const advice = 'use a lower ID, or raise security.idmap.size';
+    return apiError(
+      'BadRequest',
+      `${doing}: ${ids.join(' or ')} is outside the instance's ID map; ${advice}`,
+    );
+  }
   if (errno === badMessage) return apiError('BadRequest', `${doing}: what came is no whole tar archive`);
   if (errno === overQuota) return apiError('InsufficientStorage', `${doing}: its disk or volume is full`);
   const [code, message] = getSystemErrorMap().get(-errno) ?? ['', `error ${errno}`];
   const what = code === 'EINVAL' ? 'neither a file nor a directory' : message;
   return apiError(reasons[code] ?? 'InternalError', `${doing}: ${what}`);
+}
+
+function listRequiredIds(work: FileWork): readonly string[] {
+  if (work.action !== 'put' && work.action !== 'unpack') return [];
+  const ids = work.action === 'put' ? (work.required ?? []) : (['user', 'group'] as const);
+  return ids.flatMap((id) => (work.owner?.[id] === undefined ? [] : [`${id} ${work.owner[id]}`]));
 }
 
 /** Up to a NUL, which is taken as well; undefined where the stream ends before. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, readFile, readlink, stat, symlink, writeFile } from 'node:fs/promises';
+import { chown, mkdir, readFile, readlink, stat, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 
@@ -162,6 +162,29 @@ describe('cluster: shells in an instance, through another member', function () {
     assert.equal(await push('--mode', '640'), '7:8:750\n7:8:640\n');
     const { stderr, code } = await start('file', 'push', '-r', tree, 'far/tmp', '--mode', 'rw').done();
     assert.deepEqual([stderr, code], ['muster: mode must be an octal number such as 644, not "rw"\n', 1]);
+  });
+
+  it('refuses --uid and --gid outside the ID map, and pushes a file whose local owner is outside it', async () => {
+    const tree = path.join(cluster().directory, 'unmapped');
+    const file = path.join(tree, 'file');
+    await mkdir(tree);
+    await writeFile(file, Buffer.alloc(3_000_000));
+    await chown(file, 70_000, 70_000);
+    const push = (...words: string[]) => start('file', 'push', '-rp', ...words).done();
+    const ownerOf = async (name: string) =>
+      (await start('exec', 'far', '--', 'stat', '-c', '%u:%g', `/tmp/ids/${name}`).done()).stdout;
+    for (const source of [file, tree]) {
+      for (const flag of ['--uid', '--gid']) {
+        const { stderr, code } = await push(source, 'far/tmp/ids/', flag, '70000');
+        assert.match(stderr, /^muster: .* (user|group) 70000 is outside the instance's ID map; .*\n$/);
+        assert.equal(code, 1);
+      }
+    }
+    assert.equal(await ownerOf(''), '');
+    await push(file, 'far/tmp/ids/', '--uid', '5');
+    assert.equal(await ownerOf('file'), '5:0\n');
+    await push(tree, 'far/tmp/ids/', '--gid', '6');
+    assert.equal(await ownerOf('unmapped/file'), '0:6\n');
   });
 
   it('follows a symlink that is the source of a recursive copy, and copies a dangling one as a link', async () => {

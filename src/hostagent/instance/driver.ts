@@ -123,13 +123,14 @@ export type FileWork =
       readonly action: 'put';
       readonly path: string;
       readonly owner: FileOwner;
+      /** The IDs of `owner` that must be set. Any other is skipped if it cannot be. */
+      readonly required?: readonly ('group' | 'user')[];
       readonly makesParents: boolean;
     }
   | { readonly action: 'delete'; readonly path: string; readonly isRecursive: boolean }
   /** As a tar archive. */
   | { readonly action: 'pack'; readonly path: string }
-  /** Into this directory, which is made; all of it can be given to one owner. */
-  /** The mode is for regular files only. */
+  /** Into this directory, which is made; all of it can be given to one owner. The mode is for regular files only. */
   | { readonly action: 'unpack'; readonly path: string; readonly owner?: Partial<FileOwner> };
 
 export interface FileOwner {

@@ -62,10 +62,15 @@ async function pushFile(
   const isStdin = source === '-';
   const local = isStdin ? { mode: 0o644, uid: 0, gid: 0 } : await stat(source);
   const found = (await findExisting(connection, remote)) ?? local;
+  const required = [
+    ...(flags.uid === undefined ? [] : ['user']),
+    ...(flags.gid === undefined ? [] : ['group']),
+  ];
   const query = {
     mode: flags.mode ?? (found.mode & 0o7777).toString(8),
     user: flags.uid ?? `${found.uid}`,
     group: flags.gid ?? `${found.gid}`,
+    ...(required.length > 0 ? { require: required.join() } : {}),
     ...(flags.createDirs === true ? { parents: 'true' } : {}),
   };
   const body = isStdin ? process.stdin : createReadStream(source);

@@ -129,10 +129,33 @@ static void give_up_unfinished(int signal)
 	_exit(128 + signal);
 }
 
-/* An owner that the container does not have is left out, as LXD does it. */
-static void own(int fd, const char *user, const char *group)
+static const char *if_required(const char *id)
 {
-	(void)!fchown(fd, (uid_t)strtoul(user, NULL, 10), (gid_t)strtoul(group, NULL, 10));
+	return id[0] == '+' ? id : NULL;
+}
+
+static id_t read_id(const char *id)
+{
+	return id == NULL ? (id_t)-1 : (id_t)strtoul(id, NULL, 10);
+}
+
+/* Asks the kernel with a pipe, because a stopped container has no /proc to read the ID map from. */
+static int check_mapped(const char *user, const char *group)
+{
+	int ends[2], error;
+	if (pipe(ends) < 0)
+		return errno;
+	error = fchown(ends[0], read_id(user), read_id(group)) < 0 && errno == EINVAL ? ERANGE : 0;
+	close(ends[0]);
+	close(ends[1]);
+	return error;
+}
+
+/* An ID that is not required is skipped if it cannot be set: a local file's owner often does not exist in the container. */
+static bool own(int fd, const char *user, const char *group)
+{
+	return (fchown(fd, read_id(user), (gid_t)-1) == 0 || if_required(user) == NULL) &&
+	       (fchown(fd, (uid_t)-1, read_id(group)) == 0 || if_required(group) == NULL);
 }
 
 /* `path` is where it really is: a link to a file goes on to be one. */
@@ -150,11 +173,9 @@ static int put(const char *path, const char *mode, const char *user, const char 
 	if (fd < 0)
 		return errno;
 	signal(SIGTERM, give_up_unfinished);
-	if (copy(0, fd)) {
-		own(fd, user, group);
-		if (fchmod(fd, (mode_t)strtoul(mode, NULL, 8)) == 0 && close(fd) == 0 && rename(unfinished, path) == 0)
-			return 0;
-	}
+	if (copy(0, fd) && own(fd, user, group) && fchmod(fd, (mode_t)strtoul(mode, NULL, 8)) == 0 && close(fd) == 0 &&
+	    rename(unfinished, path) == 0)
+		return 0;
 	length = errno;
 	unlink(unfinished);
 	return length;
@@ -184,6 +205,12 @@ static const char *read_optional(const char *word)
 	return strcmp(word, "-") == 0 ? NULL : word;
 }
 
+static int unpack_as(const char *path, const char *user, const char *group, const char *mode)
+{
+	int error = check_mapped(user, group);
+	return error != 0 ? error : unpack(path, user, group, mode);
+}
+
 int serve_files(char **words)
 {
 	size_t n = 0;
@@ -191,8 +218,10 @@ int serve_files(char **words)
 		n++;
 	if (n == 2 && strcmp(words[0], "get") == 0)
 		return get(words[1]);
-	if ((n == 5 || n == 6) && strcmp(words[0], "put") == 0)
-		return put_where_it_is(words[1], words + 2);
+	if ((n == 5 || n == 6) && strcmp(words[0], "put") == 0) {
+		int error = check_mapped(if_required(words[3]), if_required(words[4]));
+		return error != 0 ? error : put_where_it_is(words[1], words + 2);
+	}
 	if (n == 2 && strcmp(words[0], "delete") == 0)
 		return remove(words[1]) == 0 ? 0 : errno;
 	if (n == 3 && strcmp(words[0], "delete") == 0) {
@@ -202,8 +231,8 @@ int serve_files(char **words)
 	if (n == 2 && strcmp(words[0], "pack") == 0)
 		return pack(words[1]);
 	if ((n == 2 || n == 4) && strcmp(words[0], "unpack") == 0)
-		return unpack(words[1], words[2], n == 4 ? words[3] : NULL, NULL);
+		return unpack_as(words[1], words[2], n == 4 ? words[3] : NULL, NULL);
 	if (n == 5 && strcmp(words[0], "unpack") == 0)
-		return unpack(words[1], read_optional(words[2]), read_optional(words[3]), read_optional(words[4]));
+		return unpack_as(words[1], read_optional(words[2]), read_optional(words[3]), read_optional(words[4]));
 	return EINVAL;
 }

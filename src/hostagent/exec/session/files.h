@@ -9,13 +9,14 @@
  *   get PATH                      a line that describes it; then its bytes or, of a directory, such a line for each entry
  *   put PATH MODE USER GROUP [parents]
  *                                 makes or replaces a file with what comes on standard input, as a whole or not at all;
- *                                 `parents`: with the directories above it
+ *                                 `parents`: with the directories above it. A `+` before USER or GROUP makes that ID required
  *   delete PATH [all]             `all`: a directory with everything in it
  *   pack PATH                     writes a tar archive of it, under the last part of its name
  *   unpack PATH [USER GROUP [MODE]]
  *                                 extracts an archive in that directory; the owner of all entries and the mode of regular
  *                                 files may be given. With all three words, `-` stands for one that is not given
  *
+ * ERANGE means that a required ID of `put`, or an ID given to `unpack`, is outside the ID map. Nothing was written then.
  * A line is type, mode, user, group, size, seconds since 1970 and name, and ends with a NUL. Numbers are decimal, a mode is octal.
  */
 int serve_files(char **words);

@@ -341,8 +341,8 @@ static int unpack_entry(const struct header *header, struct entry *entry)
 	}
 }
 
-/* An owner that the container does not have is left out, as LXD does it. */
-static void own_entry(const struct header *header, const struct entry *entry, const char *user, const char *group)
+/* An ID from the archive is skipped if it cannot be set, as in LXD. Failing to set `user` or `group` is an error. */
+static int own_entry(const struct header *header, const struct entry *entry, const char *user, const char *group)
 {
 	const char *name = entry->name;
 	uid_t uid = (uid_t)(entry->user != 0 ? entry->user : read_number(header->user, sizeof header->user));
@@ -352,9 +352,17 @@ static void own_entry(const struct header *header, const struct entry *entry, co
 		uid = (uid_t)strtoul(user, NULL, 10);
 	if (group != NULL)
 		gid = (gid_t)strtoul(group, NULL, 10);
+	if (lchown(name, uid, gid) < 0) {
+		/* ENOENT: the entry was skipped, as a FIFO is. */
+		if (errno == ENOENT)
+			return 0;
+		if ((lchown(name, uid, (gid_t)-1) < 0 && user != NULL) || (lchown(name, (uid_t)-1, gid) < 0 && group != NULL))
+			return errno;
+	}
 	/* A change of owner takes the marks of set-user-ID away. */
-	if (lchown(name, uid, gid) == 0 && lstat(name, &found) == 0 && S_ISREG(found.st_mode))
+	if (lstat(name, &found) == 0 && S_ISREG(found.st_mode))
 		chmod(name, (mode_t)read_number(header->mode, sizeof header->mode) & 07777);
+	return 0;
 }
 
 /* A file or directory that is already there keeps its owner and mode. */
@@ -416,9 +424,10 @@ int unpack(const char *directory, const char *user, const char *group, const cha
 		if (mode != NULL && header.type != '5')
 			snprintf(header.mode, sizeof header.mode, "%s", mode);
 		error = unpack_entry(&header, &entry);
+		if (error == 0)
+			error = own_entry(&header, &entry, user, group);
 		if (error != 0)
 			return error;
-		own_entry(&header, &entry, user, group);
 		memset(&entry, 0, sizeof entry);
 	}
 	/* What follows the end is padding, and whoever sends it waits until it is taken. */

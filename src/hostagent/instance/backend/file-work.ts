@@ -14,9 +14,17 @@ export function describeFileWork(work: FileWork): readonly string[] {
     case 'pack':
       return [work.action, work.path];
     case 'put': {
-      const { mode, user, group } = work.owner;
+      const describeId = (id: 'group' | 'user'): string =>
+        `${work.required?.includes(id) === true ? '+' : ''}${work.owner[id]}`;
       const parents = work.makesParents ? ['parents'] : [];
-      return ['put', work.path, mode.toString(8), `${user}`, `${group}`, ...parents];
+      return [
+        'put',
+        work.path,
+        work.owner.mode.toString(8),
+        describeId('user'),
+        describeId('group'),
+        ...parents,
+      ];
     }
     case 'delete':
       return ['delete', work.path, ...(work.isRecursive ? ['all'] : [])];
