@@ -187,6 +187,17 @@ describe('cluster: shells in an instance, through another member', function () {
     assert.equal(await ownerOf('unmapped/file'), '0:6\n');
   });
 
+  it('exits when a recursive push is refused before all of it is sent', async () => {
+    const tree = path.join(cluster().directory, 'large');
+    await mkdir(tree);
+    await writeFile(path.join(tree, 'file'), Buffer.alloc(60_000_000));
+    const { child, done } = start('file', 'push', '-r', tree, 'far/etc/passwd/below');
+    const timer = setTimeout(() => child.kill('SIGKILL'), 30_000);
+    const { stderr, code } = await done();
+    clearTimeout(timer);
+    assert.deepEqual([stderr, code], ['muster: unpack /etc/passwd/below: not a directory\n', 1]);
+  });
+
   it('follows a symlink that is the source of a recursive copy, and copies a dangling one as a link', async () => {
     const local = (name: string) => path.join(cluster().directory, 'links', name);
     await mkdir(local('release'), { recursive: true });

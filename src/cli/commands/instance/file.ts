@@ -126,7 +126,12 @@ async function pushTree(
     ...(group === undefined ? {} : { group }),
     ...(mode === undefined ? {} : { mode }),
   };
-  (await ask(connection, remote, 'PUT', query, tar.stdout)).resume();
+  try {
+    (await ask(connection, remote, 'PUT', query, tar.stdout)).resume();
+  } catch (error) {
+    tar.cancel(); // it would block on its full pipe and keep this process alive
+    throw error;
+  }
   await tar.ended;
 }
 
