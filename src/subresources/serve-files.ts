@@ -14,7 +14,12 @@ import { isTrue } from '../apiserver/http/request-info.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Session } from '../hostagent/exec/session.ts';
 import { parseFileEntry, type FileEntry } from '../hostagent/instance/backend/file-work.ts';
-import type { FileWork, InstanceDriver, InstanceObservation } from '../hostagent/instance/driver.ts';
+import type {
+  FileOwner,
+  FileWork,
+  InstanceDriver,
+  InstanceObservation,
+} from '../hostagent/instance/driver.ts';
 import { findAbsentMount } from './find-absent-mount.ts';
 import { openInstance } from './open-instance.ts';
 import { readId } from './read-id.ts';
@@ -77,21 +82,23 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
     case 'delete':
       return { action: 'delete', path, isRecursive: isTrue(query.get('recursive')) };
     default:
-      if (isArchive) {
-        const mode = query.get('mode');
-        const owner = {
-          ...(query.has('user') ? { user, group } : {}),
-          ...(query.has('group') ? { group } : {}),
-          ...(mode === null ? {} : { mode: readMode(mode) }),
-        };
-        return { action: 'unpack', path, ...(Object.keys(owner).length > 0 ? { owner } : {}) };
-      }
+      if (isArchive) return { action: 'unpack', path, owner: readOverrides(query) };
       return {
         ...{ action: 'put', path, makesParents: isTrue(query.get('parents')) },
         owner: { mode: readMode(query.get('mode') ?? '644'), user, group },
         required: readRequired(query.get('require') ?? ''),
       };
   }
+}
+
+/** What replaces the owner and mode of an archive's entries. A user without a group gets group 0. */
+function readOverrides(query: URLSearchParams): Partial<FileOwner> {
+  const mode = query.get('mode');
+  return {
+    ...(query.has('user') ? { user: readId(query, 'user') } : {}),
+    ...(query.has('user') || query.has('group') ? { group: readId(query, 'group') } : {}),
+    ...(mode === null ? {} : { mode: readMode(mode) }),
+  };
 }
 
 function readRequired(text: string): readonly ('group' | 'user')[] {

@@ -28,15 +28,16 @@ export function describeFileWork(work: FileWork): readonly string[] {
     }
     case 'delete':
       return ['delete', work.path, ...(work.isRecursive ? ['all'] : [])];
-    case 'unpack': {
-      const { user, group, mode } = work.owner ?? {};
-      // A VM that was started by the previous release has an agent that knows only the two short forms.
-      if (mode === undefined && user === undefined && group === undefined) return ['unpack', work.path];
-      if (mode === undefined && user !== undefined && group !== undefined)
-        return ['unpack', work.path, `${user}`, `${group}`];
-      return ['unpack', work.path, `${user ?? '-'}`, `${group ?? '-'}`, mode?.toString(8) ?? '-'];
-    }
+    case 'unpack':
+      return ['unpack', work.path, ...describeOverrides(work.owner ?? {})];
   }
+}
+
+/** A VM that was started by the previous release has an agent that knows only the two short forms. */
+function describeOverrides({ user, group, mode }: Partial<FileOwner>): readonly string[] {
+  if (mode === undefined && user === undefined && group === undefined) return [];
+  if (mode === undefined && user !== undefined && group !== undefined) return [`${user}`, `${group}`];
+  return [`${user ?? '-'}`, `${group ?? '-'}`, mode?.toString(8) ?? '-'];
 }
 
 /** A line as `exec/session/files.h` has it, without its end. */
