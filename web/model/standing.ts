@@ -4,7 +4,7 @@ import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
 import { straysOf } from '../../src/api/healing/strays.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from '../../src/api/meta.ts';
-import { describeMove } from '../../src/api/placement/move.ts';
+import { cannotMoveReason, describeMove } from '../../src/api/placement/move.ts';
 import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
 import { memoize } from './memoize.ts';
 
@@ -77,12 +77,28 @@ function judgeInstance(instance: Instance): Standing {
   const { state: word = 'Pending', move, conditions = [] } = instance.status ?? {};
   const { tone, reason } = judgeConditions(conditions);
   if (word === 'Error' || word === 'Unknown' || tone === 'bad') return { tone: 'bad', word, reason };
+  const moveFailure = findMoveFailure(instance);
+  if (moveFailure !== undefined) return { tone: 'warn', word, reason: moveFailure };
   if (move !== undefined) return { tone: 'busy', word, reason: describeMove(move) };
   if (isUnplaceable(instance)) return { tone: 'warn', word, reason };
   if (tone !== 'good') return { tone: tone === 'idle' ? 'busy' : tone, word, reason };
   const waiting = findRestartReason(instance);
   if (waiting !== undefined) return { tone: 'warn', word, reason: waiting };
   return { tone: word === 'Running' ? 'good' : 'idle', word };
+}
+
+/** The instance stays Ready while its move fails. The failure is also reported during each retry, so that it does not flap. */
+function findMoveFailure({ metadata, status = {} }: Instance): string | undefined {
+  const { move, lastMove } = status;
+  if (move === undefined) {
+    const placed = findCondition(status, 'Placed');
+    return placed?.reason === cannotMoveReason ? placed.message : undefined;
+  }
+  const isRetry =
+    lastMove?.result === 'Failed' && lastMove.to === move.to && lastMove.generation === metadata.generation;
+  return isRetry
+    ? `${describeMove(move)}; the last attempt failed: ${lastMove.message ?? 'no reason reported'}`
+    : undefined;
 }
 
 /** The cluster keeps trying, and so does not call it stalled. But room does not come by itself. */
@@ -103,6 +119,6 @@ function judgeMember({ status }: Member): Standing {
   if (word === 'Evacuated') return { tone: 'idle', word };
   if (word !== 'Online') return { tone: 'busy', word, reason };
   if (straysOf({ status }).length > 0)
-    return { tone: 'warn', word, reason: 'its host has instances or volumes that the cluster does not' };
+    return { tone: 'warn', word, reason: 'the host has orphaned instances or volumes' };
   return { tone: 'good', word };
 }

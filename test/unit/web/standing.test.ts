@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+
+import { cannotMoveReason } from '../../../src/api/placement/move.ts';
+import { isProblem } from '../../../web/model/standing.ts';
+
+describe('web/model/standing: moves', () => {
+  const ready = { type: 'Ready', status: 'True' };
+  const move = { to: 'n2', phase: 'Copying' };
+  const lastMove = { to: 'n2', result: 'Failed', generation: 2 };
+  const cases = [
+    ['a first attempt', { move }, false],
+    ['a retry', { move, lastMove }, true],
+    ['a move after a change of the spec', { move, lastMove: { ...lastMove, generation: 1 } }, false],
+    ['a move to another member', { move, lastMove: { ...lastMove, to: 'n3' } }, false],
+    [
+      'the wait for a retry',
+      { lastMove, conditions: [ready, { type: 'Placed', reason: cannotMoveReason, message: 'x' }] },
+      true,
+    ],
+    ['a failed move that is no longer requested', { lastMove }, false],
+  ] as const;
+  for (const [title, status, want] of cases)
+    it(`${title} is ${want ? 'a' : 'no'} problem`, () => {
+      const instance = {
+        ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata: { name: 'web', generation: 2 } },
+        status: { state: 'Running', member: 'n1', conditions: [ready], ...status },
+      };
+      assert.equal(isProblem(instance), want);
+    });
+});
