@@ -39,9 +39,9 @@ function whyNotRead(parsed: Parsed): string | undefined {
 }
 
 function whyNotApply(steps: readonly Step[]): string | undefined {
-  if (steps.length === 0) return 'See the plan first.';
-  if (steps.some(({ tone }) => tone === 'bad')) return 'Mend what is refused first.';
-  return steps.some(({ tone }) => tone === 'busy' || tone === 'warn') ? undefined : 'Nothing would change.';
+  if (steps.length === 0) return 'Preview the changes first.';
+  if (steps.some(({ tone }) => tone === 'bad')) return 'Fix the rejected documents first.';
+  return steps.some(({ tone }) => tone === 'busy' || tone === 'warn') ? undefined : 'No changes to apply.';
 }
 
 /** Any number of documents: first the plan for all of them, then one button. */
@@ -69,7 +69,7 @@ export function ApplyPage() {
   };
   const makePlan = () =>
     run(documents, (one, index) => planStep(one, served ?? [], namespace, documents.slice(0, index)), []);
-  const notYet = isBusy.value ? 'It is under way.' : whyNotRead(parsed);
+  const notYet = isBusy.value ? 'In progress.' : whyNotRead(parsed);
   const drop = (event: DragEvent): void => {
     const files = [...(event.dataTransfer?.files ?? [])];
     if (files.length === 0) return;
@@ -81,8 +81,8 @@ export function ApplyPage() {
     <div class="page" onDropCapture={drop} onDragOver={(event) => event.preventDefault()}>
       <PageHead title="Apply YAML">
         <Button
-          label="Show the plan"
-          whyNot={notYet ?? (served === undefined ? 'The kinds are not known yet.' : undefined)}
+          label="Preview"
+          whyNot={notYet ?? (served === undefined ? 'The resource types are still loading.' : undefined)}
           onPress={makePlan}
         />
         <Button
@@ -103,7 +103,7 @@ export function ApplyPage() {
           {'error' in parsed && <p class="notice bad">{parsed.error}</p>}
           {steps.length === 0 && (
             <p class="muted">
-              {count(documents.length, 'document')}. Nothing is changed before you have seen the plan.
+              {count(documents.length, 'document')}. Preview the changes before you apply them.
             </p>
           )}
           <ol class="steps">
@@ -143,14 +143,12 @@ async function planStep(
   const [apiVersion, kind, name, given] = ['apiVersion', 'kind', 'metadata.name', 'metadata.namespace'].map(
     (path) => textAt(document, path),
   );
-  const title = `${kind ?? 'A document'} ${name ?? ''}`;
+  const title = `${kind ?? 'Document'} ${name ?? ''}`;
   const resource = served.find((one) => one.apiVersion === apiVersion && one.kind === kind);
-  const refuse = (reason: string): Step => ({ title, tone: 'bad', word: 'Refused', reason });
+  const refuse = (reason: string): Step => ({ title, tone: 'bad', word: 'Rejected', reason });
   if (resource === undefined)
-    return refuse(
-      `The cluster has no kind ${kind ?? '(none given)'} in ${apiVersion ?? '(no apiVersion given)'}.`,
-    );
-  if (name === undefined) return refuse('It needs metadata.name.');
+    return refuse(`Unknown kind ${kind ?? '(none given)'} in ${apiVersion ?? '(no apiVersion given)'}.`);
+  if (name === undefined) return refuse('metadata.name is required.');
   const home = resource.namespaced ? (given ?? namespace) : undefined;
   const object = withValue(document, ['metadata', 'namespace'], home) as unknown as KubernetesObject; // the API checks it
   const target = { resource, object };
@@ -174,7 +172,7 @@ async function planStep(
       target,
       tone: 'warn',
       word: 'Create',
-      reason: 'It can be checked only once its namespace is there.',
+      reason: 'Not validated, because its namespace does not exist yet.',
     };
   }
 }

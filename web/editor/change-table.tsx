@@ -15,11 +15,13 @@ export function ChangeTable({
     return [
       <>
         <code>{formatPath(path)}</code>
-        {managers.length > 0 && <p class="hint">set by {managers.join(', ')}, which may set it again</p>}
+        {managers.length > 0 && (
+          <p class="hint">Managed by {managers.join(', ')}, which may overwrite this change</p>
+        )}
       </>,
       before !== undefined && <del>{formatValue(before)}</del>,
       after !== undefined && <ins>{formatValue(after)}</ins>,
     ];
   });
-  return <SmallTable heads={['Field', 'Now', 'Then']} rows={rows} empty="Nothing changes." />;
+  return <SmallTable heads={['Field', 'Current', 'New']} rows={rows} empty="No changes." />;
 }

@@ -4,6 +4,7 @@ import { useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { secrets } from '../../src/api/builtin.ts';
 import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
+import { clusters, instances } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { schemaOf } from '../api/discovery.ts';
@@ -24,7 +25,8 @@ import { Loading } from '../widgets/lazy.tsx';
 import { Card, Notice } from '../widgets/parts.tsx';
 import { attempt, tell } from '../widgets/toasts.tsx';
 import { ChangeTable } from './change-table.tsx';
-import { AllFields } from './object-form.tsx';
+import { InstanceForm } from './instance-form.tsx';
+import { AllFields, ClusterForm } from './object-form.tsx';
 import { keepUnsaved, readUnsaved } from './unsaved.ts';
 import { Workbench } from './workbench.tsx';
 
@@ -51,7 +53,7 @@ function SecretEditor({ resource, object, schema }: EditProps & { readonly schem
   if (whole.value !== undefined) return <Editor resource={resource} object={whole.value} schema={schema} />;
   return (
     <Button
-      label="Show the values"
+      label="Show values"
       icon={Eye}
       whyNot={findObstacle({ verb: 'get', resource, ...object.metadata })}
       onPress={reveal}
@@ -72,15 +74,20 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
     // What the API has made of them is what an undo has to find.
     const made = changes.map((change) => ({ ...change, after: valueAt(saved, change.path) }));
     tell({
-      text: `${name} is saved.`,
+      text: `Saved ${name}.`,
       undo: isSameResource(resource, secrets) ? undefined : rememberUndo(resource, saved, made),
     });
   };
-  const unsettled = clashes.length > 0 ? 'Say first whose value counts.' : undefined;
+  const Form = isSameResource(resource, instances)
+    ? InstanceForm
+    : isSameResource(resource, clusters)
+      ? ClusterForm
+      : AllFields;
+  const unsettled = clashes.length > 0 ? 'Resolve the conflicts first.' : undefined;
   return (
     <Workbench
       {...{ edited, schema, theirs, onEdit }}
-      drawForm={(help) => <AllFields {...{ edited, schema, help, onEdit }} />}
+      drawForm={(help) => <Form {...{ edited, schema, help, onEdit }} />}
       dryRun={
         changes.length === 0 || obstacle !== undefined
           ? undefined
@@ -88,7 +95,7 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
       }
       submit={{
         label: 'Save',
-        whyNot: obstacle ?? unsettled ?? (changes.length === 0 ? 'Nothing is changed.' : undefined),
+        whyNot: obstacle ?? unsettled ?? (changes.length === 0 ? 'No changes to save.' : undefined),
         run: save,
       }}
       onDiscard={changes.length === 0 ? undefined : () => update((now) => beginDraft(now.base))}
@@ -139,12 +146,12 @@ function Clash({
   return (
     <div class="notice warn stack" role="alert">
       <p>
-        Somebody else has {after === undefined ? 'removed' : 'changed'} <code>{formatPath(path)}</code>
-        {after === undefined ? '' : ` to ${formatValue(after)}`} meanwhile.
+        Conflict: another client {after === undefined ? 'removed' : 'changed'} <code>{formatPath(path)}</code>
+        {after === undefined ? '' : ` to ${formatValue(after)}`} while you were editing.
       </p>
       <div class="buttons">
         <Button label="Keep mine" onPress={() => onSettle('mine')} />
-        <Button label="Take theirs" onPress={() => onSettle('theirs')} />
+        <Button label="Use theirs" onPress={() => onSettle('theirs')} />
       </div>
     </div>
   );
@@ -159,12 +166,12 @@ function Changes({ resource, object, changes }: EditProps & { readonly changes: 
       <ChangeTable changes={changes} owners={listOwners(withOwners(reference))} />
       {repository !== undefined && (
         <Notice tone="warn">
-          It comes from the Git repository {repository}. What stands there is put back: change it there.
+          This object is managed by Git repository {repository}. The next sync reverts changes made here.
         </Notice>
       )}
       {touched.length > 0 && (
         <p class="hint">
-          This concerns {count(touched.length, 'instance')}:{' '}
+          Affects {count(touched.length, 'instance')}:{' '}
           {touched
             .slice(0, 10)
             .map(({ name }) => name)

@@ -31,6 +31,13 @@ const named = new Map<string, AnyResource>([
   ['volume', kinds.storageVolumes],
 ]);
 
+/** The existing profiles of an instance that is being edited, in order. */
+export function listProfilesOf(edited: KubernetesObject): readonly KubernetesObject[] {
+  const given = valueAt(edited, ['spec', 'profiles']);
+  const names = instanceProfiles({ profiles: Array.isArray(given) ? given.map(String) : undefined });
+  return names.flatMap((name) => profilesBeside(edited)(name) ?? []);
+}
+
 export function buildFormHelp(
   edited: KubernetesObject,
   causes: readonly StatusCause[],
@@ -48,15 +55,13 @@ export function buildFormHelp(
     newsAt(path) {
       const change = theirs.find((one) => isAt(one.path, path));
       if (change === undefined) return undefined;
-      return `Somebody has just ${change.after === undefined ? 'removed this' : `set this to ${formatValue(change.after)}`}.`;
+      return `Another client just ${change.after === undefined ? 'removed this' : `set this to ${formatValue(change.after)}`}.`;
     },
     inheritedAt(path) {
       if (edited.kind !== kinds.instances.kind || path[0] !== 'spec' || path[1] === 'description')
         return undefined;
-      const given = valueAt(edited, ['spec', 'profiles']);
-      const names = instanceProfiles({ profiles: Array.isArray(given) ? given.map(String) : undefined });
-      return names
-        .map((name) => ({ value: valueAt(profilesBeside(edited)(name), path), from: `profile ${name}` }))
+      return listProfilesOf(edited)
+        .map((profile) => ({ value: valueAt(profile, path), from: `profile ${profile.metadata.name}` }))
         .findLast(({ value }) => value !== undefined);
     },
     suggest(path) {

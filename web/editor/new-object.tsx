@@ -15,7 +15,8 @@ import { buildBlank, type Schema } from '../model/schema.ts';
 import { spellWithin } from '../model/words.ts';
 import { Loading } from '../widgets/lazy.tsx';
 import { Notice, PageHead } from '../widgets/parts.tsx';
-import { createInstance, InstanceForm, proposeInstance } from './new-instance.tsx';
+import { InstanceForm } from './instance-form.tsx';
+import { createInstance, proposeInstance } from './new-instance.ts';
 import { AllFields, FieldAt, type FormProps } from './object-form.tsx';
 import { keepUnsaved, readUnsaved } from './unsaved.ts';
 import { Workbench } from './workbench.tsx';
@@ -66,7 +67,7 @@ function Maker({ resource, schema, proposed }: MakerProps) {
     isInstance ? createInstance(edited, isDryRun) : create(resource, edited, { isDryRun });
   const { name, namespace } = edited.metadata;
   const whyNot =
-    findObstacle({ verb: 'create', resource, namespace }) ?? (name ? undefined : 'Give it a name first.');
+    findObstacle({ verb: 'create', resource, namespace }) ?? (name ? undefined : 'Enter a name.');
   const run = async (): Promise<void> => {
     const made = await make(false);
     keepUnsaved(resource, id, undefined);
@@ -76,7 +77,7 @@ function Maker({ resource, schema, proposed }: MakerProps) {
   return (
     <Workbench
       {...{ edited, schema, onEdit }}
-      drawForm={(help) => <Form {...{ edited, schema, help, onEdit, resource }} />}
+      drawForm={(help) => <Form {...{ edited, schema, help, onEdit, resource, isNew: true }} />}
       dryRun={whyNot === undefined ? () => make(true) : undefined}
       submit={{ label: 'Create', whyNot, run }}
       onDiscard={edited === first ? undefined : () => onEdit(first)}

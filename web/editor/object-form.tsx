@@ -1,9 +1,11 @@
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { withValue, type Path } from '../model/changes.ts';
-import { schemaAt, type Schema } from '../model/schema.ts';
+import { clusterLayout, type Layout, type Setting } from '../model/form-layouts.ts';
+import { summarize } from '../model/form-texts.ts';
+import { schemaAt, withSetting, type Schema } from '../model/schema.ts';
 import { spellOut } from '../model/words.ts';
-import { Field, Properties, type FormHelp } from './schema-form.tsx';
+import { Field, Fold, Properties, type FormHelp } from './schema-form.tsx';
 
 export interface FormProps {
   readonly edited: KubernetesObject;
@@ -27,7 +29,7 @@ export function FieldAt({ path, edited, schema, help, onEdit }: FormProps & { re
 }
 
 /** All that people write of an object, but for its name. */
-export function AllFields({ without = [], ...form }: FormProps & { readonly without?: readonly string[] }) {
+export function AllFields(form: FormProps) {
   const { edited, schema, help, onEdit } = form;
   const spec = schema.properties?.['spec'];
   return (
@@ -35,7 +37,6 @@ export function AllFields({ without = [], ...form }: FormProps & { readonly with
       {spec !== undefined && (
         <Properties
           help={help}
-          without={without}
           path={['spec']}
           schema={spec}
           value={valueAt(edited, ['spec'])}
@@ -54,4 +55,71 @@ export function AllFields({ without = [], ...form }: FormProps & { readonly with
       <FieldAt {...form} path={['metadata', 'annotations']} />
     </>
   );
+}
+
+export function SettingField({
+  setting,
+  edited,
+  schema,
+  help,
+  onEdit,
+}: FormProps & { readonly setting: Setting }) {
+  const path = setting.path.split('.');
+  const { label, hint, default: fallback } = setting;
+  return (
+    <Field
+      {...{ label, path, help }}
+      schema={{
+        ...schemaAt(schema, path),
+        default: fallback,
+        ...(hint !== undefined && { description: hint }),
+      }}
+      value={valueAt(edited, path)}
+      onChange={(value) => onEdit(withSetting(edited, path, value))}
+    />
+  );
+}
+
+interface SectionsProps extends FormProps {
+  readonly layout: Layout;
+  readonly openCount?: number;
+  readonly isOffered?: (setting: Setting) => boolean;
+}
+
+/** A collapsed section lists the settings in it that have a value. */
+export function Sections({ layout, openCount = 0, isOffered = () => true, ...form }: SectionsProps) {
+  const { edited, help } = form;
+  const pathOf = ({ path }: Setting): Path => path.split('.');
+  const isSet = (setting: Setting): boolean => summarize(valueAt(edited, pathOf(setting))) !== '';
+  return (
+    <>
+      {Object.entries(layout).map(([title, settings], index) => (
+        <Fold
+          key={title}
+          label={title}
+          path={[]}
+          schema={{}}
+          value={settings.filter(isSet).map(({ label }) => label)}
+          startsOpen={index < openCount}
+          help={{
+            ...help,
+            errorAt: () => undefined,
+            hasErrorWithin: () => settings.some((one) => help.hasErrorWithin(pathOf(one))),
+          }}
+        >
+          <div class="setting-grid">
+            {settings
+              .filter((one) => isOffered(one) || isSet(one))
+              .map((setting) => (
+                <SettingField key={setting.path} {...form} setting={setting} />
+              ))}
+          </div>
+        </Fold>
+      ))}
+    </>
+  );
+}
+
+export function ClusterForm(form: FormProps) {
+  return <Sections {...form} layout={clusterLayout} openCount={3} />;
 }

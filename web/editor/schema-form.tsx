@@ -5,7 +5,7 @@ import { useId } from 'preact/hooks';
 
 import { isJsonObject, ownProperty, type JsonObject } from '../../src/base/json-object.ts';
 import { formatPath, withValue, type Path } from '../model/changes.ts';
-import { summarize } from '../model/form-texts.ts';
+import { formatChoice, summarize, toHint } from '../model/form-texts.ts';
 import { buildBlank, listOffered, schemaAt, type Schema } from '../model/schema.ts';
 import { formatValue, spellOut } from '../model/words.ts';
 import { TextInput } from '../widgets/ask.tsx';
@@ -65,7 +65,7 @@ export function Fold({
   const summary =
     value === undefined && inherited
       ? `${summarize(inherited.value)}, from ${inherited.from}`
-      : summarize(value);
+      : summarize(value ?? schema.default);
   return (
     <details
       class="fold"
@@ -75,14 +75,14 @@ export function Fold({
       <summary>
         <span>{label}</span>
         {!isOpen.value && help.hasErrorWithin(path) ? (
-          <span class="field-error">Something in here is refused</span>
+          <span class="field-error">Contains an invalid value</span>
         ) : (
           <span class={value === undefined ? 'muted' : ''}>{summary.slice(0, 200)}</span>
         )}
       </summary>
       {isOpen.value && (
         <div class="stack">
-          {schema.description !== undefined && <p class="hint">{schema.description}</p>}
+          {schema.description && <p class="hint">{toHint(schema.description)}</p>}
           {error !== undefined && <p class="field-error">{error}</p>}
           {news !== undefined && <p class="field-news">{news}</p>}
           {children}
@@ -204,9 +204,9 @@ function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
   };
   const whyNot =
     name.value === ''
-      ? 'Give it a name first.'
+      ? 'Enter a name.'
       : Object.hasOwn(entries, name.value)
-        ? 'That one is there.'
+        ? 'This name already exists.'
         : undefined;
   return (
     <>
@@ -262,17 +262,25 @@ function Scalar({ label, path, schema, value, help, onChange }: FieldProps) {
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
       onChange(readInput(schema, choices, currentTarget.value)),
   };
-  const placeholder = inherited && formatValue(inherited.value);
+  const placeholder = formatChoice(inherited?.value ?? schema.default);
+  const source = inherited === undefined ? 'default' : 'inherited';
   const isLong = text.includes('\n') || (schema.maxLength ?? 0) > 8_192;
   return (
     <div class={news === undefined ? 'field' : 'field changed'}>
       <label for={id}>{label}</label>
       {choices !== undefined ? (
         <select {...common}>
-          <option value="">{placeholder === undefined ? 'not set' : `not set (${placeholder})`}</option>
-          {choices.map((choice) => (
-            <option>{formatValue(choice)}</option>
-          ))}
+          <option value="">{placeholder === '' ? 'Default' : `${placeholder} (${source})`}</option>
+          {[
+            ...new Set([
+              ...choices.filter((one) => inherited !== undefined || one !== schema.default),
+              value ?? '',
+            ]),
+          ]
+            .filter((choice) => choice !== '')
+            .map((choice) => (
+              <option value={formatValue(choice)}>{formatChoice(choice)}</option>
+            ))}
         </select>
       ) : isLong ? (
         <textarea {...common} rows={6} placeholder={placeholder} spellcheck={false} />
@@ -282,16 +290,15 @@ function Scalar({ label, path, schema, value, help, onChange }: FieldProps) {
       <div id={`${id}-hint`}>
         {error !== undefined && <p class="field-error">{error}</p>}
         {news !== undefined && <p class="field-news">{news}</p>}
-        {inherited !== undefined && (
+        {inherited !== undefined && text !== '' && text !== formatValue(inherited.value) && (
           <p class="hint inherited">
-            {inherited.from} has {placeholder}
+            Overrides {placeholder} from {inherited.from}
           </p>
         )}
-        {schema.description && (
-          <p class="hint clamped" title={schema.description}>
-            {schema.description}
-          </p>
+        {inherited !== undefined && text === '' && (
+          <p class="hint inherited">Inherited from {inherited.from}</p>
         )}
+        {schema.description && <p class="hint">{toHint(schema.description)}</p>}
       </div>
     </div>
   );

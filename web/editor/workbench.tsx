@@ -88,7 +88,7 @@ export function Workbench({
           <Button
             label={submit.label}
             look="primary"
-            whyNot={isSending.value ? 'It is under way.' : (yaml.fault?.error ?? submit.whyNot)}
+            whyNot={isSending.value ? 'In progress.' : (yaml.fault?.error ?? submit.whyNot)}
           />
         </div>
         {problem !== undefined && (
@@ -139,7 +139,7 @@ function useYaml(edited: KubernetesObject, onEdit: (edited: KubernetesObject) =>
     const parsed = parseYaml(input);
     const [document, another] = 'error' in parsed ? [] : parsed.documents;
     if (document === undefined || another !== undefined || !isJsonObject(document['metadata'])) {
-      const error = 'This takes one object, with its metadata. “Apply YAML” takes several.';
+      const error = 'Expected one object with metadata. To apply several, use “Apply YAML”.';
       typed.value = { text: input, read, fault: 'error' in parsed ? parsed : { error, line: 0 } };
       return;
     }

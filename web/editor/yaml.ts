@@ -15,10 +15,10 @@ export function parseYaml(text: string): Parsed {
     const all = loadAll(text, { maxAliases: 20 }).filter((one) => one !== null && one !== undefined);
     const documents = all.filter(isJsonObject);
     if (documents.length === all.length) return { documents };
-    return { error: 'Each document has to be an object, with apiVersion, kind and metadata.', line: 0 };
+    return { error: 'Each document must be an object with apiVersion, kind and metadata.', line: 0 };
   } catch (error) {
     const { reason, message, mark } = error as { reason?: string; message: string; mark?: { line: number } }; // js-yaml's
     const line = mark?.line ?? 0;
-    return { error: `Line ${line + 1} is no YAML: ${reason ?? message}.`, line };
+    return { error: `Invalid YAML on line ${line + 1}: ${reason ?? message}.`, line };
   }
 }

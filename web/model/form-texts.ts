@@ -26,7 +26,16 @@ export function summarize(value: unknown, mostParts = 8): string {
 /** The API words its refusals as Kubernetes does, with a regular expression for those who read them. */
 export function sayCause(message: string): string {
   const [, given] = /^(invalid value: .*?): \S+ in body should match '/is.exec(message) ?? [];
-  if (given !== undefined) return `${capitalize(given)}: the note below its field says how it is written`;
+  if (given !== undefined) return `${capitalize(given)}: see the expected format below the field`;
   const start = message.lastIndexOf('regex used for validation is ');
   return capitalize(start === -1 ? message : `${message.slice(0, start).replace(/[, ]+$/, '')})`);
+}
+
+/** A field's description without the equivalent key of LXD or Incus, which the YAML editor still shows. */
+export function toHint(description = ''): string {
+  return description.replace(/(?<=\.) (?:LXD|Incus): .*$/s, '');
+}
+
+export function formatChoice(value: unknown): string {
+  return typeof value === 'boolean' ? (value ? 'Yes' : 'No') : formatValue(value);
 }

@@ -1,10 +1,11 @@
 import { ownProperty, valueAt } from '../../src/base/json-object.ts';
-import type { Path } from './changes.ts';
+import { isSame, withValue, type Path } from './changes.ts';
 
 /** What forms and completion read of an OpenAPI schema. */
 export interface Schema {
   readonly type?: string;
   readonly description?: string;
+  readonly default?: unknown;
   readonly enum?: readonly unknown[];
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly additionalProperties?: Schema | boolean;
@@ -25,10 +26,10 @@ const texts = (description: string): Schema => ({
 
 /** What people write of `metadata`. */
 export const metadataFields = {
-  name: { type: 'string', description: 'Lower-case letters, digits and dashes. It cannot be changed.' },
-  namespace: { type: 'string', description: 'Whose it is.' },
-  labels: texts('Words to filter, group and select by.'),
-  annotations: texts('Notes for people and programs.'),
+  name: { type: 'string', description: 'Lowercase letters, digits and hyphens.' },
+  namespace: { type: 'string' },
+  labels: texts('Key-value pairs for filtering, grouping and selectors.'),
+  annotations: texts('Key-value metadata for users and tools.'),
 } as const satisfies Record<string, Schema>;
 
 /** The schema of a kind as people write it. */
@@ -62,7 +63,7 @@ export function listOffered(
   const otherDrivers =
     schemaAt(schema, ['driver'])?.enum?.filter((one) => one !== valueAt(value, ['driver'])) ?? [];
   const isLeftOut = (key: string, { type: shape, description = '' }: Schema): boolean =>
-    /^(?:Not served|Set by)\b/.test(description) ||
+    /^(?:Not served|Not supported|Set by)\b/.test(description) ||
     otherDrivers.includes(key) ||
     (isDevice && shape === 'object' && key !== own);
   return fields.filter(([key, inner]) => valueAt(value, [key]) !== undefined || !isLeftOut(key, inner));
@@ -91,4 +92,12 @@ export function buildBlank(schema: Schema | undefined): unknown {
 /** The steps of a field as the API names it in a refusal: `spec.devices[eth0].nic`, `spec.profiles[1]`. */
 export function parseFieldPath(field: string): Path {
   return [...field.matchAll(/\[([^\]]*)\]|[^.[]+/g)].map(([whole, inner]) => inner ?? whole);
+}
+
+/** Sets or clears a field. Clearing also removes the objects that become empty, except `spec` and `metadata`. */
+export function withSetting<T>(root: T, path: Path, value: unknown): T {
+  const [changed, parent] = [withValue(root, path, value), path.slice(0, -1)];
+  return parent.length > 1 && isSame(valueAt(changed, parent), {})
+    ? withSetting(changed, parent, undefined)
+    : changed;
 }

@@ -20,7 +20,7 @@ describe('web/model/form-texts', () => {
     assert.equal(sayCause("no name (e.g. 'a', regex used for validation is '[a-z]')"), "No name (e.g. 'a')");
     assert.equal(
       sayCause(`Invalid value: "lots": spec.memory in body should match '^[0-9]+$'`),
-      'Invalid value: "lots": the note below its field says how it is written',
+      'Invalid value: "lots": see the expected format below the field',
     );
     assert.equal(sayCause('required value'), 'Required value');
   });

@@ -1,6 +1,6 @@
 import { imageType } from '../../src/api/defaults.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
-import { imageRemotes, images, instances } from '../../src/api/generated/resources.ts';
+import { images, instances } from '../../src/api/generated/resources.ts';
 import { isApiError } from '../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/image/remote-word.ts';
@@ -8,12 +8,11 @@ import { withoutIdentity } from '../../src/api/instance/without-history.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { readQuery } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
-import { getObject, listNames, listObjects } from '../api/objects.ts';
+import { getObject, listObjects } from '../api/objects.ts';
 import { create } from '../api/write.ts';
 import { withValue } from '../model/changes.ts';
 import { standingOf } from '../model/standing.ts';
-import { AllFields, FieldAt, type FormProps } from './object-form.tsx';
-import { Field, Fold } from './schema-form.tsx';
+import { defaultRemoteImage } from './instance-form.tsx';
 
 /** One that can be made as it stands: `?image=` says of what, `?from=` like which other. Undefined until that is known. */
 export function proposeInstance(): Instance | undefined {
@@ -25,7 +24,7 @@ export function proposeInstance(): Instance | undefined {
     getObject(images, readQuery('image'), namespace) ?? usable.find((one) => imageType(one) === 'container');
   const like = getObject(instances, readQuery('from'), namespace);
   const spec = {
-    image: image?.metadata.name ?? 'images:debian/13',
+    image: image?.metadata.name ?? defaultRemoteImage,
     ...(image?.spec.type === 'virtual-machine' ? { type: image.spec.type } : {}),
   };
   const stem = (like?.metadata.name ?? image?.metadata.name ?? 'debian')
@@ -59,72 +58,4 @@ export async function createInstance(edited: KubernetesObject, isDryRun: boolean
     },
   );
   return create<KubernetesObject>(instances, instance);
-}
-
-const imageHint = 'An image of this namespace, or one of a remote, such as images:debian/13.';
-const userData = ['spec', 'cloudInit', 'userData'];
-const keyConfig = /^#cloud-config\nssh_authorized_keys:\n {2}- (".*")\n$/;
-
-/** Name, image and size; the rest is folded. */
-export function InstanceForm(form: FormProps) {
-  const { edited, help, onEdit } = form;
-  const suggestImages = (): readonly string[] => [
-    ...listNames(images, edited.metadata.namespace),
-    ...(listNames(imageRemotes).includes('images') ? ['images:debian/13', 'images:alpine/edge'] : []),
-  ];
-  const written = valueAt(edited, userData);
-  const [, key] = (typeof written === 'string' && keyConfig.exec(written)) || [];
-  return (
-    <>
-      <div class="pair">
-        <FieldAt {...form} path={['metadata', 'name']} />
-        <FieldAt {...form} path={['metadata', 'namespace']} />
-      </div>
-      <div class="pair">
-        <FieldAt
-          {...form}
-          path={['spec', 'image']}
-          schema={withValue(
-            form.schema,
-            ['properties', 'spec', 'properties', 'image', 'description'],
-            imageHint,
-          )}
-          help={{ ...help, suggest: suggestImages }}
-        />
-        <FieldAt {...form} path={['spec', 'type']} />
-      </div>
-      <div class="pair">
-        <FieldAt {...form} path={['spec', 'resources', 'cpus']} />
-        <FieldAt {...form} path={['spec', 'resources', 'memory']} />
-      </div>
-      {(written === undefined || key !== undefined) && (
-        <Field
-          help={help}
-          label="SSH key"
-          path={['ssh-key']}
-          value={key?.slice(1, -1)}
-          schema={{ description: 'A public key that may log in. It takes an image with cloud-init.' }}
-          onChange={(value) => {
-            const text = typeof value === 'string' ? value.replace(/["\\]/g, '') : '';
-            onEdit(
-              withValue(
-                edited,
-                userData,
-                text === '' ? undefined : `#cloud-config\nssh_authorized_keys:\n  - "${text}"\n`,
-              ),
-            );
-          }}
-        />
-      )}
-      <Fold
-        label="Everything else"
-        path={[]}
-        schema={{}}
-        value="profiles, devices, placement, snapshots, cloud-init"
-        help={help}
-      >
-        <AllFields {...form} without={['image', 'type']} />
-      </Fold>
-    </>
-  );
 }
