@@ -7,6 +7,13 @@ const address = signal(new URL(location.href));
 
 export const pathname = computed(() => address.value.pathname);
 
+const hasNavigated = signal(false);
+
+/** True if the user reached this address within the page, and not by loading it or through the browser's history. */
+export function isReachedWithinPage(): boolean {
+  return hasNavigated.peek();
+}
+
 export function readQuery(name: string): string {
   return address.value.searchParams.get(name) ?? '';
 }
@@ -19,6 +26,7 @@ export function navigate(link: string, { replaces = false } = {}): void {
   const target = linkToPage(next.pathname.slice(root.length), query);
   if (replaces) history.replaceState(null, '', target);
   else history.pushState(null, '', target);
+  if (!replaces) hasNavigated.value = true;
   address.value = new URL(location.href);
 }
 
@@ -32,7 +40,10 @@ export function setQuery(query: Query): void {
 
 /** Plain links to other views change the view, and load nothing. */
 export function followLinks(): void {
-  addEventListener('popstate', () => (address.value = new URL(location.href)));
+  addEventListener('popstate', () => {
+    hasNavigated.value = false;
+    address.value = new URL(location.href);
+  });
   addEventListener('click', (event) => {
     const link = event.target instanceof Element ? event.target.closest('a') : null;
     const isModified = event.metaKey || event.ctrlKey || event.shiftKey || event.altKey;

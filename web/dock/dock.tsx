@@ -3,7 +3,7 @@ import { ChevronDown, ChevronUp, Maximize2, Minimize2, X } from 'lucide';
 import { nameClearly } from '../api/namespace.ts';
 import { Button } from '../widgets/button.tsx';
 import { lazy } from '../widgets/lazy.tsx';
-import { closePane, dock, dockSize } from './panes.ts';
+import { closePane, dock, dockSize, type Pane } from './panes.ts';
 
 const TerminalPane = lazy(async () => (await import('./terminal-pane.tsx')).TerminalPane);
 const ScreenPane = lazy(async () => (await import('./screen-pane.tsx')).ScreenPane);
@@ -31,7 +31,7 @@ export function Dock() {
                 {nameClearly(pane)} <span class="muted">{pane.kind}</span>
               </button>
               <Button
-                label={`Close the ${pane.kind} of ${nameClearly(pane)}`}
+                label={`Close ${pane.kind} of ${nameClearly(pane)}`}
                 icon={X}
                 isIconOnly
                 look="quiet"
@@ -40,39 +40,52 @@ export function Dock() {
             </span>
           ))}
         </div>
-        <span class="hint dock-hint">F6 leaves it</span>
+        <span class="hint dock-hint">F6 leaves the terminal</span>
         <Button
-          label={size === 'full' ? 'Make the dock smaller' : 'Make the dock larger'}
+          label={size === 'full' ? 'Restore dock size' : 'Maximize dock'}
           icon={size === 'full' ? Minimize2 : Maximize2}
           isIconOnly
           look="quiet"
           onPress={sizer('full')}
         />
         <Button
-          label={size === 'folded' ? 'Unfold the dock' : 'Fold the dock'}
+          label={size === 'folded' ? 'Expand dock' : 'Collapse dock'}
           icon={size === 'folded' ? ChevronUp : ChevronDown}
           isIconOnly
           look="quiet"
           onPress={sizer('folded')}
         />
       </div>
-      {panes.map((pane) => {
-        const Content = pane.kind === 'screen' ? ScreenPane : TerminalPane;
-        const isShown = pane.id === currentId && size !== 'folded';
-        return (
-          <div key={pane.id} class="pane" hidden={!isShown} onKeyDownCapture={leaveByF6}>
-            <Content pane={pane} isShown={isShown} />
-          </div>
-        );
-      })}
+      {panes.map((pane) => (
+        <PaneView
+          key={pane.id}
+          pane={pane}
+          isShown={pane.id === currentId && size !== 'folded'}
+          exit=".dock-tab.current button"
+        />
+      ))}
     </section>
   );
 }
 
-/** Tab and Escape belong to what runs there. */
-function leaveByF6(event: KeyboardEvent): void {
-  if (event.key !== 'F6') return;
-  event.preventDefault();
-  event.stopPropagation();
-  document.querySelector<HTMLElement>('.dock-tab.current button')?.focus();
+interface PaneViewProps {
+  readonly pane: Pane;
+  readonly isShown: boolean;
+  /** Selects the element that F6 moves the focus to. Tab and Escape go to the program in the pane. */
+  readonly exit: string;
+}
+
+export function PaneView({ pane, isShown, exit }: PaneViewProps) {
+  const Content = pane.kind === 'screen' ? ScreenPane : TerminalPane;
+  const leave = (event: KeyboardEvent): void => {
+    if (event.key !== 'F6') return;
+    event.preventDefault();
+    event.stopPropagation();
+    document.querySelector<HTMLElement>(exit)?.focus();
+  };
+  return (
+    <div class="pane" hidden={!isShown} onKeyDownCapture={leave}>
+      <Content pane={pane} isShown={isShown} />
+    </div>
+  );
 }

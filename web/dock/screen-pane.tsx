@@ -48,7 +48,7 @@ const keysyms = { shift: 0xffe1, enter: 0xff0d, tab: 0xff09 };
 
 /** Key by key, as on an American keyboard: a machine without an agent has no clipboard. */
 async function type(screen: Rfb, text: string): Promise<void> {
-  if (/[^\t\n -~]/.test(text)) throw new Error('only what an American keyboard has can be typed');
+  if (/[^\t\n -~]/.test(text)) throw new Error('only characters of the US keyboard layout can be sent');
   for (const character of text) {
     const isShifted = /[A-Z~!@#$%^&*()_+{}|:"<>?]/.test(character);
     if (isShifted) screen.sendKey(keysyms.shift, null, true);
@@ -87,7 +87,7 @@ export function ScreenPane({ pane }: PaneProps) {
     ask({
       title: `Type into ${pane.name}`,
       prompts: [{ name: 'text', label: 'Text', type: 'long' }],
-      confirm: 'Type it',
+      confirm: 'Send',
       run: ({ values }) => type(into, values.text),
     });
   return (
@@ -97,11 +97,11 @@ export function ScreenPane({ pane }: PaneProps) {
         {screen !== undefined ? (
           <>
             <Button label="Type text" onPress={() => askForText(screen)} />
-            <Button label="Ctrl Alt Del" onPress={() => screen.sendCtrlAltDel()} />
+            <Button label="Ctrl+Alt+Del" onPress={() => screen.sendCtrlAltDel()} />
           </>
         ) : hasEnded.value ? (
           <>
-            The screen is not connected. <Button label="Open again" onPress={() => (round.value += 1)} />
+            Disconnected. <Button label="Reconnect" onPress={() => (round.value += 1)} />
           </>
         ) : (
           'Connecting…'

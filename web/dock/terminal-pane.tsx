@@ -82,7 +82,7 @@ export function TerminalPane({ pane, isShown }: PaneProps) {
         <p class="pane-note" role="status">
           {trouble.text}
           {trouble.isFinal && (
-            <Button label="Open again" onPress={() => (session?.connect(), terminal?.focus())} />
+            <Button label="Reconnect" onPress={() => (session?.connect(), terminal?.focus())} />
           )}
         </p>
       )}

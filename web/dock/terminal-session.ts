@@ -75,21 +75,21 @@ export class TerminalSession {
   #onEnd(end: ChannelEnd): void {
     this.#attempts += 1;
     const last = this.#describeFinal(end);
-    this.trouble.value = { text: last ?? 'Not connected. Trying again…', isFinal: last !== undefined };
+    this.trouble.value = { text: last ?? 'Disconnected. Reconnecting…', isFinal: last !== undefined };
     if (last === undefined) this.#connectLater();
   }
 
   /** Undefined where another try may help. */
   #describeFinal({ code, status }: ChannelEnd): string | undefined {
     const { kind, name } = this.#pane;
-    if (code === takenOverCode) return 'Another tab has taken this shell up.';
+    if (code === takenOverCode) return 'This shell was taken over by another tab.';
     if (code === 1_000)
       return (
         (status !== undefined && readExit(status) === undefined ? status.message : undefined) ??
-        `The ${kind} has ended.`
+        `The ${kind} session ended.`
       );
     if (this.#attempts <= mostAttempts) return undefined;
-    return `The ${kind} of ${name} cannot be reached. Does it run, and is its member online?`;
+    return `Cannot connect to the ${kind} of ${name}. Check that the instance is running and its member is online.`;
   }
 
   #connectLater(): void {

@@ -1,18 +1,23 @@
+import { useSignal } from '@preact/signals';
 import { Monitor, Plus, ScrollText, SquareTerminal, Terminal, type IconNode } from 'lucide';
-import { useEffect } from 'preact/hooks';
 
 import { instanceProfiles, instanceType } from '../../../src/api/defaults.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, members } from '../../../src/api/generated/resources.ts';
 import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
-import { navigate } from '../../api/address.ts';
+import { isReachedWithinPage, navigate } from '../../api/address.ts';
 import { profilesBeside } from '../../api/relations.ts';
+import { may } from '../../api/rights.ts';
+import { PaneView } from '../../dock/dock.tsx';
 import { openPane, type PaneKind } from '../../dock/panes.ts';
 import { referTo } from '../../model/kinds.ts';
 import { linkTo, linkToNew } from '../../model/links.ts';
+import { describeLack } from '../../model/rules.ts';
+import { capitalize } from '../../model/words.ts';
 import { descriptionColumn, linkColumn, stateColumn, timeColumn } from '../../objects/columns.tsx';
 import type { Action, View } from '../../objects/view.ts';
 import { Button } from '../../widgets/button.tsx';
+import { Loading } from '../../widgets/lazy.tsx';
 import { exportAction, importMaker } from '../disks/disk-actions.tsx';
 import { snapshotAction, snapshotsTab } from '../storage/snapshot-view.tsx';
 import { usageColumns } from '../usage-card.tsx';
@@ -21,33 +26,61 @@ import { copyActions } from './copy-actions.ts';
 import { Files } from './files.tsx';
 import { powerActions, whyNotRunning } from './power-actions.ts';
 
-function opening(kind: PaneKind, label: string, icon: IconNode, subresource: string): Action<Instance> {
+const subresources = { shell: 'exec', console: 'console', screen: 'console', log: 'log' } as const;
+
+function rightFor(kind: PaneKind) {
+  return { verb: kind === 'log' ? 'get' : 'create', subresource: subresources[kind] };
+}
+
+function whyNotOpen(kind: PaneKind, instance: Instance): string | undefined {
+  return kind === 'log' && instance.status?.member !== undefined ? undefined : whyNotRunning(instance);
+}
+
+function opening(kind: PaneKind, label: string, icon: IconNode): Action<Instance> {
   return {
     label,
     icon,
-    right: { verb: kind === 'log' ? 'get' : 'create', subresource },
-    whyNot: (instance) =>
-      kind === 'log' && instance.status?.member !== undefined ? undefined : whyNotRunning(instance),
+    right: rightFor(kind),
+    whyNot: (instance) => whyNotOpen(kind, instance),
     run: ([instance]) => openPane(kind, instance),
   };
 }
 
-/** The address of a pane opens it and leads to the overview. A shell waits for a click: a link must not start a program. */
-function Opener({ kind, instance }: { readonly kind: PaneKind; readonly instance: Instance }) {
+interface PaneTabProps {
+  readonly kind: PaneKind;
+  readonly instance: Instance;
+}
+
+/** Opens the pane in the dock after a click: a link must not start a program. */
+function Opener({ kind, instance }: PaneTabProps) {
   const open = (): void => {
     openPane(kind, instance);
     navigate(linkTo(referTo(instances, instance)), { replaces: true });
   };
-  useEffect(() => {
-    if (kind === 'log') open();
-  }, []);
+  return <Button label={`Open ${kind}`} look="primary" whyNot={whyNotRunning(instance)} onPress={open} />;
+}
+
+/** The console attaches when its tab is clicked. A link alone must not send the user's keystrokes to a guest. */
+function TerminalTab({ kind, instance }: PaneTabProps) {
+  const isWanted = useSignal(kind === 'log' || isReachedWithinPage());
+  const { name, namespace = '' } = instance.metadata;
+  const right = { ...rightFor(kind), resource: instances, name, namespace };
+  const isAllowed = may(right);
+  const whyNot = isAllowed === false ? describeLack(right) : whyNotOpen(kind, instance);
+  if (isAllowed === undefined) return <Loading />;
+  if (whyNot !== undefined) return <p class="empty">{whyNot}</p>;
+  if (!isWanted.value)
+    return <Button label="Connect to console" look="primary" onPress={() => (isWanted.value = true)} />;
   return (
-    <Button
-      label={`Open the ${kind} of ${instance.metadata.name}`}
-      look="primary"
-      whyNot={whyNotRunning(instance)}
-      onPress={open}
-    />
+    <div class="stack">
+      <section class="terminal-tab" aria-label={capitalize(kind)}>
+        <PaneView pane={{ id: kind, kind, name, namespace }} isShown exit="main .tabs [aria-current]" />
+      </section>
+      <p class="hint">
+        {kind === 'log' ? 'Live console output.' : 'Press Enter if no prompt appears.'} Press F6 to leave the
+        terminal.
+      </p>
+    </div>
   );
 }
 
@@ -56,11 +89,9 @@ function findPool(instance: Instance): string | undefined {
   return devices.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
 }
 
-const paneKinds: readonly PaneKind[] = ['shell', 'console', 'log', 'screen'];
-
 export const instanceView: View<Instance> = {
   resource: instances,
-  loses: 'its disk and its snapshots',
+  loses: 'the root disk and its snapshots',
   moreMakers: [importMaker],
   columns: [
     stateColumn,
@@ -91,19 +122,19 @@ export const instanceView: View<Instance> = {
     timeColumn('Started', 'status.startedAt', { isExtra: true }),
   ],
   actions: [
-    { ...opening('shell', 'Shell', SquareTerminal, 'exec'), key: 't', isProminent: true },
+    { ...opening('shell', 'Shell', SquareTerminal), key: 't', isProminent: true },
     ...powerActions,
-    opening('console', 'Console', Terminal, 'console'),
+    opening('console', 'Console', Terminal),
     {
-      ...opening('screen', 'Screen', Monitor, 'console'),
+      ...opening('screen', 'Screen', Monitor),
       applies: ({ spec }) => spec.type === 'virtual-machine',
     },
-    { ...opening('log', 'Log', ScrollText, 'log'), key: 'l' },
+    { ...opening('log', 'Log', ScrollText), key: 'l' },
     snapshotAction,
     ...copyActions,
     exportAction,
     {
-      label: 'New like this',
+      label: 'Create similar',
       icon: Plus,
       right: { verb: 'create' },
       run: ([{ metadata }]) =>
@@ -111,9 +142,14 @@ export const instanceView: View<Instance> = {
     },
   ],
   tabs: [
+    ...(['console', 'log'] as const).map((kind) => ({
+      path: kind,
+      label: capitalize(kind),
+      draw: (instance: Instance) => <TerminalTab kind={kind} instance={instance} />,
+    })),
     { path: 'files', label: 'Files', draw: (instance) => <Files instance={instance} /> },
     snapshotsTab,
-    ...paneKinds.map((kind) => ({
+    ...(['shell', 'screen'] as const).map((kind) => ({
       path: kind,
       draw: (instance: Instance) => <Opener kind={kind} instance={instance} />,
     })),
