@@ -13,9 +13,10 @@ export function formatSize(bytes: number | undefined): string {
   return bytes === undefined ? '' : sayBytes(Math.round(bytes)).replace(/(?<=\d)(?=[A-Z])/, ' ');
 }
 
-/** 100 % is one processor. */
-export function formatCpu(cpuCount: number | undefined): string {
-  return cpuCount === undefined ? '' : `${Math.round(cpuCount * 100)} %`;
+/** CPU usage is always a number of CPUs: `0.25 CPUs`, or `0.25 of 4 CPUs`. */
+export function formatCpu(cpuCount: number | undefined, total?: number): string {
+  if (cpuCount === undefined) return '';
+  return `${cpuCount.toFixed(2)} ${total === undefined ? 'CPUs' : `of ${count(total, 'CPU')}`}`;
 }
 
 const spans = [

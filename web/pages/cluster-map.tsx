@@ -9,9 +9,10 @@ import { instances, members } from '../../src/api/generated/resources.ts';
 import { keyOf } from '../../src/api/resource.ts';
 import { navigate } from '../api/address.ts';
 import { describeError } from '../api/request.ts';
+import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
 import { linkTo, linkToList } from '../model/links.ts';
-import { isProblem, standingOf } from '../model/standing.ts';
+import { isProblem, standingOf, type Tone } from '../model/standing.ts';
 import { count } from '../model/words.ts';
 import { drawLoad } from '../views/member/member-view.tsx';
 import { planFor } from '../views/member/review.ts';
@@ -20,6 +21,14 @@ import { Badge, Card, ObjectLink } from '../widgets/parts.tsx';
 const mostSquares = 120;
 // Asking takes a write, so a pointer that only passes by does not.
 const restMs = 500;
+
+const legend: Readonly<Record<Tone, string>> = {
+  good: 'Running',
+  idle: 'Stopped or frozen',
+  busy: 'In progress',
+  warn: 'Warning',
+  bad: 'Error',
+};
 
 /** Members as boxes within their failure domains, instances as squares, votes as dots. */
 export function ClusterMap({
@@ -50,7 +59,11 @@ export function ClusterMap({
             aria-label={`Failure domain ${domain}`}
             style={{ flexGrow: own.length }}
           >
-            {domains.length > 1 && <h3>{domain}</h3>}
+            {domains.length > 1 && (
+              <h3>
+                <span class="muted">Failure domain</span> {domain}
+              </h3>
+            )}
             <div class="boxes">
               {own.map((member) => (
                 <MemberBox
@@ -64,9 +77,20 @@ export function ClusterMap({
           </div>
         ))}
       </div>
+      <ul class="legend hint" aria-label="Legend">
+        <li>Instances:</li>
+        {Object.entries(legend).map(([tone, text]) => (
+          <li key={tone}>
+            <span class="squares">
+              <span class={tone} />
+            </span>
+            {text}
+          </li>
+        ))}
+      </ul>
       <p class="hint map-note" role="status">
         {pointed.value === undefined
-          ? 'Point at a member to see what happens if it fails.'
+          ? 'Hover over a member to see the impact of its failure.'
           : describeFailure(pointed.value)}
       </p>
     </Card>
@@ -80,7 +104,7 @@ function describeFailure(member: string): string {
   if (value.quorumProblem !== undefined)
     return `If ${member} fails: ${findCondition(value, 'Ready')?.message ?? value.quorumProblem}.`;
   const { Heal: healed = 0, Down: down = 0 } = value.counts ?? {};
-  return `If ${member} fails: the quorum holds, ${count(healed, 'instance starts', 'instances start')} elsewhere, ${count(down, 'stays', 'stay')} down.`;
+  return `If ${member} fails: quorum is kept, ${count(healed, 'instance fails', 'instances fail')} over, ${count(down, 'stays', 'stay')} down.`;
 }
 
 interface BoxProps {
@@ -115,7 +139,7 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
           <ObjectLink to={referTo(members, member)} />
         </strong>
         <Badge standing={standing} />
-        {role !== undefined && role !== 'spare' && <span class={`vote ${role}`}>{role}</span>}
+        {role !== undefined && role !== 'spare' && <span class={`vote ${role}`}>database {role}</span>}
       </div>
       {/* The link below leads to the same for those who use no pointer. */}
       <div class="squares" aria-hidden="true">
@@ -129,8 +153,14 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
         ))}
       </div>
       <div class="box-load">
-        {drawLoad(member, 'cpu')}
-        {drawLoad(member, 'memory')}
+        {usageOf(member) !== undefined && (
+          <>
+            <span class="hint">CPU</span>
+            {drawLoad(member, 'cpu')}
+            <span class="hint">Memory</span>
+            {drawLoad(member, 'memory')}
+          </>
+        )}
       </div>
       <a class="hint" href={linkToList(instances, { q: `member:${name}` })}>
         {count(own.length, 'instance')}

@@ -3,7 +3,7 @@ import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
 import { instances, members, storagePools } from '../../src/api/generated/resources.ts';
 import { allocatableOf } from '../../src/api/placement/allocatable.ts';
-import { namespace } from '../api/namespace.ts';
+import { nameClearly, namespace } from '../api/namespace.ts';
 import { listObjects } from '../api/objects.ts';
 import { problems, type Problem, areProblemsKnown } from '../api/relations.ts';
 import { session } from '../api/session.ts';
@@ -44,7 +44,7 @@ export function ClusterPage() {
     return (
       <div class="page">
         <PageHead title="Cluster" />
-        <Notice tone="warn">{placed.refusal} Choose your namespace at the top left.</Notice>
+        <Notice tone="warn">{placed.refusal} Select your namespace at the top left.</Notice>
       </div>
     );
   const { tone, text } = sumUp(all.items, placed.items);
@@ -79,32 +79,33 @@ function sumUp(
   placed: readonly Instance[],
 ): { readonly tone: Tone; readonly text: string } {
   if (session.value?.hasQuorum === false)
-    return { tone: 'bad', text: 'The cluster has no quorum. This is how it was when it last had one.' };
+    return { tone: 'bad', text: 'The cluster has no quorum. Showing the last known state.' };
   const away = all.filter((one) => standingOf(one).tone === 'bad').length;
   const running = placed.filter(({ status }) => status?.state === 'Running').length;
   const open = problems.value.length;
   const parts = [
     ...(all.length === 0
       ? []
-      : [`${(all.length - away).toLocaleString('en')} of ${count(all.length, 'member')} online`]),
-    `${running.toLocaleString('en')} of ${count(placed.length, 'instance')} running`,
+      : [`${(all.length - away).toLocaleString('en')}/${count(all.length, 'member')} online`]),
+    `${running.toLocaleString('en')}/${count(placed.length, 'instance')} running`,
   ];
-  const verdict = open === 0 ? 'All is well' : count(open, 'thing needs', 'things need') + ' a look';
-  return { tone: away > 0 ? 'bad' : open > 0 ? 'warn' : 'good', text: `${verdict}: ${parts.join(', ')}.` };
+  const verdict = open === 0 ? 'No problems' : count(open, 'problem');
+  return { tone: away > 0 ? 'bad' : open > 0 ? 'warn' : 'good', text: [verdict, ...parts].join(' · ') };
 }
 
 function ProblemTable({ found }: { readonly found: readonly Problem[] }) {
   return (
     <div class="problems">
       <SmallTable
-        heads={['What', 'Why']}
+        heads={['Object', 'Problem']}
         rows={found.slice(0, 200).map(({ resource, object }) => [
           <>
-            <span class="muted">{spellOut(resource.kind)}</span> <ObjectLink to={referTo(resource, object)} />
+            <span class="muted">{spellOut(resource.kind)}</span>{' '}
+            <ObjectLink to={referTo(resource, object)}>{nameClearly(object.metadata)}</ObjectLink>
           </>,
           stateColumn.draw?.(object),
         ])}
-        empty="Nothing needs a look."
+        empty="No problems."
       />
     </div>
   );
@@ -118,7 +119,7 @@ export function ProblemsPage() {
   return (
     <div class="page">
       <PageHead title="Problems" note={<span class="count">{found.length}</span>} />
-      <Card title="Causes first" more={more}>
+      <Card title="Current problems" more={more}>
         <ProblemTable found={found} />
       </Card>
     </div>
@@ -136,16 +137,7 @@ function Capacity({ all }: { readonly all: readonly Member[] }) {
     <Card title="Capacity">
       <Facts
         facts={[
-          [
-            'CPU',
-            cpus > 0 && (
-              <Meter
-                label="CPU"
-                share={busy / cpus}
-                text={`${formatCpu(busy / cpus)} of ${count(cpus, 'CPU')}`}
-              />
-            ),
-          ],
+          ['CPU', cpus > 0 && <Meter label="CPU" share={busy / cpus} text={formatCpu(busy, cpus)} />],
           [
             'Memory',
             bytes > 0 && (
@@ -168,9 +160,9 @@ function Capacity({ all }: { readonly all: readonly Member[] }) {
 function LastChanges() {
   const timed = listObjects(events, namespace.value).items.map((event) => ({ event, atMs: timeOf(event) }));
   return (
-    <Card title="Last changes" more={<a href={linkToList(events)}>All events</a>}>
+    <Card title="Recent events" more={<a href={linkToList(events)}>All events</a>}>
       <SmallTable
-        heads={['Object', 'What', 'When']}
+        heads={['Object', 'Reason', 'Time']}
         rows={timed
           .sort((a, b) => b.atMs - a.atMs)
           .slice(0, 6)
@@ -179,7 +171,7 @@ function LastChanges() {
             <Badge standing={standingOf(event)} />,
             <Ago at={atMs} />,
           ])}
-        empty="Nothing has happened lately."
+        empty="No recent events."
       />
     </Card>
   );

@@ -12,7 +12,7 @@ export const usageColumns: readonly Column<KubernetesObject>[] = [
   {
     key: 'cpu',
     title: 'CPU',
-    width: 4.75,
+    width: 6,
     isNumber: true,
     text: (object) => formatCpu(usageOf(object)?.cpuCount),
     number: (object) => usageOf(object)?.cpuCount,
@@ -36,7 +36,7 @@ export function UsageCard({ object }: { readonly object: KubernetesObject }) {
   const now = usageOf(object);
   const past = (value?.history ?? []).filter(({ atMs }) => atMs < (now?.atMs ?? Infinity));
   return (
-    <Card title="Use in the last hour" isWide>
+    <Card title="Usage" isWide>
       <UsageCharts samples={now === undefined ? past : [...past, now]} />
       {error !== undefined && <p class="hint">{capitalize(describeError(error))}</p>}
     </Card>

@@ -13,10 +13,10 @@ interface Measure {
 
 const perSecond = (bytes: number): string => `${formatSize(bytes)}/s`;
 const measures: readonly Measure[] = [
-  { title: 'CPU', read: (one) => one.cpuCount, format: formatCpu, leastTop: 0.1 },
+  { title: 'CPU', read: (one) => one.cpuCount, format: formatCpu, leastTop: 0.5 },
   { title: 'Memory', read: (one) => one.memoryBytes, format: formatSize, leastTop: 2 ** 20 },
   {
-    title: 'Disk',
+    title: 'Disk I/O',
     read: ({ bytesPerSecond: one }) => one.read + one.written,
     format: perSecond,
     leastTop: 2 ** 16,
@@ -37,7 +37,7 @@ const gapMs = 150_000;
 export function UsageCharts({ samples }: { readonly samples: readonly UsageSample[] }) {
   const pointed = useSignal<UsageSample | undefined>(undefined);
   const last = samples.at(-1);
-  if (last === undefined) return <p class="muted">Nothing has been measured in the last hour.</p>;
+  if (last === undefined) return <p class="muted">No usage data for the last hour.</p>;
   const spanMs = Math.max(last.atMs - (samples[0] ?? last).atMs, leastSpanMs);
   const xOf = ({ atMs }: UsageSample): number => 100 * (1 - (last.atMs - atMs) / spanMs);
   const shown = pointed.value ?? last;
@@ -51,8 +51,8 @@ export function UsageCharts({ samples }: { readonly samples: readonly UsageSampl
     <div class="charts">
       {measures.map(({ title, read, format, leastTop }) => {
         const peak = Math.max(...samples.map(read));
-        const yOf = (sample: UsageSample): number =>
-          40 - (37 * read(sample)) / Math.max(peak * 1.1, leastTop);
+        const top = leastTop * 2 ** Math.ceil(Math.log2(Math.max(peak / leastTop, 1)));
+        const yOf = (sample: UsageSample): number => 40 * (1 - read(sample) / top);
         const runs = splitAtGaps(samples);
         const line = (run: readonly UsageSample[]): string =>
           run.map((one) => `${xOf(one)},${yOf(one)}`).join(' ');
@@ -62,14 +62,20 @@ export function UsageCharts({ samples }: { readonly samples: readonly UsageSampl
               <span class="muted">{title}</span>
               <strong>{format(read(shown))}</strong>
             </figcaption>
+            <div class="y-axis">
+              {[top, top / 2, 0].map((value) => (
+                <span>{value === 0 ? '0' : format(value)}</span>
+              ))}
+            </div>
             <svg
               viewBox="0 0 100 40"
               preserveAspectRatio="none"
               role="img"
-              aria-label={`${title} in the last hour, at most ${format(peak)}`}
+              aria-label={`${title} in the last hour, peak ${format(peak)}`}
               onPointerMove={point}
               onPointerLeave={() => (pointed.value = undefined)}
             >
+              <path class="grid-line" d="M0,0H100M0,20H100" />
               {runs.map((run) => (
                 <>
                   <polygon points={`${xOf(run[0] ?? last)},40 ${line(run)} ${xOf(run.at(-1) ?? last)},40`} />
@@ -78,10 +84,15 @@ export function UsageCharts({ samples }: { readonly samples: readonly UsageSampl
               ))}
               <path class="chart-point" d={`M${xOf(shown)},${yOf(shown)}h0`} />
             </svg>
+            <div class="x-axis">
+              {[last.atMs - spanMs, last.atMs].map((atMs) => (
+                <span>{formatTime(atMs).slice(0, 5)}</span>
+              ))}
+            </div>
             <p class="hint">
               {shown === last
-                ? `at most ${format(peak)} in ${formatSpan(spanMs)}`
-                : `at ${formatTime(shown.atMs)}`}
+                ? `Peak ${format(peak)} (last ${formatSpan(spanMs)})`
+                : `At ${formatTime(shown.atMs)}`}
             </p>
           </figure>
         );

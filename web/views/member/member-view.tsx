@@ -26,16 +26,16 @@ import { Maintenance, Plan, Removal } from './plans.tsx';
 
 function askForMember(): void {
   ask({
-    title: 'Add a member',
+    title: 'Add member',
     prompts: [
-      { name: 'name', label: 'Name of the new member' },
+      { name: 'name', label: 'Name' },
       {
         name: 'address',
-        label: 'Its address',
-        hint: 'Where the other members reach it, such as 192.0.2.14:8443.',
+        label: 'Address',
+        hint: 'The address that other members connect to, such as 192.0.2.14:8443.',
       },
     ],
-    confirm: 'Make a token',
+    confirm: 'Create join token',
     async run({ values: { name, address } }) {
       const isWaiting = ({ status }: Member): true | undefined =>
         findCondition(status, 'Joined')?.reason === 'WaitingForHost' || undefined;
@@ -51,7 +51,7 @@ function askForMember(): void {
       const { data } = await readObject(secrets, { namespace: systemNamespace, name: `join-token-${name}` });
       return (
         <>
-          <p>Run this as root on the new host. The token is good once.</p>
+          <p>Run this as root on the new host. The token can be used once.</p>
           <Command
             text={formatCommand([
               'muster',
@@ -77,11 +77,7 @@ export function drawLoad(member: Member, what: 'cpu' | 'memory') {
   if (used === undefined) return null;
   const label = `${what === 'cpu' ? 'CPU' : 'Memory'} of ${member.metadata.name}`;
   return what === 'cpu' ? (
-    <Meter
-      label={label}
-      share={used.cpuCount / cpus}
-      text={`${formatCpu(used.cpuCount / cpus)} of ${count(cpus, 'CPU')}`}
-    />
+    <Meter label={label} share={used.cpuCount / cpus} text={formatCpu(used.cpuCount, cpus)} />
   ) : (
     <Meter
       label={label}
@@ -107,8 +103,12 @@ function MemberCards({ member }: { readonly member: Member }) {
             ['Failure domain', failureDomain],
             ['Groups', groups.join(', ')],
             [
-              'Takes instances',
-              { all: 'any', group: 'those of its groups', manual: 'only those that name it' }[scheduling],
+              'Scheduling',
+              {
+                all: 'All instances',
+                group: 'Only instances that target its groups',
+                manual: 'Only instances that target it',
+              }[scheduling],
             ],
             [
               'Instances',
@@ -116,7 +116,7 @@ function MemberCards({ member }: { readonly member: Member }) {
                 {count(status.instanceCount ?? 0, 'instance')}
               </a>,
             ],
-            [`${status.state ?? 'There'} since`, status.since && <Ago at={status.since} />],
+            [`${status.state ?? 'Present'} since`, status.since && <Ago at={status.since} />],
             ['Healing', status.healing?.message],
           ]}
         />
@@ -127,11 +127,11 @@ function MemberCards({ member }: { readonly member: Member }) {
             ['Muster', status.version],
             ['Kernel', status.kernel],
             ['Architecture', status.architecture],
-            ['Processors', capacity?.cpus],
+            ['CPUs', capacity?.cpus],
             ['Memory', formatSize(capacity?.memoryBytes)],
             [
               'Virtual machines',
-              { kvm: 'by KVM', tcg: 'only emulated', none: 'cannot run' }[status.virtualMachines ?? 'none'],
+              { kvm: 'KVM', tcg: 'Emulation only', none: 'Not supported' }[status.virtualMachines ?? 'none'],
             ],
             [
               'Devices',
@@ -143,9 +143,9 @@ function MemberCards({ member }: { readonly member: Member }) {
         />
       </Card>
       {strays.length > 0 && (
-        <Card title="What its host has and the cluster does not" isWide>
+        <Card title="Orphaned instances and volumes" isWide>
           <SmallTable
-            heads={['Name', 'State', 'Why']}
+            heads={['Name', 'State', 'Reason']}
             rows={strays.map((one) => [`${one.namespace}/${one.name}`, one.state, one.reason])}
           />
         </Card>
@@ -159,7 +159,7 @@ const patching = { right: { verb: 'patch' } };
 export const memberView: View<Member> = {
   resource: members,
   hasOwnRemoval: true,
-  makers: [{ label: 'Add a member', icon: Plus, run: askForMember }],
+  makers: [{ label: 'Add member', icon: Plus, run: askForMember }],
   columns: [
     stateColumn,
     { key: 'role', title: 'Roles', width: 9.5, text: ({ status }) => status?.roles?.join(', ') },
@@ -216,23 +216,23 @@ export const memberView: View<Member> = {
     },
     {
       ...patching,
-      label: 'Take no new instances',
+      label: 'Disable scheduling',
       icon: Ban,
       isForMany: true,
       applies: ({ spec }) => spec.scheduling !== 'manual',
       run: (all) =>
-        changeAll(members, all, `No new instances come to ${nameAll(all)}.`, () => ({
+        changeAll(members, all, `Disabled scheduling on ${nameAll(all)}.`, () => ({
           spec: { scheduling: 'manual' },
         })),
     },
     {
       ...patching,
-      label: 'Take new instances',
+      label: 'Enable scheduling',
       icon: CircleCheck,
       isForMany: true,
       applies: ({ spec }) => spec.scheduling === 'manual',
       run: (all) =>
-        changeAll(members, all, `New instances may come to ${nameAll(all)}.`, () => ({
+        changeAll(members, all, `Enabled scheduling on ${nameAll(all)}.`, () => ({
           spec: { scheduling: null },
         })),
     },
@@ -242,7 +242,7 @@ export const memberView: View<Member> = {
     { path: 'evacuate', label: 'Maintenance', draw: (member) => <Maintenance member={member} /> },
     {
       path: 'failure',
-      label: 'If it fails',
+      label: 'Failure impact',
       draw: ({ metadata: { name } }) => (
         <Plan title={`If ${name} fails`} spec={{ action: 'Fail', member: name }} />
       ),
